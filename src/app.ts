@@ -286,6 +286,7 @@ async function openNode(
     random: seededRandom(new DataView(entropy(4).buffer).getUint32(0)),
     entropy,
     log: logger("cluster"),
+    freeMemoryBytes: () => Deno.systemMemoryInfo().available,
     onExpelled,
     cluster: cluster && clusterOptions(server.cluster, { nodeId, bootId, ...cluster }),
   });

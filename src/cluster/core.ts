@@ -65,6 +65,7 @@ export class Core implements MembershipObserver {
   readonly #replication: Replication;
   readonly #problems: Problems;
   readonly #names = new MemberNames();
+  readonly #freeMemoryMib = new Map<NodeId, number | undefined>();
   #effects: Effect[] = [];
   #now: Now = { wallMs: 0, monotonicMs: 0 };
   #startedMs = 0;
@@ -162,6 +163,7 @@ export class Core implements MembershipObserver {
         label: labelled.get(id)!,
         ...(self ? ownReach(this.#now.wallMs) : contactReach(this.membership.contact(id), reach)),
         records: self ? this.table.size : sync?.records,
+        freeMemoryMib: isLive(state) ? this.#freeMemoryMib.get(id) : undefined,
         inSync: self ? true : isLive(state) ? sync?.inSync : undefined, // Who is gone has missed what came since.
         problem: this.#problemOf(member),
         isForeign: this.#replication.joining.isStranger(metadata),
@@ -235,6 +237,8 @@ export class Core implements MembershipObserver {
         const { request } = event;
         return this.membership.survey.ask((from, views) => this.#env.emit({ kind: "views", from, request, views }));
       }
+      case "memory":
+        return void this.#freeMemoryMib.set(this.#options.nodeId, event.freeMib);
       case "disk":
         this.#diskRefuses = event.refuses;
         return this.#env.emit({ kind: "status" });
@@ -319,6 +323,7 @@ export class Core implements MembershipObserver {
     }
     if (isGone) {
       this.#problems.forget(id);
+      this.#freeMemoryMib.delete(id);
       this.#env.emit({ kind: "disconnect", id });
     }
     this.#replication.commits.keep(`member ${id}`, { table: "member", member: asUpdate(member) });
@@ -329,6 +334,7 @@ export class Core implements MembershipObserver {
   /** See {@link MembershipObserver}. */
   heard(id: NodeId, status: Status): void {
     this.#problems.said(id, status);
+    this.#freeMemoryMib.set(id, status.freeMemoryMib);
     if (!this.#replication.peers.takesPackets(id)) this.#problems.onlyStreams(id);
     this.#replication.heard(id, status);
   }
@@ -340,6 +346,7 @@ export class Core implements MembershipObserver {
       membersDigest: this.membership.members.digest,
       wallMs: Math.max(0, Math.floor(this.#now.wallMs)),
       ...(this.#diskRefuses && { diskRefuses: true }),
+      freeMemoryMib: this.#freeMemoryMib.get(this.#options.nodeId),
       ...this.#replication.status,
     };
   }

@@ -57,6 +57,8 @@ export type Event =
   | { readonly kind: "forget"; readonly id: NodeId }
   /** This server's disk began, or ceased, to refuse writes. */
   | { readonly kind: "disk"; readonly refuses: boolean }
+  /** A new sample of the host's available memory. */
+  | { readonly kind: "memory"; readonly freeMib: number }
   /** Ask every live member what it thinks of the others; answers come as `views` effects with this number. */
   | { readonly kind: "ask_views"; readonly request: number };
 

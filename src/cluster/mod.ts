@@ -7,6 +7,7 @@ export type {
   ChangingMetadata,
   Channel,
   Destination,
+  MemberServices,
   MembershipConfig,
   MemberState,
   MemberUpdate,
@@ -16,6 +17,6 @@ export type {
   PeerView,
   Status,
 } from "../membership/mod.ts";
-export { defaultMembershipConfig } from "../membership/mod.ts";
+export { defaultMembershipConfig, supportsProtocol3 } from "../membership/mod.ts";
 export type { RecordChange, StoredRow, WriteOptions, WriteOutcome } from "../replication/mod.ts";
 export { RecordTable } from "../replication/mod.ts";

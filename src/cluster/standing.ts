@@ -32,6 +32,8 @@ export interface MemberStatus {
   readonly roundTripMs: number | undefined;
   /** Records and tombstones it holds. */
   readonly records: number | undefined;
+  /** Available memory on the member's host. Unknown for members that are down, relayed or on knot 0.2. */
+  readonly freeMemoryMib?: number;
   /** Its roots equal ours, at its last word; undefined when unknown. */
   readonly inSync: boolean | undefined;
   /** The end of its id that no other member's id has, for people to tell and to type. */

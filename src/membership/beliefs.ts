@@ -83,7 +83,12 @@ export class Beliefs {
       this.#apply({ ...update, state: update.state === "suspect" ? "alive" : update.state }, { spread: false });
     }
     const start = incarnation <= INCARNATION_MAX ? incarnation : 0; // A damaged row must not stop the server.
-    this.#apply({ id: this.self, incarnation: start, state: "alive", metadata: { ...metadata, saidAt: start } }, {
+    this.#apply({
+      id: this.self,
+      incarnation: start,
+      state: "alive",
+      metadata: { ...metadata, saidAt: start, servicesAt: start },
+    }, {
       spread: true,
     });
   }
@@ -141,7 +146,12 @@ export class Beliefs {
   #say(
     { incarnation, state, metadata }: { incarnation: number; state: MemberState; metadata?: Partial<NodeMetadata> },
   ): MemberUpdate {
-    return { id: this.self, incarnation, state, metadata: { ...this.own.metadata!, ...metadata, saidAt: incarnation } };
+    return {
+      id: this.self,
+      incarnation,
+      state,
+      metadata: { ...this.own.metadata!, ...metadata, saidAt: incarnation, servicesAt: incarnation },
+    };
   }
 
   /**

@@ -37,10 +37,51 @@ export interface NodeMetadata {
   readonly isJoining?: true;
   /** Container engines that run spaces there, the preferred one first; left out for none. */
   readonly runtimes?: readonly string[];
+  /** Absent on knot 0.2, and until the member has announced any. */
+  readonly services?: MemberServices;
+  /**
+   * The `saidAt` that `services` belongs to. knot 0.2 strips both fields when it forwards or stores metadata, so they are
+   * merged separately from the rest.
+   */
+  readonly servicesAt?: number;
+}
+
+/** Metadata added in protocol 3. Every change is gossiped and stored, so it holds only values that rarely change. */
+export interface MemberServices {
+  /** Names of all usable drivers, schedulers included. `runtimes` lists container engines only. */
+  readonly drivers?: readonly string[];
+  /** Advertised `host:port` of the SSH listener. */
+  readonly sshAddress?: string;
+  /** Domain under which the member serves web ports. */
+  readonly wildcardDomain?: string;
+}
+
+/** Checks whether the member supports protocol 3, that is, runs knot 0.3 or later. */
+export function supportsProtocol3({ protocolMax }: Pick<NodeMetadata, "protocolMax">): boolean {
+  return protocolMax >= 3;
+}
+
+/** Checks whether the latest metadata arrived without its `services`, through a 0.2 server. */
+export function hasStaleServices(metadata: NodeMetadata): boolean {
+  return supportsProtocol3(metadata) && metadata.servicesAt !== metadata.saidAt;
+}
+
+/** Merges two versions of a member's metadata. Returns `known` itself if `received` adds nothing. */
+export function mergeMetadata(
+  known: NodeMetadata | undefined,
+  received: NodeMetadata | undefined,
+): NodeMetadata | undefined {
+  if (known === undefined || received === undefined) return known ?? received;
+  if (received.saidAt > known.saidAt) {
+    const { services, servicesAt } = known;
+    return hasStaleServices(received) && services !== undefined ? { ...received, services, servicesAt } : received;
+  }
+  const restoresServices = received.saidAt === known.saidAt && hasStaleServices(known) && !hasStaleServices(received);
+  return restoresServices ? { ...known, services: received.services, servicesAt: known.saidAt } : known;
 }
 
 /** What a running server may say anew. */
-export type ChangingMetadata = Pick<NodeMetadata, "clusterKeyId" | "runtimes">;
+export type ChangingMetadata = Pick<NodeMetadata, "clusterKeyId" | "runtimes" | "services">;
 
 /** One statement about one member; greater incarnations win, within one the graver state. */
 export interface MemberUpdate {

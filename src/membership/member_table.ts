@@ -1,6 +1,14 @@
 import { hash } from "node:crypto";
 import { type Random } from "../base/mod.ts";
-import { isLive, type Member, type MemberState, type MemberUpdate, type NodeId, supersedes } from "./member.ts";
+import {
+  isLive,
+  type Member,
+  type MemberState,
+  type MemberUpdate,
+  mergeMetadata,
+  type NodeId,
+  supersedes,
+} from "./member.ts";
 
 /** What {@link MemberTable.apply} did with a statement. */
 export type Applied =
@@ -74,8 +82,9 @@ export class MemberTable {
       this.#digest = undefined;
       return { kind: "believed", member: added, before: undefined };
     }
-    const metadataIsNews = update.metadata !== undefined && update.metadata.saidAt > (member.metadata?.saidAt ?? -1);
-    if (metadataIsNews) member.metadata = update.metadata;
+    const metadata = mergeMetadata(member.metadata, update.metadata);
+    const metadataIsNews = metadata !== member.metadata;
+    member.metadata = metadata;
     if (!supersedes(update, member)) {
       if (!metadataIsNews) return { kind: "unchanged" };
       this.#digest = undefined;

@@ -6,6 +6,7 @@ import { LocalHealth } from "./local_health.ts";
 import {
   asUpdate,
   hasLeft,
+  hasStaleServices,
   isOtherLive,
   type Member,
   type MemberUpdate,
@@ -237,7 +238,8 @@ export class Membership {
     const member = this.members.get(from);
     if (member !== undefined && hasLeft(member.state)) return; // A packet from before its goodbye.
     this.observer.heard(from, status);
-    if (status.membersDigest === this.members.digest || this.#beliefs.isLeaving) return;
+    const isIncomplete = member?.metadata !== undefined && hasStaleServices(member.metadata);
+    if ((status.membersDigest === this.members.digest && !isIncomplete) || this.#beliefs.isLeaving) return;
     const nowMs = this.env.now.monotonicMs;
     const contact = this.contact(from);
     if (member?.metadata === undefined || nowMs - contact.exchangedMs < this.config.membersExchangeMs) return;

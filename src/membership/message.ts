@@ -32,6 +32,8 @@ export interface Status {
   readonly sessionsFrom: number;
   /** Set while the sender's disk refuses writes. */
   readonly diskRefuses?: true;
+  /** Available memory on the sender's host. Added in protocol 3. */
+  readonly freeMemoryMib?: number;
 }
 
 /** What one server thinks of one member, by its own experience. */
@@ -84,6 +86,13 @@ const metadata: Field<NodeMetadata> = object({
   publicKey: text,
   clusterKeyId: text,
   runtimes: optional(list(text, RUNTIMES_MAX)),
+  servicesAt: optional(uint),
+  // Positional: append new fields, and make them optional.
+  services: optional(object({
+    drivers: optional(list(text, RUNTIMES_MAX)),
+    sshAddress: optional(text),
+    wildcardDomain: optional(text),
+  })),
 });
 
 const update: Field<MemberUpdate> = object({
@@ -102,6 +111,7 @@ const status: Field<Status> = object({
   wallMs: uint,
   sessionsFrom: uint,
   diskRefuses: yes,
+  freeMemoryMib: optional(uint),
 });
 
 const peerView: Field<PeerView> = object({

@@ -68,6 +68,14 @@ export interface Node {
   isClockSure(): boolean;
 }
 
-export type { MemberStatus, Readiness, RecordChange, TriedPeer, WriteOptions, WriteOutcome } from "../cluster/mod.ts";
+export type {
+  MemberServices,
+  MemberStatus,
+  Readiness,
+  RecordChange,
+  TriedPeer,
+  WriteOptions,
+  WriteOutcome,
+} from "../cluster/mod.ts";
 export type { StoreState } from "./store_watch.ts";
 export type { Value, Write } from "../records/mod.ts";

@@ -6,6 +6,7 @@ export { forgetFormer, type FreshStart, FreshStartError, type SetAside, setLocal
 export { openServerIdentity } from "./identity.ts";
 export { isGone, isWebsocket, keyFingerprints, memberPath } from "./member_path.ts";
 export type { Messenger, MessengerEvents } from "./messenger.ts";
+export { mixedVersionError, outdatedMembers } from "./mixed_versions.ts";
 export { ClusterNode, type ForgetOutcome } from "./node.ts";
 export type { NodeOptions } from "./node_options.ts";
 export { otherPeers } from "./other_peers.ts";

@@ -5,6 +5,7 @@ import {
   defaultMembershipConfig,
   type Effect,
   type Event,
+  type MemberServices,
   type NodeId,
   type PeerView,
   type RecordChange,
@@ -30,6 +31,7 @@ import { ViewRounds } from "./view_rounds.ts";
 /** One line with one message about one peer in so many milliseconds: what is repeated says nothing new. */
 const LOG_INTERVAL_MS = 10_000;
 const LOG_KEYS_MAX = 512;
+const MEMORY_SAMPLE_INTERVAL_MS = 10_000;
 /** Status listeners hear at most 4 times a second. */
 const STATUS_INTERVAL_MS = 250;
 /** A stopping server waits so long for commits under way, in milliseconds. */
@@ -62,6 +64,7 @@ export class ClusterNode implements Node {
   #metadata: Partial<ChangingMetadata> = {};
   #nextToken = 1;
   #cancelTimer: CancelTimer = () => {};
+  #cancelMemorySample: CancelTimer = () => {};
   #timerMs = Infinity;
   #started = false;
   #stopped = false;
@@ -116,6 +119,12 @@ export class ClusterNode implements Node {
     this.#started = true;
     this.#dispatch({ kind: "started" });
     if (Object.keys(this.#metadata).length > 0) this.announce(this.#metadata);
+    this.#sampleMemory();
+  }
+
+  /** Announces protocol 3 metadata, keeping the fields that `services` omits. May be called before {@link start}. */
+  announceServices(services: MemberServices): void {
+    this.announce({ services: { ...this.#metadata.services, ...services } });
   }
 
   /** Tells the others what is new about this server. */
@@ -154,6 +163,7 @@ export class ClusterNode implements Node {
   abandon(): void {
     this.#stopped = true;
     this.#cancelTimer();
+    this.#cancelMemorySample();
     this.#statusThrottle.stop();
     this.#storeWatch.stop();
   }
@@ -249,6 +259,13 @@ export class ClusterNode implements Node {
 
   isClockSure(): boolean {
     return this.#core.agreedWallMs(this.#options.clock.wallMs()) !== undefined;
+  }
+
+  #sampleMemory(): void {
+    const { clock, freeMemoryBytes } = this.#options;
+    if (freeMemoryBytes === undefined || this.#stopped) return;
+    this.#dispatch({ kind: "memory", freeMib: Math.floor(freeMemoryBytes() / 2 ** 20) });
+    this.#cancelMemorySample = clock.after(MEMORY_SAMPLE_INTERVAL_MS, () => this.#sampleMemory());
   }
 
   #publicKeyOf(id: NodeId): Uint8Array | undefined {

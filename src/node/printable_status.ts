@@ -1,5 +1,5 @@
 import { printable } from "../base/mod.ts";
-import type { MemberStatus, NodeMetadata } from "../cluster/mod.ts";
+import type { MemberServices, MemberStatus, NodeMetadata } from "../cluster/mod.ts";
 
 /** Facts never change, others take their place: each are looked through once, however often they are shown. */
 const printableMetadata = new WeakMap<NodeMetadata, NodeMetadata>();
@@ -28,8 +28,13 @@ function metadataOf(metadata: NodeMetadata): NodeMetadata {
       publicKey: printable(metadata.publicKey),
       clusterKeyId: printable(metadata.clusterKeyId),
       runtimes: metadata.runtimes?.map((name) => printable(name)),
+      ...(metadata.services && { services: printableServices(metadata.services) }),
     };
     printableMetadata.set(metadata, shown);
   }
   return shown;
+}
+
+function printableServices(services: MemberServices): MemberServices {
+  return JSON.parse(JSON.stringify(services), (_key, value) => typeof value === "string" ? printable(value) : value);
 }

@@ -3,7 +3,7 @@ import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { assert, type Entropy } from "../base/mod.ts";
 import type { BootId, NodeId } from "../cluster/mod.ts";
 import { id } from "../codec/mod.ts";
-import { HEADER_BYTES, headerOf, type Way } from "./header.ts";
+import { HEADER_BYTES, headerOf, readHeader, type Way } from "./header.ts";
 import { KEY_BYTES, KEY_ID_BYTES, MAC_BYTES, macOf, memberAdmission, type ServerKeys } from "./keys.ts";
 import {
   ANSWER_OVERHEAD_BYTES,
@@ -147,7 +147,7 @@ export class Handshakes {
 
   #readAnswer(noise: NoiseInitiator, theirKey: Uint8Array, answer: Uint8Array): HandshakeOutcome {
     const { keys, bootId } = this.#options;
-    const isKeyed = equalBytes(answer.subarray(0, HEADER_BYTES), headerOf(this.#way, "answer_to_new"));
+    const isKeyed = readHeader(this.#way, answer)?.form === "answer_to_new";
     const psk = isKeyed ? keys.cluster.handshake : NO_KEY;
     const read = noise.read(answer.subarray(ANSWER_START_BYTES), psk);
     const start = answer.subarray(0, ANSWER_START_BYTES);

@@ -1,4 +1,4 @@
-import { PROTOCOL_MAX, PROTOCOL_MIN, type ProtocolRange } from "./protocol.ts";
+import { FRAMING_VERSION, type ProtocolRange } from "./protocol.ts";
 
 /** Where a message travels. */
 export type Way = "datagram" | "stream";
@@ -46,7 +46,7 @@ const MAGIC: Readonly<Record<Way, readonly number[]>> = { datagram: [0x6b, 0x6e,
 
 /** The header of a message of ours. */
 export function headerOf(way: Way, form: Form): Uint8Array {
-  return Uint8Array.of(...MAGIC[way], PROTOCOL_MIN, PROTOCOL_MAX, FIRST_CODE + FORMS.indexOf(form));
+  return Uint8Array.of(...MAGIC[way], FRAMING_VERSION, FRAMING_VERSION, FIRST_CODE + FORMS.indexOf(form));
 }
 
 /** False as soon as the first bytes of a message cannot become a header. */

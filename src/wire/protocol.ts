@@ -1,21 +1,26 @@
-/** Least version of the wire protocol that this build speaks. Version 1 was knot 0.1, which let deletions go after a while. */
+/** Oldest cluster protocol that this build supports. Protocol 1 (knot 0.1) expired tombstones. */
 export const PROTOCOL_MIN = 2;
-/** Greatest version of the wire protocol that this build speaks; 255 at most, it has one byte. */
-export const PROTOCOL_MAX = 2;
+/** Newest cluster protocol that this build supports, announced in member metadata. */
+export const PROTOCOL_MAX = 3;
+/**
+ * Version in packet and handshake headers. Protocol 3 keeps the framing of protocol 2, and the header must not change:
+ * knot 0.2 compares the header of a handshake response byte for byte.
+ */
+export const FRAMING_VERSION = 2;
 
-/** A range of protocol versions, both ends included, each 1 … 255. */
+/** An inclusive range of protocol versions, each from 1 to 255. */
 export interface ProtocolRange {
   readonly protocolMin: number;
   readonly protocolMax: number;
 }
 
-/** True when both ranges have a version in common, so that the two can talk. */
+/** Checks whether the range in a peer's header includes this build's framing. */
 export function protocolsMeet({ protocolMin, protocolMax }: ProtocolRange): boolean {
-  return protocolMin <= PROTOCOL_MAX && protocolMax >= PROTOCOL_MIN;
+  return protocolMin <= FRAMING_VERSION && protocolMax >= FRAMING_VERSION;
 }
 
-/** One clause for a log line: what the other speaks and what we speak. */
+/** Describes a version mismatch for a log message. */
 export function describeOtherProtocol({ protocolMin, protocolMax }: ProtocolRange): string {
-  return `it speaks protocol ${protocolMin} to ${protocolMax}, this server ${PROTOCOL_MIN} to ${PROTOCOL_MAX}: ` +
-    "run versions of knot on both that are closer together";
+  return `the peer supports protocol ${protocolMin} to ${protocolMax}, this server ${PROTOCOL_MIN} to ${PROTOCOL_MAX}: ` +
+    "upgrade the older server";
 }
