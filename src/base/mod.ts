@@ -3,6 +3,7 @@
  * was meant, work in turns, and bytes for a short time. A closed list.
  */
 export { assert, AssertionError } from "./assert.ts";
+export { type BuildInfo, buildInfo } from "./build_info.ts";
 export { bytesText } from "./bytes_text.ts";
 export { check, type Checked, type FieldErrors, list, orLeftOut, orNull, textOfBytes } from "./check.ts";
 export { type CancelTimer, type Clock, systemClock } from "./clock.ts";

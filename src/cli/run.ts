@@ -1,30 +1,10 @@
 import { Command, CommanderError, Option } from "commander";
 import { logger, rateLimited, systemClock } from "../base/mod.ts";
-import { adminCommand } from "./admin.ts";
-import type { AdminSeats } from "./admin_seat.ts";
-import { clusterCommand } from "./cluster.ts";
-import { completionCommand } from "./completion.ts";
+import { type Backend, loadCommands } from "./commands.ts";
 import { CommandFailure, EXIT, ProgramEnded, readable } from "./failure.ts";
-import { genkeyCommand } from "./genkey.ts";
-import { helpCommand } from "./help.ts";
 import type { Io } from "./io.ts";
-import { pingCommand } from "./ping.ts";
-import { auditCommand } from "./records/audit.ts";
-import { recordCommands } from "./records/commands.ts";
-import { connectCommand } from "./records/connect.ts";
-import { eventsCommand } from "./records/events.ts";
-import { scaffoldCommand } from "./scaffold.ts";
-import { serverCommand, type ServerLife, type StartServer } from "./server.ts";
-import { addConfigOptions } from "./settings.ts";
-import { spacesCommand } from "./spaces/commands.ts";
-import { validateCommand } from "./validate.ts";
-import { VERSION, versionCommand } from "./version.ts";
-
-/** What commands need of the rest of the server; tests put in their own. */
-export interface Backend {
-  readonly startServer: StartServer;
-  readonly admin: AdminSeats;
-}
+import type { ServerLife } from "./server.ts";
+import { VERSION } from "./version.ts";
 
 /** A server carries on after an error that nobody caught, and says so, at most once in 10 s for each message. */
 const STRAY_ERRORS_LIMIT = { perKeyMs: 10_000, keysMax: 16, clock: systemClock };
@@ -38,13 +18,15 @@ const STRAY_ERRORS_LIMIT = { perKeyMs: 10_000, keysMax: 16, clock: systemClock }
  */
 export async function run(args: readonly string[], io: Io, backend: Backend): Promise<number> {
   const life: ServerLife = { exitCode: EXIT.done };
-  const program = programOf(io, backend, life);
+  const program = createProgram(io);
   const strayErrors = rateLimited(logger("server"), STRAY_ERRORS_LIMIT);
   const unsubscribe = io.onStrayError((error) => {
     if (life.running) strayErrors.error("Error that nobody caught", { error }, readable(error));
     else io.exitNow(reported(error, io));
   });
   try {
+    await loadCommands(args[0] ?? "help", { ...backend, io, life, program: () => program });
+    adopt(program);
     if (args.length === 0) program.outputHelp();
     else await program.parseAsync([...args], { from: "user" });
     return life.exitCode;
@@ -55,7 +37,7 @@ export async function run(args: readonly string[], io: Io, backend: Backend): Pr
   }
 }
 
-function programOf(io: Io, backend: Backend, life: ServerLife): Command {
+function createProgram(io: Io): Command {
   const program: Command = new Command("knot")
     .description("Servers that act as one, without a leader: people and templates are managed from any of them.")
     .version(VERSION, "-v, --version", "print the version")
@@ -76,9 +58,6 @@ function programOf(io: Io, backend: Backend, life: ServerLife): Command {
     io.stdout(`${VERSION}\n`);
     throw new CommanderError(EXIT.done, "commander.version", VERSION);
   });
-  addConfigOptions(program, ["log.level"]); // The original takes these in front of the command, too.
-  for (const command of commandsOf({ io, backend, life, program: () => program })) program.addCommand(command);
-  adopt(program);
   return program;
 }
 
@@ -102,33 +81,6 @@ function oneLine(text: string, command: string): string {
 
 /** Help is the same in every terminal and in tests. */
 const HELP_WIDTH = 110;
-
-interface CommandParts {
-  readonly io: Io;
-  readonly backend: Backend;
-  readonly life: ServerLife;
-  readonly program: () => Command;
-}
-
-function commandsOf({ io, backend: { startServer, admin }, life, program }: CommandParts): Command[] {
-  return [
-    serverCommand(io, startServer, life),
-    scaffoldCommand(io),
-    genkeyCommand(io),
-    validateCommand(io),
-    pingCommand(io),
-    clusterCommand(io, admin),
-    adminCommand(io, admin),
-    connectCommand(io),
-    ...recordCommands(io),
-    spacesCommand(io),
-    auditCommand(io),
-    eventsCommand(io),
-    completionCommand(io, program),
-    versionCommand(io),
-    helpCommand(program),
-  ];
-}
 
 /** Commands made elsewhere know nothing of the output and the exit rules of the program. `path`: how the parent is called. */
 function adopt(parent: Command, path = "knot"): void {

@@ -1,7 +1,8 @@
 import type { KnotConfig } from "../config/mod.ts";
 import type { AdminSeats } from "./admin_seat.ts";
 import type { Io } from "./io.ts";
-import { type Backend, run } from "./run.ts";
+import type { Backend } from "./commands.ts";
+import { run } from "./run.ts";
 import type { RunningServer } from "./server.ts";
 
 /** What a command left behind. */

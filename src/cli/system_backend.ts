@@ -1,6 +1,5 @@
 import { join } from "node:path";
-import { connectAdmin } from "../admin/mod.ts";
-import type { Backend } from "./run.ts";
+import type { Backend } from "./commands.ts";
 
 /** What the store makes in a data folder; a database without its first file is damaged, not missing. */
 const DATABASE_FILES = ["knot.db", "knot.db-wal"];
@@ -9,12 +8,11 @@ const DATABASE_FILES = ["knot.db", "knot.db-wal"];
 export function systemBackend(): Backend {
   return {
     async startServer(config, options) {
-      Deno.permissions.revokeSync({ name: "run" }); // Other commands open the user's editor; a server starts nothing.
       const app = await import("../app.ts");
       return await app.startServer(config, options);
     },
     admin: {
-      connect: connectAdmin,
+      connect: async (...args) => (await import("../admin/mod.ts")).connectAdmin(...args),
       hasData: async (dataDir) =>
         (await Promise.all(DATABASE_FILES.map((file) => exists(join(dataDir, file))))).includes(true),
       async openOffline(config) {

@@ -1,14 +1,25 @@
 import { Command } from "commander";
 import product from "../../deno.json" with { type: "json" };
+import { buildInfo } from "../base/mod.ts";
 import type { Io } from "./io.ts";
 
 /** The product's version, as in `deno.json`. */
 export const VERSION: string = product.version;
 
-/** `knot version`: the same as `--version`. */
+/** Creates `knot version`. */
 export function versionCommand(io: Io): Command {
   return new Command("version")
     .description("print the version")
-    .addHelpText("after", "\nExample:\n  knot version")
-    .action(() => io.stdout(`${VERSION}\n`));
+    .option("--verbose", "also print the commit, runtime and build form")
+    .addHelpText("after", "\nExamples:\n  knot version\n  knot version --verbose")
+    .action(({ verbose }: { verbose?: true }) => io.stdout(verbose ? describeBuild() : `${VERSION}\n`));
+}
+
+function describeBuild(): string {
+  const { form, commit = "unknown" } = buildInfo();
+  return `Version: ${VERSION}
+Commit:  ${commit}
+Runtime: Deno ${Deno.version.deno} (${Deno.build.target})
+Build:   ${form}
+`;
 }

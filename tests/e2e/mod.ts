@@ -12,6 +12,7 @@ export { freePorts } from "./free_ports.ts";
 export { type HttpAnswer, HttpConnection } from "./http_connection.ts";
 export { type Finished, knot, KnotProcess, knotWords } from "./knot_process.ts";
 export { ProgressWatch, Stalled } from "./progress_watch.ts";
+export { releaseBinary } from "./releases.ts";
 export {
   type Loaded,
   loadRecords,

@@ -51,12 +51,15 @@ export class Server {
   readonly url: string;
   /** Not signed in. */
   readonly api: ApiClient;
+  /** The executable for the next start; `undefined` is the version under test. Change it to upgrade the server. */
+  binary: string | undefined;
   readonly #progress: ProgressWatch;
   #process: KnotProcess | undefined;
 
   constructor(settings: ServerSettings, host = "127.0.0.1") {
     const { certificates, port, httpClient, progress = new ProgressWatch() } = settings;
     this.settings = settings;
+    this.binary = settings.binary;
     this.url = `${certificates === undefined ? "http" : "https"}://${host}:${port}`;
     this.#progress = progress;
     this.api = new ApiClient(this.url, { httpClient, progress });
@@ -84,15 +87,8 @@ export class Server {
   async spawn(flags: readonly string[] = [], { entry }: Pick<KnotOptions, "entry"> = {}): Promise<void> {
     await Deno.mkdir(this.settings.folder, { recursive: true });
     await Deno.writeTextFile(this.configFile, this.toml(), { mode: 0o600 }); // It has the key of the cluster.
-    const { binary, args = [], certificates } = this.settings;
-    // The executable made without Deno's site has an older runtime, which takes a private authority from here only.
-    const env: Record<string, string> = certificates === undefined ? {} : { DENO_CERT: certificates.caFile };
-    const isExecutable = (binary ?? Deno.env.get("KNOT_BINARY")) !== undefined;
-    this.#process = new KnotProcess(["server", "--config", this.configFile, ...args, ...flags], {
-      binary,
-      entry,
-      env: isExecutable ? env : {},
-    });
+    const args = ["server", "--config", this.configFile, ...this.settings.args ?? [], ...flags];
+    this.#process = new KnotProcess(args, { binary: this.binary, entry });
     this.#progress.follow(this.#process);
   }
 
@@ -151,6 +147,9 @@ export class Server {
       `zone = ${text(zone)}`,
       `hostname = ${text(hostname)}`,
       `data_dir = ${text(this.dataDir)}`,
+      // Never discover the user's engines. Tests that start their own pass --docker-host or --podman-host.
+      'docker.host = ""',
+      'podman.host = ""',
     ];
     if (cluster !== undefined) {
       const address = clusterAddress(port, cluster.clusterPort, cluster.transport);
