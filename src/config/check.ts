@@ -4,6 +4,7 @@ import type { ReadFile } from "./file_facts.ts";
 import { checkTls } from "./check_tls.ts";
 import { CLUSTER_KEY_LENGTH, type Key, type Values } from "./keys.ts";
 import { weakness } from "./weak_key.ts";
+import { sharesCookieDomain } from "./wildcard_domain.ts";
 
 /** What the checks between keys look at. */
 export interface Checked {
@@ -27,7 +28,7 @@ export interface Findings {
 
 /** Checks what involves more than one key, or the files that keys name. */
 export function checkTogether(checked: Checked): Findings {
-  const findings = [checkTls(checked), checkKeys(checked), checkUrl(checked)];
+  const findings = [checkTls(checked), checkKeys(checked), checkUrl(checked), checkWildcardDomain(checked)];
   const { values, invalid } = checked;
   if (!invalid.has("server.cluster.advertise_addr")) {
     const clustered = values["server.cluster.advertise_addr"] !== "";
@@ -45,6 +46,13 @@ function checkKeys({ values, name }: Checked): Findings {
     return why === undefined ? [] : [`${name(key)} is ${why}: use the output of "knot genkey"`];
   });
   return { problems: [], warnings };
+}
+
+function checkWildcardDomain({ values, name }: Checked): Findings {
+  const isShared = sharesCookieDomain(values["server.wildcard_domain"], values["server.url"]);
+  const warning = `${name("server.wildcard_domain")} shares a domain with server.url, so applications in spaces can ` +
+    'set cookies for every site in that domain: use a separate domain, such as "*.example-spaces.net"';
+  return { problems: [], warnings: isShared ? [warning] : [] };
 }
 
 function checkUrl({ values, name }: Checked): Findings {

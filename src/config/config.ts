@@ -4,6 +4,10 @@ export interface KnotConfig {
     /** `host:port` or `:port`; port 0 takes a free one. */
     readonly listen: string;
     readonly url: string;
+    /** Without the asterisk and with an optional port, such as `.spaces.example.net`; '' if not configured. */
+    readonly wildcardDomain: string;
+    /** Sources of code-server for images without it; '' disables a source. */
+    readonly codeServer: { readonly dir: string; readonly mirror: string };
     readonly zone: string;
     readonly hostname: string;
     /** '' or 32 characters: seals the reversible secrets. */

@@ -16,6 +16,9 @@ const ZONE_LENGTH_MAX = 64;
 export const DEFAULTS: Values = {
   "server.listen": ":3000",
   "server.url": "",
+  "server.wildcard_domain": "",
+  "server.code_server_dir": "",
+  "server.code_server_mirror": "https://mirror.example.org/conda-forge",
   "server.zone": "",
   "server.hostname": "",
   "server.encrypt": "",

@@ -9,6 +9,7 @@ import {
   withAsciiHost,
 } from "./address.ts";
 import { checkedText, choice, integer, label, list, path, toggle } from "./value.ts";
+import { normalizeWildcardDomain, wildcardDomainProblem } from "./wildcard_domain.ts";
 
 /** How one key is checked, and what it is called outside the file. */
 export interface KeyDefinition {
@@ -63,6 +64,30 @@ export const KEYS = {
     environment: "KNOT_URL",
     placeholder: "URL",
     help: "where people reach this server (default http://127.0.0.1:3000)",
+  },
+  "server.wildcard_domain": {
+    schema: checkedText(wildcardDomainProblem, normalizeWildcardDomain),
+    form: "text",
+    flag: "wildcard-domain",
+    environment: "KNOT_WILDCARD_DOMAIN",
+    placeholder: "*.DOMAIN",
+    help: "wildcard DNS name for web ports and the browser editor",
+  },
+  "server.code_server_dir": {
+    schema: path(),
+    form: "path",
+    flag: "code-server-dir",
+    environment: "KNOT_CODE_SERVER_DIR",
+    placeholder: "DIR",
+    help: "code-server installation for images without one (default: download on first use)",
+  },
+  "server.code_server_mirror": {
+    schema: checkedText((value) => value === "" ? undefined : urlProblem(value, ["http:", "https:"])),
+    form: "text",
+    flag: "code-server-mirror",
+    environment: "KNOT_CODE_SERVER_MIRROR",
+    placeholder: "URL",
+    help: "conda-forge mirror to download code-server from; empty disables the download",
   },
   "server.zone": {
     schema: label({ lengthMax: 64 }).refine((value) => !value.startsWith("!"), { error: 'not start with "!"' }),

@@ -156,6 +156,8 @@ function toConfig(values: Values): KnotConfig {
     server: {
       listen: values["server.listen"],
       url: values["server.url"],
+      wildcardDomain: values["server.wildcard_domain"].slice(1),
+      codeServer: { dir: values["server.code_server_dir"], mirror: values["server.code_server_mirror"] },
       zone: values["server.zone"],
       hostname: values["server.hostname"],
       encrypt: values["server.encrypt"],

@@ -294,7 +294,6 @@ output = { url = 'x' }
   assert.deepEqual(problemsOf(toml), []);
   assert.deepEqual(warningsOf(toml), [
     'knot.toml:2: "server.listen_agent" is not used by this server and ignored',
-    'knot.toml:3: "server.wildcard_domain" is not used by this server and ignored',
     'knot.toml:4: "server.location" is not used by this server and ignored: set "server.zone"',
     'knot.toml:5: "server.mysql" is not used by this server and ignored: records are kept in "server.data_dir"',
     'knot.toml:8: "server.badgerdb" is not used by this server and ignored: records are kept in "server.data_dir"',

@@ -70,7 +70,6 @@ const ORIGINAL_KEYS: ReadonlyMap<string, string> = new Map([
   ["server.tls.use_tls", 'TLS is on where "server.tls.cert_file" is set'],
   ["server.tunnel_domain", ""],
   ["server.tunnel_server", ""],
-  ["server.wildcard_domain", ""],
   ["shell", ""],
 ]);
 
@@ -91,7 +90,7 @@ export const ORIGINAL_FLAGS: readonly string[] = `
   nomad-addr nomad-dc nomad-region nomad-token origin-server origin-token package-path
   private-files-path public-files-path
   redis-db redis-enabled redis-hosts redis-key-prefix redis-master-name redis-password
-  template-path terminal-webgl tunnel-domain tunnel-server use-tls wildcard-domain
+  template-path terminal-webgl tunnel-domain tunnel-server use-tls
 `.trim().split(/\s+/);
 
 /** True for a key or section of the original that this server passes over. */

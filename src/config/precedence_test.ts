@@ -16,6 +16,8 @@ Deno.test("loadConfig() without any source is one server on port 3000 with its d
     server: {
       listen: ":3000",
       url: "http://127.0.0.1:3000",
+      wildcardDomain: "",
+      codeServer: { dir: "", mirror: "https://mirror.example.org/conda-forge" },
       zone: "box",
       hostname: "box",
       encrypt: "",

@@ -1,5 +1,6 @@
 import type { Context } from "hono";
 import { deleteCookie, getCookie, setCookie } from "hono/cookie";
+import { cookieName } from "../web/mod.ts";
 
 /** Carries one sentence over the redirect that follows a write. */
 const FLASH_COOKIE = "__KNOT_FLASH";
@@ -33,8 +34,10 @@ export function setFlash(
 ): void {
   const below = detail === "" ? "" : `${DETAIL_MARK}${detail}`;
   const sentence = text.replaceAll(DETAIL_MARK, " ").slice(0, FLASH_CHARACTERS_MAX - below.length - 1);
-  setCookie(c, FLASH_COOKIE, `${problem ? PROBLEM_MARK : ""}${sentence}${below}`, {
+  const name = cookieName(c, FLASH_COOKIE);
+  setCookie(c, name, `${problem ? PROBLEM_MARK : ""}${sentence}${below}`, {
     path: "/",
+    secure: name !== FLASH_COOKIE,
     httpOnly: true,
     sameSite: "Lax",
     maxAge: FLASH_MAX_AGE_S,
@@ -43,9 +46,10 @@ export function setFlash(
 
 /** Takes the sentence that the last write left, if any. Callers show it as text, never as markup. */
 export function takeFlash(c: Context): Flash | undefined {
-  const value = getCookie(c, FLASH_COOKIE)?.slice(0, FLASH_CHARACTERS_MAX);
+  const name = cookieName(c, FLASH_COOKIE);
+  const value = getCookie(c, name)?.slice(0, FLASH_CHARACTERS_MAX);
   if (value === undefined) return undefined;
-  deleteCookie(c, FLASH_COOKIE, { path: "/" });
+  deleteCookie(c, name, { path: "/", secure: name !== FLASH_COOKIE });
   const problem = value.startsWith(PROBLEM_MARK);
   const [text, detail] = (problem ? value.slice(PROBLEM_MARK.length) : value).split(DETAIL_MARK, 2);
   return { text, detail, problem };

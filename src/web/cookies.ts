@@ -1,19 +1,39 @@
 import type { Context } from "hono";
 import { deleteCookie, getCookie, setCookie } from "hono/cookie";
 
-/** The original's name, by which its clients know it. */
+/** The session cookie's name in upstream knot, which its clients expect. */
 export const SESSION_COOKIE = "__KNOT_WEBUI_SESSION";
-/** Says in which accounts this browser has signed in before. It lets nobody in. */
+/** Lists the accounts this browser has signed in to before. It grants no access. */
 const BROWSER_COOKIE = "__KNOT_BROWSER";
-/** A year; browsers keep none for longer than 400 days. */
+/** One year; browsers cap cookie lifetimes at 400 days. */
 const BROWSER_COOKIE_MAX_AGE_S = 365 * 86_400;
+const HOST_PREFIX = "__Host-";
 
-/** The session's secret, or undefined. */
-export function sessionCookie(c: Context): string | undefined {
-  return getCookie(c, SESSION_COOKIE) || undefined;
+/**
+ * Returns the name that a cookie has for this request. Pages served by spaces can set cookies for a parent domain, but
+ * not with the `__Host-` prefix, so browsers get the prefixed name on HTTPS. Other clients keep the plain name.
+ */
+export function cookieName(c: Context, name: string): string {
+  return c.env?.hostCookies === true && isBrowser(c) ? HOST_PREFIX + name : name;
 }
 
-/** The session's secret as the original's client sends it: in a header with the cookie's name. No page of another site can do that. */
+/** Browsers send Fetch Metadata with every HTTPS request except WebSocket upgrades. Scripts cannot remove either sign. */
+function isBrowser({ req }: Context): boolean {
+  return req.header("Sec-Fetch-Site") !== undefined ||
+    (req.header("Origin") !== undefined && req.header("User-Agent")?.startsWith("Mozilla/") === true);
+}
+
+function readCookie(c: Context, name: string): string | undefined {
+  const prefixed = c.env?.hostCookies === true ? getCookie(c, HOST_PREFIX + name) : undefined;
+  return prefixed ?? getCookie(c, cookieName(c, name));
+}
+
+/** Returns the session token from the request's cookie. */
+export function sessionCookie(c: Context): string | undefined {
+  return readCookie(c, SESSION_COOKIE) || undefined;
+}
+
+/** Returns the session token as upstream's client sends it, in a header that a cross-site page cannot set. */
 export function sessionHeader(c: Context): string | undefined {
   return c.req.header(SESSION_COOKIE);
 }
@@ -23,32 +43,31 @@ export function setSessionCookie(
   c: Context,
   { token, maxAgeSeconds, publicUrl }: { token: string; maxAgeSeconds: number; publicUrl: string },
 ): void {
-  setCookie(c, SESSION_COOKIE, token, { ...optionsOf(c, publicUrl), maxAge: maxAgeSeconds });
+  setCookie(c, cookieName(c, SESSION_COOKIE), token, { ...optionsOf(c, publicUrl), maxAge: maxAgeSeconds });
 }
 
-/** Takes the session cookie away. */
+/** Deletes the session cookie. */
 export function clearSessionCookie(c: Context, publicUrl: string): void {
-  deleteCookie(c, SESSION_COOKIE, optionsOf(c, publicUrl));
+  deleteCookie(c, cookieName(c, SESSION_COOKIE), optionsOf(c, publicUrl));
 }
 
-/** What {@link setBrowserCookie} gave this browser; "" for none. */
+/** Returns the value stored by {@link setBrowserCookie}, or "". */
 export function browserCookie(c: Context): string {
-  return getCookie(c, BROWSER_COOKIE) ?? "";
+  return readCookie(c, BROWSER_COOKIE) ?? "";
 }
 
-/** Remembers in the browser that its user has signed in here. */
+/** Records in the browser that its user has signed in here. */
 export function setBrowserCookie(c: Context, { value, publicUrl }: { value: string; publicUrl: string }): void {
-  setCookie(c, BROWSER_COOKIE, value, { ...optionsOf(c, publicUrl), maxAge: BROWSER_COOKIE_MAX_AGE_S });
+  setCookie(c, cookieName(c, BROWSER_COOKIE), value, { ...optionsOf(c, publicUrl), maxAge: BROWSER_COOKIE_MAX_AGE_S });
 }
 
-/** Scripts cannot read our cookies, other sites' requests do not carry them, and they stay on https where we are. */
 function optionsOf(c: Context, publicUrl: string) {
-  return { path: "/", httpOnly: true, sameSite: "Lax", secure: cameByHttps(c, publicUrl) } as const;
+  return { path: "/", httpOnly: true, sameSite: "Lax", secure: isHttps(c.req.raw, publicUrl) } as const;
 }
 
-/** Also behind a proxy that ends TLS: then the host is that of `server.url`. */
-function cameByHttps(c: Context, publicUrl: string): boolean {
-  if (new URL(c.req.url).protocol === "https:") return true;
+/** Reports whether the client used HTTPS, either directly or through a TLS-terminating proxy at `publicUrl`. */
+export function isHttps(request: Request, publicUrl: string): boolean {
+  if (request.url.startsWith("https:")) return true;
   const url = URL.parse(publicUrl);
-  return url?.protocol === "https:" && c.req.header("Host") === url.host;
+  return url?.protocol === "https:" && request.headers.get("Host") === url.host;
 }

@@ -4,6 +4,8 @@ export { readParts, readWhole, WHOLE_BYTES_MAX } from "./body_bytes.ts";
 export { callerOf } from "./caller.ts";
 export {
   clearSessionCookie,
+  cookieName,
+  isHttps,
   SESSION_COOKIE,
   sessionCookie,
   sessionHeader,
@@ -11,4 +13,4 @@ export {
   setSessionCookie,
 } from "./cookies.ts";
 export { isCrossSite } from "./cross_site.ts";
-export { serveWeb, type WebOptions, type WebServer } from "./server.ts";
+export { serveWeb, type VirtualHosts, type WebOptions, type WebServer } from "./server.ts";

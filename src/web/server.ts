@@ -22,11 +22,19 @@ export interface WebOptions {
   readonly log: Logger;
 }
 
+/** Host names that share the listener with knot but serve untrusted content. */
+export interface VirtualHosts {
+  /** Responds to a request for one of these hosts; returns undefined for any other host. */
+  handle(request: Request, clientIp: string): Response | Promise<Response> | undefined;
+  /** Whether these hosts could plant cookies for the request's host, which must then use `__Host-` cookies. */
+  needsHostCookies(request: Request): boolean;
+}
+
 /** The web server. It has its port from the first moment, so that a port in use is known before anything else is told. */
 export interface WebServer {
   readonly port: number;
-  /** Answers with `app` from now on. */
-  serve(app: Hono): void;
+  /** Routes requests to `app` from now on, except those that `virtualHosts` handles. */
+  serve(app: Hono, virtualHosts?: VirtualHosts): void;
   /**
    * Takes up certificate and key as their files are now; false where they are the same, or there are none.
    *
@@ -60,10 +68,14 @@ export function serveWeb(first: Hono, { listen, host, port, tls, trustedProxies,
   const readTls = () => tls && { cert: readText(tls.certFile), key: readText(tls.keyFile) };
   let pair = readTls();
   let app = first;
+  let virtualHosts: VirtualHosts | undefined;
   const answer: Deno.ServeHandler<Deno.NetAddr> = (request, { remoteAddr }) => {
     const entered = door.enter(request, remoteAddr.hostname);
     if (typeof entered !== "string") return entered;
-    return app.fetch(request, { remoteAddr: { ...remoteAddr, hostname: entered } });
+    return virtualHosts?.handle(request, entered) ?? app.fetch(request, {
+      remoteAddr: { ...remoteAddr, hostname: entered },
+      hostCookies: virtualHosts?.needsHostCookies(request),
+    });
   };
   const listenOn = (hostname: string, port: number) => new Listener({ hostname, port, tls: pair, answer, clock, log });
   let listeners: readonly Listener[];
@@ -79,7 +91,8 @@ export function serveWeb(first: Hono, { listen, host, port, tls, trustedProxies,
   }
   return {
     port: listeners[0].port,
-    serve(ready) {
+    serve(ready, hosts) {
+      virtualHosts = hosts;
       app = ready;
     },
     renewCertificate() {
