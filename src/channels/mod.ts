@@ -1,0 +1,12 @@
+/**
+ * Byte streams with backpressure, and a multiplexer that carries many of them over one.
+ *
+ * The in-container agent imports this module, so it depends on no other module and on no npm package.
+ *
+ * @module
+ */
+export { fromConn, fromWebStreams, streamPair, toReadableStream } from "./adapters.ts";
+export { type ByteStream, chunksOf, closeStream, pipe, StreamError, writeAll } from "./byte_stream.ts";
+export { fromDuplex, toDuplex } from "./duplex.ts";
+export { type Endpoint, EndpointStream } from "./endpoint_stream.ts";
+export { type IncomingChannel, Multiplexer, type MultiplexerOptions, type OpenedChannel } from "./multiplexer.ts";

@@ -1,0 +1,225 @@
+/** Many channels over one byte stream. `frame.ts` defines the wire format. */
+
+import { type ByteStream, StreamError } from "./byte_stream.ts";
+import { Channel, type ChannelHost, REASON_LENGTH_MAX } from "./channel.ts";
+import { type Frame, FrameDecoder, FrameType, jsonFrame, jsonPayload, protocolError } from "./frame.ts";
+import { FrameWriter } from "./frame_writer.ts";
+
+const DEFAULT_MAX_CHANNELS = 1024;
+/** The total by which the windows of one multiplexer may grow beyond their initial size. */
+const WINDOW_POOL_BYTES = 32 * 1024 * 1024;
+/** Pings sent back to back at the start. The first round trips include the peer's startup. */
+const INITIAL_PINGS = 4;
+/** Keepalive intervals without any input after which the peer counts as gone. */
+const SILENT_INTERVALS_MAX = 4;
+const CHANNEL_ID_MAX = 0xffff_ffff;
+
+/** A channel that the peer has accepted. */
+export interface OpenedChannel {
+  readonly stream: ByteStream;
+  /** The unvalidated JSON value that the peer passed to `accept`. */
+  readonly response: unknown;
+}
+
+/** The peer's request for a channel. */
+export interface IncomingChannel {
+  /** The unvalidated JSON value that the peer passed to `open`. */
+  readonly request: unknown;
+  /** Resolves when the channel is released, which includes cancellation before it was accepted. */
+  readonly closed: Promise<StreamError | undefined>;
+  accept(response?: unknown): ByteStream;
+}
+
+/** The options of a {@link Multiplexer}. */
+export interface MultiplexerOptions {
+  /** The two ends need different roles. Both can open channels. */
+  readonly role: "client" | "server";
+  /** Handles a request. Throwing rejects the channel, or resets it once accepted. By default all are rejected. */
+  readonly onChannel?: (incoming: IncomingChannel) => void | Promise<void>;
+  /** The limit on concurrent channels. */
+  readonly maxChannels?: number;
+  /** Pings at this interval, and closes the multiplexer after four intervals of silence. Off by default. */
+  readonly keepaliveMs?: number;
+}
+
+/**
+ * A multiplexer with credit-based flow control per channel, so a stalled reader blocks only its own channel.
+ * The peer is untrusted: any protocol violation closes the multiplexer.
+ *
+ * @example
+ * new Multiplexer(b, { role: "server", onChannel: (incoming) => serve(incoming.request, incoming.accept()) });
+ * const { stream } = await new Multiplexer(a, { role: "client" }).open({ port: 3000 });
+ */
+export class Multiplexer {
+  readonly #stream: ByteStream;
+  readonly #options: MultiplexerOptions;
+  readonly #writer: FrameWriter;
+  readonly #host: ChannelHost;
+  readonly #channels = new Map<number, Channel>();
+  readonly #opening = new Map<number, PromiseWithResolvers<unknown>>();
+  readonly #closed = Promise.withResolvers<StreamError>();
+  /** Resolves with the reason once the multiplexer is closed. Never rejects. */
+  readonly closed: Promise<StreamError> = this.#closed.promise;
+  readonly #keepalive: ReturnType<typeof setInterval> | undefined;
+  #nextId: number;
+  #lastPeerId = 0;
+  #pingSentMs: number | undefined;
+  #pongs = 0;
+  #silentIntervals = 0;
+  #reason: StreamError | undefined;
+
+  constructor(stream: ByteStream, options: MultiplexerOptions) {
+    this.#stream = stream;
+    this.#options = options;
+    this.#nextId = options.role === "client" ? 1 : 2;
+    this.#writer = new FrameWriter(stream, (error) => this.close(error));
+    this.#host = {
+      windows: { availableBytes: WINDOW_POOL_BYTES, roundTripMs: undefined },
+      send: (frame) => this.#writer.send(frame),
+      schedule: (channel) => this.#writer.schedule(channel),
+      release: ({ id }, reason) => {
+        this.#channels.delete(id);
+        this.#opening.get(id)?.reject(reason);
+      },
+    };
+    if (options.keepaliveMs) this.#keepalive = setInterval(() => this.#checkPeer(), options.keepaliveMs);
+    this.#ping();
+    this.#readFrames().catch((error) => this.close(error));
+  }
+
+  /** The number of open channels. */
+  get channelCount(): number {
+    return this.#channels.size;
+  }
+
+  /**
+   * Opens a channel and waits until the peer accepts it. `signal` cancels only this wait.
+   *
+   * @throws {StreamError} with the code and message of the peer's rejection.
+   */
+  async open(request: unknown, { signal }: { readonly signal?: AbortSignal } = {}): Promise<OpenedChannel> {
+    if (this.#nextId > CHANNEL_ID_MAX) this.close(new StreamError("limit", "The connection ran out of channel IDs"));
+    if (this.#reason) throw this.#reason;
+    if (signal?.aborted) throw StreamError.from(signal.reason);
+    this.#checkLimit(this.#channels.size + 1);
+    const frame = jsonFrame(FrameType.open, this.#nextId, request);
+    const channel = this.#addChannel(this.#nextId);
+    this.#nextId += 2;
+    const accepted = Promise.withResolvers<unknown>();
+    this.#opening.set(channel.id, accepted);
+    const cancel = (): void => channel.reset(signal?.reason);
+    signal?.addEventListener("abort", cancel);
+    this.#writer.send(frame);
+    try {
+      return { stream: channel, response: await accepted.promise };
+    } finally {
+      this.#opening.delete(channel.id);
+      signal?.removeEventListener("abort", cancel);
+    }
+  }
+
+  /** Waits until queued frames have been written to the underlying stream. Call it before an orderly `close`. */
+  flushed(): Promise<void> {
+    return this.#writer.flushed();
+  }
+
+  /** Resets all channels and the underlying stream. Idempotent. */
+  close(reason?: unknown): void {
+    if (this.#reason) return;
+    const error = StreamError.from(reason);
+    // Even if the connection ended in an orderly way, its open channels did not.
+    const isOrderly = reason === undefined || error.code === "closed";
+    this.#reason = isOrderly ? new StreamError("disconnected", "The connection was closed") : error;
+    clearInterval(this.#keepalive);
+    this.#closed.resolve(this.#reason);
+    for (const channel of this.#channels.values()) channel.release(this.#reason);
+    this.#stream.reset(this.#reason);
+  }
+
+  async #readFrames(): Promise<void> {
+    const decoder = new FrameDecoder((frame) => this.#onFrame(frame));
+    for (let chunk = await this.#stream.read(); chunk !== undefined; chunk = await this.#stream.read()) {
+      this.#silentIntervals = 0;
+      decoder.push(chunk);
+    }
+    this.close();
+  }
+
+  #onFrame(frame: Frame): void {
+    if (this.#reason) return;
+    // Frames for an unknown channel crossed our reset on the wire, and are dropped.
+    const channel = this.#channels.get(frame.channelId);
+    switch (frame.type) {
+      case FrameType.data:
+        return frame.payload && channel?.onData(frame.payload);
+      case FrameType.credit:
+        return channel?.onCredit(frame.value);
+      case FrameType.end:
+        return channel?.onEnd();
+      case FrameType.reset:
+        return channel?.release(parseReason(jsonPayload(frame)));
+      case FrameType.open:
+        return this.#onOpen(frame.channelId, jsonPayload(frame));
+      case FrameType.accept:
+        return this.#opening.get(frame.channelId)?.resolve(jsonPayload(frame));
+      case FrameType.ping:
+        return this.#writer.send({ type: FrameType.pong, channelId: 0, value: 0 });
+      case FrameType.pong:
+        return this.#onPong();
+    }
+  }
+
+  #onOpen(id: number, request: unknown): void {
+    if (id <= this.#lastPeerId || id % 2 === this.#nextId % 2) throw protocolError(`invalid channel ID ${id}`);
+    this.#lastPeerId = id;
+    const channel = this.#addChannel(id);
+    const accept = (response?: unknown): ByteStream => {
+      this.#writer.send(jsonFrame(FrameType.accept, id, response));
+      return channel;
+    };
+    try {
+      this.#checkLimit(this.#channels.size);
+      if (!this.#options.onChannel) throw new StreamError("unsupported", "The peer accepts no channels");
+      Promise.resolve(this.#options.onChannel({ request, accept, closed: channel.closed }))
+        .catch((error) => channel.reset(error));
+    } catch (error) {
+      channel.reset(error);
+    }
+  }
+
+  #addChannel(id: number): Channel {
+    const channel = new Channel(id, this.#host);
+    this.#channels.set(id, channel);
+    return channel;
+  }
+
+  #checkLimit(count: number): void {
+    const limit = this.#options.maxChannels ?? DEFAULT_MAX_CHANNELS;
+    if (count > limit) throw new StreamError("limit", `The limit of ${limit} concurrent channels is reached`);
+  }
+
+  #ping(): void {
+    if (this.#pingSentMs !== undefined) return;
+    this.#pingSentMs = performance.now();
+    this.#writer.send({ type: FrameType.ping, channelId: 0, value: 0 });
+  }
+
+  #onPong(): void {
+    if (this.#pingSentMs === undefined) return;
+    const { windows } = this.#host;
+    windows.roundTripMs = Math.min(windows.roundTripMs ?? Infinity, performance.now() - this.#pingSentMs);
+    this.#pingSentMs = undefined;
+    if (++this.#pongs < INITIAL_PINGS) this.#ping();
+  }
+
+  #checkPeer(): void {
+    if (++this.#silentIntervals <= SILENT_INTERVALS_MAX) this.#ping();
+    else this.close(new StreamError("disconnected", "The peer stopped responding"));
+  }
+}
+
+function parseReason(body: unknown): StreamError {
+  const { code, message } = Object(body);
+  if (typeof code !== "string" || typeof message !== "string") throw protocolError("a reset without a reason");
+  return new StreamError(code.slice(0, REASON_LENGTH_MAX), message.slice(0, REASON_LENGTH_MAX));
+}
