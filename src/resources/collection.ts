@@ -164,7 +164,8 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const known = Object.fromEntries([...sets].map((name) => [name, textsIn(read[name]) ?? record.sets[name] ?? []]));
     const given = definedIn(changesIn(checked.value, read, sets));
-    const change: Change = { task: "update", principal, id: record.id, record, given, sets: known };
+    const sent = isFields(input) ? Object.keys(input) : [];
+    const change: Change = { task: "update", principal, id: record.id, record, given, sent, sets: known };
     const stored = await this.#stored(change);
     if (isRefusal(stored)) return stored;
     const edit = {

@@ -139,6 +139,8 @@ export interface Change<Given extends object = Values> {
   readonly record: RecordView | undefined;
   /** What is given and legal, and differs from what its author had read. */
   readonly given: Partial<Given>;
+  /** Names of all fields that an update sent, including unchanged ones. */
+  readonly sent?: readonly string[];
   /** The sets as the author had read them. */
   readonly sets: Readonly<Record<string, readonly string[]>>;
 }

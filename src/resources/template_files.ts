@@ -33,6 +33,7 @@ const ORDER = [
   "zones",
   "max_uptime",
   "max_uptime_unit",
+  "idle_timeout_minutes",
   "schedule_enabled",
   "schedule",
   "auto_start",
@@ -46,6 +47,10 @@ const ORDER = [
   "health_check_auto_restart",
   "disable_user_activity",
   "ports",
+  "max_port_visibility",
+  "setup_timeout_seconds",
+  "on_create_script",
+  "on_start_script",
   "job",
   "volumes",
 ] as const;
@@ -94,7 +99,9 @@ export class TemplateFiles {
     const source: Readonly<Record<string, unknown>> = {
       ...template,
       groups,
-      features,
+      // Written even if false, because a template that omits it allows commands.
+      features: { ...features, with_run_command: template.with_run_command },
+      max_port_visibility: template.max_port_visibility === "private" ? undefined : template.max_port_visibility,
       schedule: template.schedule.some((day) => day.enabled) ? template.schedule : undefined,
     };
     const kept = ORDER.filter((name) => ALWAYS.has(name) || !isEmpty(source[name])).map((name) => [name, source[name]]);

@@ -96,7 +96,7 @@ export class Builder {
     }
     signal.throwIfAborted();
     const labels = { [LABELS.space]: space.space_id, [LABELS.server]: nodeId };
-    const names = new Map(job.volumes.map((name) => [name, space.volume_data[name]?.id ?? name]));
+    const names = new Map(job.volumes.map(({ name }) => [name, space.volume_data[name]?.id ?? name]));
     await volumes.remember(space, engine.name, Object.fromEntries(names));
     for (const name of names.values()) await engine.createVolume({ name, labels });
     await makeRoom();

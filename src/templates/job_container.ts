@@ -1,4 +1,4 @@
-import type { ContainerSpec, Mount, PublishedPort, RegistryLogin } from "../containers/mod.ts";
+import type { JobContainer, Mount, PublishedPort, RegistryLogin } from "./container_spec.ts";
 import { bytesOf, PULLS } from "./container_fields.ts";
 import type { JobFields } from "./job_fields.ts";
 import { ANY, IMAGE_PART, NONE, NUMBER, PATH_SEGMENT, WORD } from "./value_rules.ts";
@@ -14,8 +14,8 @@ export interface JobOwner {
 }
 
 /** What a job says of its container, and of the pull of its image. */
-export interface JobContainer {
-  readonly container: Omit<ContainerSpec, "labels">;
+export interface Job {
+  readonly container: JobContainer;
   readonly pull: (typeof PULLS)[number];
   readonly login?: RegistryLogin;
 }
@@ -26,7 +26,7 @@ const CONTAINER_NAME_CHARACTERS_MAX = 128;
 const AUDIT = "CAP_AUDIT_WRITE";
 
 /** The container of a job. Use it only if `job` has no problems afterwards, and its fields have passed their check. */
-export function jobContainer(job: JobFields, owner: JobOwner): JobContainer {
+export function jobContainer(job: JobFields, owner: JobOwner): Job {
   const pull = job.text("pull", ANY), login = job.inside("auth");
   const [username, password] = [login.text("username", ANY), login.text("password", ANY)];
   return {
@@ -99,7 +99,7 @@ function portsOf(job: JobFields): PublishedPort[] {
   }));
 }
 
-function capabilitiesOf(job: JobFields): Pick<ContainerSpec, "capAdd" | "capDrop"> {
+function capabilitiesOf(job: JobFields): Pick<JobContainer, "capAdd" | "capDrop"> {
   const [capAdd, capDrop] = [job.texts("cap_add", NONE), job.texts("cap_drop", NONE)];
   const isSettled = [...capAdd, ...capDrop].some((name) => name === AUDIT || name === "ALL");
   return { capAdd: isSettled ? capAdd : [...capAdd, AUDIT], capDrop };

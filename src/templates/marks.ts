@@ -61,6 +61,11 @@ export class Marks {
     return text.replace(this.#pattern, (_, index) => `\${{ ${this.#values[Number(index)].name} }}`);
   }
 
+  /** Replaces each placeholder with a form of its value that survives renames. */
+  identity(text: string): string {
+    return text.replace(this.#pattern, (_, index) => this.#values[index].identity ?? this.#values[index].text);
+  }
+
   #written(index: string, hadEscapes: boolean): string {
     const { text, escapes } = this.#values[Number(index)];
     return escaped(text, hadEscapes ? escapes - 1 : escapes);

@@ -15,3 +15,6 @@ export { STARTER_TEMPLATES } from "./starters.ts";
 export { YamlReader } from "./yaml_reader.ts";
 export { fitted } from "./yaml_text.ts";
 export { claimedZones, zoneAllowed } from "./zones.ts";
+export type { ContainerOptions, JobContainer, Mount, PublishedPort, RegistryLogin } from "./container_spec.ts";
+export type { JobVolume, VolumeOwner } from "./volume_identity.ts";
+export { type RenderedText, renderText } from "./render_job.ts";

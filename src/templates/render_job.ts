@@ -1,8 +1,11 @@
 import type { SpecificationIssue } from "./specification.ts";
+import { renderTemplate } from "./language/render.ts";
+import { Marks } from "./marks.ts";
 import { Names, Text, type Value } from "./language/value.ts";
-import { type JobContainer, jobContainer } from "./job_container.ts";
+import { type Job, jobContainer } from "./job_container.ts";
 import { JobFields } from "./job_fields.ts";
 import { type MarkedText, readMarked } from "./marked_text.ts";
+import { identityToken, type JobVolume, volumeOwner } from "./volume_identity.ts";
 import type { YamlReader } from "./yaml_reader.ts";
 
 /** More are not told at once: each is looked for in the template. */
@@ -36,10 +39,10 @@ export interface JobValues {
 
 /** What a space is made of, or why it cannot be made. */
 export type RenderedJob =
-  | JobContainer & {
+  | Job & {
     readonly kind: "ready";
     /** Names of the volumes that belong to the space, and are to be made where they are missing. */
-    readonly volumes: readonly string[];
+    readonly volumes: readonly JobVolume[];
   }
   | { readonly kind: "broken"; readonly problems: readonly SpecificationIssue[] };
 
@@ -71,7 +74,12 @@ export async function renderJob(
   });
   const ownIds = [values.space.id, values.user.id, values.template.id];
   const problems = [...issuesOf(job, fields.problems), ...issuesOf(volumes, foreignProblems(named, ownIds))];
-  return problems.length > 0 ? { kind: "broken", problems } : { kind: "ready", ...container, volumes: [...names] };
+  if (problems.length > 0) return { kind: "broken", problems };
+  const identify = ({ name, marked }: NamedVolume) => {
+    const key = volumes.marks.identity(marked);
+    return { name, key, owner: volumeOwner(key) };
+  };
+  return { kind: "ready", ...container, volumes: named.map(identify) };
 }
 
 /** In the order of the text. What is said of a value says more than what the check says of the same place. */
@@ -108,10 +116,49 @@ function namesOf({ custom, ...groups }: JobValues): Names {
   const group = (name: string, values: Readonly<Record<string, string | boolean>>, isOpen = false) => {
     const entries = Object.entries(values).map(([key, value]): [string, Value] => [
       key,
-      typeof value === "boolean" ? value : new Text([{ text: value, name: `.${name}.${key}`, escapes: 0 }]),
+      typeof value === "boolean" ? value : new Text([{
+        text: value,
+        name: `.${name}.${key}`,
+        escapes: 0,
+        identity: identityToken(`${name}.${key}`, groups.template.id),
+      }]),
     ]);
     return new Names(new Map(entries), isOpen);
   };
   const known = Object.entries(groups).map(([name, values]): [string, Value] => [name, group(name, values)]);
   return new Names(new Map([...known, ["custom", group("custom", custom, true)]]));
+}
+
+/** A template text in which unguessable alphanumeric placeholders stand for all values, or the errors that prevent it. */
+export type RenderedText =
+  | {
+    readonly kind: "rendered";
+    readonly text: string;
+    /** Replaces the placeholders in a parsed string with their values. */
+    substitute(parsed: string): string;
+    /** Lists the values that `substitute` inserts, with the offsets of their placeholders. */
+    valuesIn(parsed: string): ReadonlyArray<{ readonly name: string; readonly text: string; readonly at: number }>;
+    /** Replaces placeholders with `${{ .name }}`, for messages, which must not reveal values. */
+    redact(parsed: string): string;
+    /** Identifies the volume that a parsed string names. */
+    volume(parsed: string): JobVolume;
+  }
+  | { readonly kind: "broken"; readonly problems: readonly SpecificationIssue[] };
+
+/** Renders a text that the caller parses, such as Nomad HCL. Parse it first, then substitute, so values stay data. */
+export function renderText(field: "job" | "volumes", template: string, values: JobValues): RenderedText {
+  const marks = new Marks();
+  const rendered = renderTemplate(template, { values: namesOf(values), typed: (value) => marks.for(value) });
+  if (rendered.kind === "broken") {
+    return { kind: "broken", problems: rendered.mistakes.map((error) => ({ field, ...error })) };
+  }
+  const substitute = (text: string) => marks.filled({ text, hadEscapes: true });
+  return {
+    kind: "rendered",
+    text: rendered.text,
+    substitute,
+    valuesIn: (text) => marks.in({ text, hadEscapes: true }),
+    redact: (text) => marks.shown(text),
+    volume: (text) => ({ name: substitute(text), key: marks.identity(text), owner: volumeOwner(marks.identity(text)) }),
+  };
 }

@@ -71,7 +71,11 @@ pull: always
     kind: "ready",
     pull: "always",
     login: { username: "pull", password: "pa:ss\n\"word'" },
-    volumes: ["0193a-7b1c-home", "build-cache"],
+    volumes: [{ name: "0193a-7b1c-home", key: "{space.id}-home", owner: "space" }, {
+      name: "build-cache",
+      key: "build-cache",
+      owner: "everybody",
+    }],
     container: {
       name: "ana-web",
       image: "registry.example.com/dev/web:2026.1",

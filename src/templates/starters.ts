@@ -7,6 +7,9 @@ export interface StarterTemplate {
   readonly volumes: string;
   readonly ports: ReadonlyArray<{ readonly name: string; readonly port: number; readonly protocol: string }>;
   readonly with_terminal: boolean;
+  readonly with_ssh: boolean;
+  readonly with_code_server: boolean;
+  readonly with_run_command: boolean;
 }
 
 /** `sleep` alone would ignore the request to stop, as any first process does without a handler, and be killed after 10 s. */
@@ -25,6 +28,8 @@ memory: ${memory}
 `;
 }
 
+const ACCESS = { with_terminal: true, with_ssh: true, with_code_server: true, with_run_command: true };
+
 const HOME = `volumes:
   \${{ .space.id }}-home:
 `;
@@ -38,7 +43,7 @@ export const STARTER_TEMPLATES: readonly StarterTemplate[] = [
     job: jobOf({ image: "debian:13", memory: "2G" }),
     volumes: HOME,
     ports: [],
-    with_terminal: true,
+    ...ACCESS,
   },
   {
     name: "Node.js",
@@ -47,6 +52,6 @@ export const STARTER_TEMPLATES: readonly StarterTemplate[] = [
     job: jobOf({ image: "node:24", memory: "4G" }),
     volumes: HOME,
     ports: [{ name: "Web", port: 3000, protocol: "http" }],
-    with_terminal: true,
+    ...ACCESS,
   },
 ];

@@ -16,7 +16,7 @@ Deno.test("starter templates can be saved, and give containers with a home of th
     assert.deepEqual(await specificationIssues(template, { yaml, userId: "ana" }), [], template.name);
     const rendered = await renderJob(template, JOB_VALUES, yaml);
     assert.ok(rendered.kind === "ready", template.name);
-    assert.deepEqual(rendered.volumes, [`${JOB_VALUES.space.id}-home`]);
-    assert.deepEqual(rendered.container.mounts.map(({ source }) => source), rendered.volumes);
+    assert.deepEqual(rendered.volumes.map(({ owner }) => owner), ["space"]);
+    assert.deepEqual(rendered.container.mounts.map(({ source }) => source), [`${JOB_VALUES.space.id}-home`]);
   }
 });

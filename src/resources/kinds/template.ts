@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { Permission, type Refusal } from "../../accounts/mod.ts";
-import { line, list } from "../../base/mod.ts";
+import { line, list, textOfBytes } from "../../base/mod.ts";
 import { readFields, type RecordView } from "../../records/mod.ts";
 import {
   healthTarget,
@@ -27,6 +27,10 @@ import { variableName } from "./variable.ts";
 
 const DESCRIPTION_CHARACTERS_MAX = 4_096;
 const HEALTH_CONFIG_CHARACTERS_MAX = 65_536;
+/** A script is passed as one argument, which Linux limits to 128 KiB. */
+const SCRIPT_BYTES_MAX = 64 * 1024;
+const SETUP_TIMEOUT_SECONDS_MAX = 86_400;
+const ACCESS_SWITCHES = ["with_terminal", "with_ssh", "with_code_server", "with_run_command"];
 const GROUPS_MAX = 1_000;
 /** Custom fields, and ports. */
 const ROWS_MAX = 100;
@@ -50,6 +54,14 @@ const port = z.object({
   port: z.int().min(1, PORT_RANGE).max(65_535, PORT_RANGE),
   protocol: z.enum(PORT_PROTOCOLS),
 });
+
+const scriptField = (label: string, hint: string) =>
+  textField(label, {
+    control: "code",
+    hint,
+    rule: textOfBytes(SCRIPT_BYTES_MAX, "64 KiB").refine((text) => !text.includes("\0"), "must not contain NUL"),
+    isPrivate: true,
+  });
 
 const days = rowsField("Schedule", {
   row: ANY_TIME,
@@ -84,15 +96,21 @@ export const template = defineKind({
     zones: zonesField,
     with_terminal: flagField("Web terminal"),
     with_vscode_tunnel: flagField("VS Code tunnel"),
-    with_code_server: flagField("Code server"),
+    with_code_server: flagField("Browser editor"),
     with_ssh: flagField("SSH"),
-    with_run_command: flagField("Run commands"),
+    with_run_command: flagField("Run commands", { default: true }),
+    max_port_visibility: choiceField("Maximum web port visibility", ["private", "authenticated", "public"], {
+      hint: "The widest audience that a space's owner may open a web port to.",
+    }),
     allow_node_migration: flagField("May move to another node"),
     disable_user_activity: flagField("Do not track user activity"),
     compute_units: numberField("Compute units"),
     storage_units: numberField("Storage units"),
-    max_uptime: numberField("Longest uptime", { hint: "Counts with a unit; “disabled” sets no limit." }),
+    max_uptime: numberField("Maximum uptime", { hint: "The unit “disabled” sets no limit." }),
     max_uptime_unit: choiceField("Unit of uptime", ["disabled", "minute", "hour", "day"]),
+    idle_timeout_minutes: numberField("Idle timeout, minutes", {
+      hint: "Stops a space after this long without terminal, SSH or port traffic. 0 disables it.",
+    }),
     schedule_enabled: flagField("Spaces run only at these times"),
     schedule: {
       ...days,
@@ -120,14 +138,27 @@ export const template = defineKind({
     health_check_auto_restart: flagField("Restart a space that fails"),
     startup_script_id: textField("Startup script", { rule: z.string().max(64) }),
     shutdown_script_id: textField("Shutdown script", { rule: z.string().max(64) }),
+    on_create_script: scriptField("Script for first creation", "Runs once, after the repository is cloned."),
+    on_start_script: scriptField("Script for every start", "Runs after each start of the space."),
+    setup_timeout_seconds: numberField("Timeout per setup step, seconds", {
+      max: SETUP_TIMEOUT_SECONDS_MAX,
+      hint: "0 uses the default of 30 minutes.",
+    }),
     job: textField("Job", { control: "code", rule: jobText, isPrivate: true }),
     volumes: textField("Volumes", { control: "code", rule: jobText, isPrivate: true }),
   },
   /** `usage` and `deployed`: spaces made of it, and those that run. 0 here: who knows of spaces counts them. */
-  computed: { hash: z.string(), usage: z.number(), deployed: z.number(), is_managed: z.boolean() },
+  computed: {
+    hash: z.string(),
+    usage: z.number(),
+    deployed: z.number(),
+    is_managed: z.boolean(),
+    /** False until a release after 0.2, which ignored `with_run_command`, has saved the access switches. */
+    run_command_enforced: z.boolean(),
+  },
   searched: ["description", "platform"],
   columns: ["platform", "description", "groups", "zones", "active", "updated_at"],
-  unlisted: ["job", "volumes", "health_check_config"],
+  unlisted: ["job", "volumes", "health_check_config", "on_create_script", "on_start_script"],
   example: { name: "debian", create: "--set platform=docker --file debian.yaml", edit: "--set zones=au,gb" },
   rules({ node, zone, yaml }) {
     return {
@@ -136,9 +167,15 @@ export const template = defineKind({
         const spaces = node.list("space").filter(({ fields }) => fields.template_id === id).length;
         return spaces === 0 ? undefined : { kind: "wrong_state", reason: whyKept(spaces) };
       },
-      computed(_record, fields) {
+      computed(record, fields) {
         const hash: string = templateHash(fields);
-        return { hash, usage: 0, deployed: 0, is_managed: false };
+        return {
+          hash,
+          usage: 0,
+          deployed: 0,
+          is_managed: false,
+          run_command_enforced: record.fields.run_command_enforced === true,
+        };
       },
       isFor(principal, { active, zones, groups }) {
         const isIn = (id: string) => principal.groups.includes(id) && node.get("group", id) !== undefined;
@@ -148,13 +185,15 @@ export const template = defineKind({
        * Texts that were stored before there was a check stay as they are, until they are changed, or the new platform reads them in another
        * way.
        */
-      async store({ principal, record, given }): Promise<Stored | Refusal> {
+      async store({ principal, record, given, sent = Object.keys(given) }): Promise<Stored | Refusal> {
         const stored = readFields(record ?? { fields: {} }, { platform: "manual", job: "", volumes: "" });
         const { platform = stored.platform, job, volumes } = given;
         const others = readAlike(platform, stored.platform) ? { job: "", volumes: "" } : stored;
         const specification = { platform, job: job ?? others.job, volumes: volumes ?? others.volumes };
         const refused = await specificationRefusal(specification, { yaml, userId: principal.userId });
-        return refused ?? { values: given };
+        const savesSwitches = sent.some((name) => ACCESS_SWITCHES.includes(name));
+        const startsEnforcing = savesSwitches && record?.fields.run_command_enforced !== true;
+        return refused ?? { values: { ...given, ...(startsEnforcing && { run_command_enforced: true }) } };
       },
     };
   },
@@ -208,7 +247,9 @@ export function isOldLongText(text: string): boolean {
  * Tells whether a space was made of what the template is now. A function of the contents, not a stored field: merged edits of two servers
  * have the hash of what came out. 16 hex digits.
  */
-function templateHash(fields: Omit<Template, keyof Common | "hash" | "usage" | "deployed" | "is_managed">): string {
+function templateHash(
+  fields: Omit<Template, keyof Common | "hash" | "usage" | "deployed" | "is_managed" | "run_command_enforced">,
+): string {
   const parts = [
     fields.job,
     fields.volumes,

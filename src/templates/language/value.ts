@@ -8,6 +8,8 @@ export interface Typed {
   readonly name: string;
   /** How often `quote` and `json` have escaped it. This is done last, when it is known where the text stands. */
   readonly escapes: number;
+  /** Represents the value in volume keys, where its text may change: `{user.username}`. */
+  readonly identity?: string;
 }
 
 /** What an expression gives. */
@@ -53,7 +55,10 @@ export class Text {
   /** Another text made of this one. It counts as typed where any part of this one does. */
   replaced(text: string): Text {
     const typed = this.parts.find((part) => typeof part !== "string");
-    return new Text([typed === undefined ? text : { text, name: typed.name, escapes: 0 }]);
+    if (typed === undefined) return new Text([text]);
+    const hasIdentity = this.parts.some((part) => typeof part !== "string" && part.identity !== undefined);
+    const identity = this.parts.map((part) => typeof part === "string" ? part : part.identity ?? part.text).join("");
+    return new Text([{ text, name: typed.name, escapes: 0, ...(hasIdentity && { identity }) }]);
   }
 }
 

@@ -21,17 +21,23 @@ const { fields: FIELDS } = KINDS.templates;
 type Name = keyof typeof FIELDS;
 
 const LOOK = ["name", "platform", "icon_url", "description", "active"] satisfies Name[];
-const AUDIENCE = ["groups", "zones"] satisfies Name[];
-const WAYS_IN = [
-  "with_terminal",
-  "with_vscode_tunnel",
-  "with_code_server",
-  "with_ssh",
-  "with_run_command",
-  "allow_node_migration",
-  "disable_user_activity",
+const AUDIENCE = ["groups", "zones", "allow_node_migration"] satisfies Name[];
+const ACCESS = ["with_terminal", "with_ssh", "with_code_server", "with_run_command"] satisfies Name[];
+const SETUP = ["on_create_script", "on_start_script", "setup_timeout_seconds"] satisfies Name[];
+/** Fields that are stored for upstream clients and have no effect. The form neither shows nor changes them. */
+const WITHOUT_CONTROL = {
+  startup_script_id: undefined,
+  shutdown_script_id: undefined,
+  with_vscode_tunnel: undefined,
+  disable_user_activity: undefined,
+} satisfies Partial<Record<Name, undefined>>;
+const LIMITS = [
+  "compute_units",
+  "storage_units",
+  "max_uptime",
+  "max_uptime_unit",
+  "idle_timeout_minutes",
 ] satisfies Name[];
-const LIMITS = ["compute_units", "storage_units", "max_uptime", "max_uptime_unit"] satisfies Name[];
 const HEALTH = [
   "health_check_type",
   "health_check_config",
@@ -48,6 +54,8 @@ export const SUGGESTED: Input = {
   job: STARTER_TEMPLATES[0].job,
   volumes: STARTER_TEMPLATES[0].volumes,
   with_terminal: true,
+  with_ssh: true,
+  with_code_server: true,
   health_check_timeout: 10,
   health_check_interval: 30,
   health_check_max_failures: 3,
@@ -57,15 +65,18 @@ export const SUGGESTED: Input = {
 export function templateInput(template: Template): Input {
   const sameTime = (text: string) => storedTime(fieldTime(text) ?? text);
   const schedule = template.schedule.map((day) => ({ ...day, from: sameTime(day.from), to: sameTime(day.to) }));
-  const { startup_script_id: _startup, shutdown_script_id: _shutdown, ...input } = inputOf(KINDS.templates, template);
-  return { ...input, schedule };
+  // Omitting the unenforced switch makes the next save send it, which starts its enforcement.
+  const with_run_command = template.with_run_command || template.run_command_enforced
+    ? template.with_run_command
+    : undefined;
+  const input = { ...inputOf(KINDS.templates, template), ...WITHOUT_CONTROL, schedule, with_run_command };
+  return Object.fromEntries(Object.entries(input).filter(([, value]) => value !== undefined));
 }
 
 /** What of a sent form is read in its own way: rows. Scripts have no control here, and stay. */
 export function readTemplate(form: FormBody): Input {
   return {
-    startup_script_id: undefined,
-    shutdown_script_id: undefined,
+    ...WITHOUT_CONTROL,
     schedule: readSchedule(form),
     custom_fields: readCustomFields(form),
     ports: readPorts(form),
@@ -81,6 +92,7 @@ type View = FormView<Template>;
 /** The form of one template. */
 export const TemplateForm: FC<{ view: View }> = ({ view }) => {
   const { values, errors, item } = view;
+  const isUnenforced = item?.run_command_enforced === false && !item.with_run_command;
   return (
     <>
       <FieldsPart
@@ -98,15 +110,30 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
         </CodeArea>
         <CodeArea name="volumes" label={FIELDS.volumes.label} value={textOf(values.volumes)} rows={4} errors={errors} />
       </Part>
+      <FieldsPart
+        title="Setup"
+        names={SETUP}
+        holds={orNone(
+          [values.on_create_script ? "first creation" : "", values.on_start_script ? "every start" : ""],
+          "no scripts",
+        )}
+        view={view}
+      />
       <Rows view={view} />
       <FieldsPart title="Who and where" names={AUDIENCE} holds={audienceText(view)} view={view} />
       <Part
-        title="Ways in"
-        holds={orNone(WAYS_IN.filter((name) => values[name] === true).map((name) => FIELDS[name].label), "none")}
-        open={hasError(errors, WAYS_IN)}
+        title="Access"
+        holds={orNone(ACCESS.filter((name) => values[name] === true).map((name) => FIELDS[name].label), "none")}
+        open={isUnenforced || hasError(errors, ACCESS)}
       >
+        {isUnenforced && (
+          <p class="notice">
+            “Run commands” is off but not enforced, because an earlier release saved this template. Saving it starts the
+            enforcement.
+          </p>
+        )}
         <div class="choices">
-          <Controls fields={FIELDS} names={WAYS_IN} view={view} />
+          <Controls fields={FIELDS} names={ACCESS} view={view} />
         </div>
       </Part>
       <FieldsPart title="Limits" names={LIMITS} holds={limitsText(values)} view={view} />
@@ -141,6 +168,7 @@ const Rows: FC<{ view: View }> = ({ view }) => {
         open={ports.length > 0 || hasError(errors, ["ports", "port"])}
       >
         <PortRows items={ports} errors={errors} />
+        <Controls fields={FIELDS} names={["max_port_visibility"]} view={view} />
       </Part>
       <Part
         title="Hours"
@@ -173,6 +201,7 @@ function limitsText(values: Input): string {
   return orNone([
     compute_units ? `${numberOf(compute_units)} compute units` : "",
     storage_units ? `${numberOf(storage_units)} storage units` : "",
+    values.idle_timeout_minutes ? `stopped after ${numberOf(values.idle_timeout_minutes)} idle minutes` : "",
     max_uptime && max_uptime_unit !== "disabled"
       ? `stopped after ${numberOf(max_uptime)} ${textOf(max_uptime_unit)}s`
       : "",

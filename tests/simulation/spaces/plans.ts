@@ -1,5 +1,5 @@
 import type { Resources } from "../../../src/resources/mod.ts";
-import type { JobValues, RenderedJob } from "../../../src/templates/mod.ts";
+import type { JobValues, JobVolume, RenderedJob } from "../../../src/templates/mod.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
 
 /** Simulations begin on a Sunday at 15:06, and last for an hour. */
@@ -51,5 +51,10 @@ export const renderPlan: Resources["renderJob"] = ({ job }, { space, user }: Job
     command: command === undefined ? [] : ["sh", "-c", command],
     mounts: names.map((source) => ({ source, target: `/${source}`, modes: [] })),
   };
-  return Promise.resolve({ kind: "ready", pull: "missing", container, volumes: names });
+  const identified = volumes.map((volume, index): JobVolume => ({
+    name: names[index],
+    key: volume.replace("SPACE", "{space.id}"),
+    owner: volume.includes("SPACE") ? "space" : "everybody",
+  }));
+  return Promise.resolve({ kind: "ready", pull: "missing", container, volumes: identified });
 };
