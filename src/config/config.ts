@@ -38,6 +38,26 @@ export interface KnotConfig {
     /** Address of an engine: `unix:///path`, `tcp://host:port` or a URL; '' where there is none. */
     readonly docker: { readonly host: string };
     readonly podman: { readonly host: string };
+    /** Disabled while `addr` is empty. */
+    readonly nomad: {
+      readonly addr: string;
+      readonly token: string;
+      readonly namespace: string;
+      readonly dc: string;
+      readonly region: string;
+      readonly caFile: string;
+      readonly certFile: string;
+      readonly keyFile: string;
+    };
+    /** Disabled unless `kubeconfig` or `inCluster` is set. */
+    readonly kubernetes: {
+      readonly kubeconfig: string;
+      readonly context: string;
+      readonly inCluster: boolean;
+      readonly namespace: string;
+      readonly storageClass: string;
+      readonly volumeSize: string;
+    };
     /** The first that runs is taken where a template leaves the choice. */
     readonly localContainers: { readonly runtimePref: ReadonlyArray<"docker" | "podman"> };
     readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };

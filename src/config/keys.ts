@@ -8,6 +8,7 @@ import {
   urlProblem,
   withAsciiHost,
 } from "./address.ts";
+import { SCHEDULER_KEYS } from "./scheduler_keys.ts";
 import { checkedText, choice, integer, label, list, path, toggle } from "./value.ts";
 import { normalizeWildcardDomain, wildcardDomainProblem } from "./wildcard_domain.ts";
 
@@ -258,6 +259,7 @@ export const KEYS = {
     placeholder: "ADDRESS",
     help: 'where Podman listens, "" for none (default unix:///run/podman/podman.sock)',
   },
+  ...SCHEDULER_KEYS,
   "server.local_containers.runtime_pref": {
     // The original also knows Apple's containers. A file that names them is no mistake.
     schema: list(choice(["docker", "podman", "apple"]), { lengthMax: 3 }),

@@ -19,7 +19,6 @@ const ORIGINAL_SECTIONS: ReadonlySet<string> = new Set([
   "server.chat",
   "server.dns",
   "server.mcp",
-  "server.nomad",
   "server.origin",
   "server.registry",
   "server.resolver",
@@ -87,7 +86,7 @@ export const ORIGINAL_FLAGS: readonly string[] = `
   mcp-disable-builtin-tools mcp-enabled mcp-tool-timeout mcp-tools-path
   mysql-connection-max-idle mysql-connection-max-lifetime mysql-connection-max-open mysql-database mysql-enabled
   mysql-host mysql-password mysql-port mysql-user
-  nomad-addr nomad-dc nomad-region nomad-token origin-server origin-token package-path
+  origin-server origin-token package-path
   private-files-path public-files-path
   redis-db redis-enabled redis-hosts redis-key-prefix redis-master-name redis-password
   template-path terminal-webgl tunnel-domain tunnel-server use-tls

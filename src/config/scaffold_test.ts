@@ -12,7 +12,7 @@ Deno.test("scaffold() sets nothing as it is printed", () => {
   const flat = JSON.stringify(parse(scaffold()));
   assert.equal(
     flat,
-    '{"server":{"cluster":{},"tls":{},"docker":{},"podman":{},"local_containers":{},"totp":{}},"tls":{},"log":{}}',
+    '{"server":{"cluster":{},"tls":{},"docker":{},"podman":{},"nomad":{},"kubernetes":{},"local_containers":{},"totp":{}},"tls":{},"log":{}}',
   );
 });
 
