@@ -12,7 +12,7 @@ import {
   systemEntropy as entropy,
 } from "./base/mod.ts";
 import { clusterMode, type KnotConfig, parseHostPort } from "./config/mod.ts";
-import { openEngine } from "./containers/mod.ts";
+import { openEngine } from "./drivers/mod.ts";
 import {
   AuditRows,
   checkDatabase,

@@ -1,11 +1,11 @@
 // A terminal that fills the page: xterm.js, and a line to a shell in the space.
 
-import { FitAddon } from "./addon-fit.mjs";
-import { SearchAddon } from "./addon-search.mjs";
-import { Unicode11Addon } from "./addon-unicode11.mjs";
-import { WebLinksAddon } from "./addon-web-links.mjs";
+import { FitAddon } from "./vendor/addon-fit.mjs";
+import { SearchAddon } from "./vendor/addon-search.mjs";
+import { Unicode11Addon } from "./vendor/addon-unicode11.mjs";
+import { WebLinksAddon } from "./vendor/addon-web-links.mjs";
 import { TerminalLine } from "./terminal_line.js";
-import { Terminal } from "./xterm.mjs";
+import { Terminal } from "./vendor/xterm.mjs";
 
 const main = document.querySelector("main");
 const find = (selector) => main.querySelector(selector);

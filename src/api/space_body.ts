@@ -1,11 +1,11 @@
 import { timeText } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
-import { reasonOf, type Space, standingOf } from "../spaces/mod.ts";
+import { reasonOf, type Space, statusOf } from "../spaces/mod.ts";
 import type { ApiParts } from "./parts.ts";
 
 /** The flags of which the original's clients make a state. */
 function flagsOf(space: Space) {
-  const standing = standingOf(space);
+  const standing = statusOf(space);
   return {
     is_deployed: standing === "running" || standing === "stopping",
     is_pending: standing === "starting" || standing === "stopping" || standing === "waiting",
@@ -29,7 +29,7 @@ function commonBody(parts: ApiParts, space: Space) {
   const { nodeId, members } = node.status();
   const member = members.find(({ id }) => id === space.node_id);
   const isReached = space.node_id === nodeId || (member !== undefined && !isGone(member));
-  const isRunning = standingOf(space) === "running";
+  const isRunning = statusOf(space) === "running";
   const has = (feature: string) => template[feature] === true;
   return {
     space_id: space.space_id,
@@ -69,7 +69,7 @@ function commonBody(parts: ApiParts, space: Space) {
     alt_names: [],
     custom_fields: space.custom_fields,
     /** Ours: where it is on its way, and why it failed or ended. */
-    state: standingOf(space, isReached),
+    state: statusOf(space, isReached),
     reason: reasonOf(space) || (isReached ? "" : "Its server is not reached."),
     /** Why its last update could not be made; it goes on with its container from before then. */
     update_failed: space.state?.update_failed ?? "",

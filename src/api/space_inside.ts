@@ -3,7 +3,7 @@ import { type Context, Hono } from "hono";
 import { z } from "zod";
 import { Permission, type PermissionNumber } from "../accounts/mod.ts";
 import { check } from "../base/mod.ts";
-import { EngineError, type Process } from "../containers/mod.ts";
+import { DriverError, type Process } from "../drivers/mod.ts";
 import { archiveOfOwner, type Place, runProgram, volumeArchive } from "../spaces/mod.ts";
 import { answer } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
@@ -176,7 +176,7 @@ export async function asked<T>(work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (error) {
-    if (error instanceof EngineError) throw new ApiError(error.kind === "refused" ? 400 : 503, error.message);
+    if (error instanceof DriverError) throw new ApiError(error.kind === "rejected" ? 400 : 503, error.message);
     throw error;
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type AccountsBench, accountsBench } from "../../tests/fakes/accounts_bench.ts";
 import { idleSpaces } from "../../tests/fakes/idle_spaces.ts";
 import { runningSpace, simulatedEngine } from "../../tests/fakes/running_space.ts";
-import type { SimulatedEngine } from "../containers/mod.ts";
+import type { SimulatedEngine } from "../../tests/fakes/simulated_engine.ts";
 import { Permission } from "../accounts/mod.ts";
 import { apiRoutes } from "./mod.ts";
 

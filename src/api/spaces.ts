@@ -1,6 +1,6 @@
 import { type Context, Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
-import type { Action, Space } from "../spaces/mod.ts";
+import type { LifecycleAction, Space } from "../spaces/mod.ts";
 import { answer, answerCreated, answerDone, answerList } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
@@ -51,7 +51,7 @@ export function spaceRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
     return answerDone(c, outcome);
   });
 
-  for (const action of ["start", "stop", "restart", "update"] satisfies Action[]) {
+  for (const action of ["start", "stop", "restart", "update"] satisfies LifecycleAction[]) {
     routes.post(`/:id/${action}`, use, async (c) => {
       const outcome = await service.act(c.var.principal, found(c).space_id, action, writeOptions(c));
       if (outcome.kind !== "updated") throw refusalError(outcome, "space");

@@ -45,7 +45,7 @@ const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindD
   ["session", { number: 5, sets: [], uniqueNames: { token_hash: {} } }],
   ["api_token", { number: 6, sets: [], uniqueNames: { token_hash: {} } }],
   ["cluster", { number: 7, sets: ["members"], uniqueNames: {} }],
-  ["space", { number: 8, sets: [], uniqueNames: { name: { anyCase: true, within: "user_id" } } }],
+  ["space", { number: 8, sets: ["shares"], uniqueNames: { name: { anyCase: true, within: "user_id" } } }],
   ["kept_volume", { sets: [], uniqueNames: {} }],
 ]);
 

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { createTarDecoder, createTarPacker, type TarHeader } from "modern-tar";
 import { z } from "zod";
-import { EngineError } from "../containers/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
 import type { Place } from "./inside.ts";
 import { LABELS } from "./next_step.ts";
 
@@ -15,12 +15,12 @@ const FIELDS: ReadonlySet<string> = new Set(["path", "linkpath", "uid", "gid", "
  * All that the volumes of a space hold, as one tar archive whose paths begin at the container's root. Unpacked at the root of another space of
  * the same template it fills the volumes there.
  *
- * @throws {EngineError} where there are none
+ * @throws {DriverError} where there are none
  */
 export async function volumeArchive({ engine, containerId }: Place): Promise<ReadableStream<Uint8Array>> {
   const labels = (await engine.container(containerId))?.labels ?? {};
   const folders = z.array(z.string()).parse(JSON.parse(labels[LABELS.folders] ?? "[]"));
-  if (folders.length === 0) throw new EngineError("refused", "This space has no volumes: nothing would be saved");
+  if (folders.length === 0) throw new DriverError("rejected", "This space has no volumes: nothing would be saved");
   return joined(async function* () {
     for (const folder of folders) {
       // Names begin with the folder's own. Of a volume whose container does not run, Podman leaves that out.
@@ -55,7 +55,7 @@ async function ownerOf({ engine, containerId }: Omit<Place, "kind">, folder: str
     const [, uid, gid] = /^(\d+) (\d+)\s*$/.exec(output) ?? [];
     return [Number(uid ?? 0), Number(gid ?? 0)];
   } catch (error) {
-    if (error instanceof EngineError) return [0, 0];
+    if (error instanceof DriverError) return [0, 0];
     throw error;
   }
 }

@@ -3,7 +3,7 @@ import { packTar, type TarHeader, unpackTar } from "modern-tar";
 import { containerSpec } from "../../tests/fakes/container_spec.ts";
 import { simulatedEngine } from "../../tests/fakes/running_space.ts";
 import { systemClock } from "../base/mod.ts";
-import { EngineError } from "../containers/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
 import { archiveOfOwner, volumeArchive } from "./archives.ts";
 import { LABELS } from "./next_step.ts";
 
@@ -39,7 +39,7 @@ Deno.test("saved volumes have the paths that they are filled by, whatever their 
 
 Deno.test("files get the owner of their folder, also from somebody with a large id", async () => {
   const engine = simulatedEngine(systemClock);
-  engine.run = () => Promise.reject(new EngineError("busy", "It does not run")); // Then it is root's.
+  engine.run = () => Promise.reject(new DriverError("transient", "It does not run")); // Then it is root's.
   const archive = await archiveOf({ name: "a", uid: 1_200_000_513, gid: 1_200_000_513 });
   const changed = await archiveOfOwner({ kind: "here", engine, containerId: "web" }, { folder: "/home", archive });
   assert.deepEqual((await headersIn(changed)).map(({ uid, gid }) => [uid, gid]), [[0, 0]]);

@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { OPERATOR } from "../accounts/mod.ts";
-import type { PullProgress } from "../containers/mod.ts";
+import type { PullProgress } from "../drivers/mod.ts";
 import type { Template } from "../resources/mod.ts";
 import { issuesByField } from "../templates/mod.ts";
 import type { Engines } from "./engines.ts";
-import { ALWAYS_OPEN, type Hours, hoursAt } from "./hours.ts";
+import { ALWAYS_OPEN, type Hours, hoursAt } from "./schedule.ts";
 import type { VolumeKeeper } from "./kept_volumes.ts";
-import { amountsOf, hasPower, type Holdings } from "./limits.ts";
+import { amountsOf, hasPower, type Holdings } from "./quota.ts";
 import { LABELS } from "./next_step.ts";
 import type { Space } from "./space.ts";
 import type { TemplateValues } from "./template_values.ts";
@@ -72,7 +72,7 @@ export class Builder {
   /**
    * Makes the container, its volumes before it, and fetches the image if it must. `makeRoom` is called when all else is there.
    *
-   * @throws {EngineError} when there is no engine for it, or it did not do it
+   * @throws {DriverError} when there is no engine for it, or it did not do it
    */
   async make(space: Space, { makeRoom, onProgress, signal }: {
     readonly makeRoom: () => Promise<void>;

@@ -1,5 +1,5 @@
 import { type Clock, type Logger, pause } from "../base/mod.ts";
-import { type Container, type Engine, ENGINE_TITLES, EngineError, type EngineName } from "../containers/mod.ts";
+import { type Container, DriverError, type Engine, ENGINE_TITLES, type EngineName } from "../drivers/mod.ts";
 
 /** An engine that does not answer, or whose line broke, is asked again after this time: it may be installed or started at any moment. */
 const RETRY_MS = 5_000;
@@ -57,7 +57,7 @@ export class Engines {
    * The engine that runs a template's platform; `container` is any.
    *
    * @param known where the space's volumes are: it stays there if the platform allows it
-   * @throws {EngineError} when there is none, or it does not answer
+   * @throws {DriverError} when there is none, or it does not answer
    */
   forPlatform(platform: string, known: EngineName | ""): Engine {
     const fits = (name: EngineName) => platform === "container" || platform === name;
@@ -65,7 +65,7 @@ export class Engines {
     const fitting = this.#parts.engines.filter(({ name }) => fits(name));
     const engine = fitting.find((engine) => this.#answering.includes(engine)) ?? fitting[0];
     if (engine === undefined) {
-      throw new EngineError("refused", `This server has nothing that runs "${platform}". Choose another server`);
+      throw new DriverError("rejected", `This server has nothing that runs "${platform}". Choose another server`);
     }
     return this.#answeringOne(engine.name);
   }
@@ -74,7 +74,7 @@ export class Engines {
    * Of all engines that answer. One that is ill does not hold up what others have.
    *
    * @param needed the engine without which the answer would be wrong
-   * @throws {EngineError} when that one does not answer, or no other is there
+   * @throws {DriverError} when that one does not answer, or no other is there
    */
   async containers(labels: Readonly<Record<string, string>>, needed: EngineName | "" = ""): Promise<PlacedContainer[]> {
     if (needed !== "") this.#answeringOne(needed);
@@ -93,7 +93,7 @@ export class Engines {
   #answeringOne(name: EngineName): Engine {
     const engine = this.#answering.find((engine) => engine.name === name);
     if (engine === undefined) {
-      throw new EngineError("unreachable", `${ENGINE_TITLES[name]} does not answer on this server`);
+      throw new DriverError("unavailable", `${ENGINE_TITLES[name]} does not answer on this server`);
     }
     return engine;
   }

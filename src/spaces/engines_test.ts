@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { silentLog } from "../../tests/fakes/silent_log.ts";
+import { SimulatedEngine } from "../../tests/fakes/simulated_engine.ts";
 import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
-import { EngineError, SimulatedEngine } from "../containers/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
 import { Engines } from "./engines.ts";
 
 Deno.test("the log says once why an engine cannot be used, and nothing of one that is not installed", async () => {
@@ -14,7 +15,7 @@ Deno.test("the log says once why an engine cannot be used, and nothing of one th
     let count = name === "docker" ? 0 : 2;
     engine.fault = () => {
       asked[count++]?.resolve();
-      return new EngineError("unreachable", `It does not answer: ${reason}`);
+      return new DriverError("unavailable", `It does not answer: ${reason}`);
     };
     return engine;
   };
@@ -68,7 +69,7 @@ Deno.test("a space stays with its engine, also when the server's settings name i
 Deno.test("an engine that is ill does not hold up what another one has", async () => {
   const clock = new VirtualClock();
   const [docker, podman] = (["docker", "podman"] as const).map((name) => new SimulatedEngine({ clock, name }));
-  podman.fault = ({ method }) => method === "containers" ? new EngineError("busy", "it is ill") : undefined;
+  podman.fault = ({ method }) => method === "containers" ? new DriverError("transient", "it is ill") : undefined;
   const answer = Promise.withResolvers<void>();
   const engines = new Engines({
     engines: [docker, podman],

@@ -1,6 +1,6 @@
 import { OPERATOR } from "../accounts/mod.ts";
 import { type CancelTimer, type Clock, printable } from "../base/mod.ts";
-import { EngineError } from "../containers/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
 import type { Resources, Template } from "../resources/mod.ts";
 import type { PlacedContainer } from "./engines.ts";
 import { type Finding, type HealthCommand, healthCommand } from "./health_command.ts";
@@ -117,7 +117,7 @@ export class HealthChecks {
       if (isLate) return { kind: "failed", reason: `no answer within ${timeoutMs / 1000} s` };
       return check.read(output, await process.exitCode());
     } catch (error) {
-      const isMissing = error instanceof EngineError && /not found|no such file/i.test(error.message);
+      const isMissing = error instanceof DriverError && /not found|no such file/i.test(error.message);
       return isMissing ? check.read("", 127) : undefined; // So say some engines, others by the exit code.
     } finally {
       cancelTimer();

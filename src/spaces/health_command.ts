@@ -18,7 +18,7 @@ export interface HealthCommand {
 
 /** Shells say so of a command that is not there, or that cannot be run. */
 const MISSING_CODES: readonly unknown[] = [126, 127];
-/** State of a listening socket in `/proc/net/tcp`. */
+/** ObservedState of a listening socket in `/proc/net/tcp`. */
 const LISTENING = "0A";
 /** They come first in the kernel's tables. Behind them there may be thousands of connections. */
 const LISTENERS_MAX = "500";

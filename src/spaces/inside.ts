@@ -1,4 +1,4 @@
-import type { Engine } from "../containers/mod.ts";
+import type { Engine } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Engines } from "./engines.ts";
 import type { Space } from "./space.ts";

@@ -1,5 +1,5 @@
 import { type CancelTimer, type Clock, type Logger, within } from "../base/mod.ts";
-import { EngineError, type PullProgress } from "../containers/mod.ts";
+import { DriverError, type PullProgress } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { VolumeKeeper } from "./kept_volumes.ts";
 import { LABELS, nextStep } from "./next_step.ts";
@@ -198,7 +198,7 @@ export class Keeper {
     this.#again(spaceId, Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** failures));
     const message = error instanceof Error ? error.message : String(error);
     log[failures === 0 ? "warn" : "debug"]("A step of a space failed", { space: spaceId, error: message });
-    const isRefused = error instanceof EngineError && error.kind === "refused";
+    const isRefused = error instanceof DriverError && error.kind === "rejected";
     const isLast = isRefused || clock.monotonicMs() - sinceMs >= TRY_MS_MAX;
     if (!isLast && failures === 0) return; // It may pass at once.
     if (await steps.complain(spaceId, message, { isLast })) this.#troubles.delete(spaceId);

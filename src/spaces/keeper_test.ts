@@ -3,7 +3,7 @@ import { containerSpec } from "../../tests/fakes/container_spec.ts";
 import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
 import { runSpacesSeed } from "../../tests/simulation/spaces/run_seed.ts";
 import { OPERATOR } from "../accounts/mod.ts";
-import { EngineError } from "../containers/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
 
 /** Enough to meet each kind of fault many times, few enough for a test: `deno task simulate spaces` runs thousands. */
 const SEEDS = 100, SEEDS_A_TEST = 10;
@@ -57,7 +57,7 @@ Deno.test("a start that is tried again says why, and is tried less and less ofte
   const [engine] = server.host.engines;
   let tries = 0;
   engine.fault = ({ method }) =>
-    method === "start" ? new EngineError("busy", `port 80 is already allocated (${++tries})`) : undefined;
+    method === "start" ? new DriverError("transient", `port 80 is already allocated (${++tries})`) : undefined;
   void server.spaces.service.act(OPERATOR, id, "start");
   await server.clock.run(MINUTE_MS);
   const { phase, reason } = server.space(id)!.state!;
@@ -91,7 +91,7 @@ Deno.test("a stop that the engine does not carry out says why, and goes on", asy
   await server.run(id);
   const [engine] = server.host.engines;
   const works = engine.fault;
-  engine.fault = ({ method }) => method === "stop" ? new EngineError("busy", "permission denied") : undefined;
+  engine.fault = ({ method }) => method === "stop" ? new DriverError("transient", "permission denied") : undefined;
   await server.during(server.spaces.service.act(OPERATOR, id, "stop"));
   await server.clock.run(10 * MINUTE_MS);
   const { phase, reason } = server.space(id)!.state!;
@@ -154,7 +154,7 @@ Deno.test("a space can be updated, stopped and started while the engine cannot r
   let tries = 0; // The first one leaves half of it: Docker calls that dead.
   engine.fault = (call) => {
     if (call.method !== "remove") return works(call);
-    return tries++ === 0 ? "lose_answer" : new EngineError("busy", "device or resource busy");
+    return tries++ === 0 ? "lose_answer" : new DriverError("transient", "device or resource busy");
   };
   for (let updates = 0; updates < 2; updates++) {
     await server.during(server.spaces.service.act(OPERATOR, id, "update"));
@@ -178,7 +178,8 @@ Deno.test("a space is made again where the engine cannot remove its container to
   const works = engine.fault;
   engine.fault = ({ method }) => method === "remove" ? "lose_answer" : undefined;
   await server.during(engine.remove(container).catch(() => {}));
-  engine.fault = (call) => call.method === "remove" ? new EngineError("busy", "device or resource busy") : works(call);
+  engine.fault = (call) =>
+    call.method === "remove" ? new DriverError("transient", "device or resource busy") : works(call);
   await server.run(id);
   engine.fault = works;
   await server.clock.run(5 * MINUTE_MS);

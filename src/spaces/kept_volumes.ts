@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Clock, Logger } from "../base/mod.ts";
-import type { Container, Engine, EngineName } from "../containers/mod.ts";
+import type { Container, Engine, EngineName } from "../drivers/mod.ts";
 import type { Node, Value, Write } from "../node/mod.ts";
 import type { Engines } from "./engines.ts";
 import { LABELS } from "./next_step.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
 import { OPERATOR } from "../accounts/mod.ts";
-import { EngineError } from "../containers/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
 
 const MINUTE_MS = 60_000, DAY_MS = 24 * 60 * MINUTE_MS;
 
@@ -53,7 +53,7 @@ Deno.test("a space that is deleted after a week in which the engine was ill has 
   const id = await server.ranOnce("web", "home");
   const [engine] = server.host.engines;
   const works = engine.fault;
-  engine.fault = (call) => call.method === "containers" ? new EngineError("busy", "it is ill") : works(call);
+  engine.fault = (call) => call.method === "containers" ? new DriverError("transient", "it is ill") : works(call);
   await server.clock.run(8 * DAY_MS);
   engine.fault = works;
   await server.delete(id);

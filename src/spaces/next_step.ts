@@ -1,6 +1,6 @@
-import type { Container } from "../containers/mod.ts";
-import type { Hours } from "./hours.ts";
-import type { Health, Phase, State, Wanted } from "./space.ts";
+import type { Container } from "../drivers/mod.ts";
+import type { Hours } from "./schedule.ts";
+import type { DesiredState, Health, ObservedState, Phase } from "./space.ts";
 
 /** Labels by which a server knows its containers and volumes again. */
 export const LABELS = {
@@ -24,9 +24,9 @@ const QUICK_ENDS_MAX = 3;
 
 /** All that decides what happens next to one space. */
 export interface Facts<C extends Container = Container> {
-  readonly wanted: Wanted;
+  readonly wanted: DesiredState;
   /** As this server last said it; undefined for a space that is new here. */
-  readonly state: State | undefined;
+  readonly state: ObservedState | undefined;
   /** Those of this space that this server may touch. */
   readonly containers: readonly C[];
   /** For people: why it must not run at all; else "". */
@@ -96,7 +96,10 @@ function answer({ wanted, barred, hours }: Facts, { isOn }: { isOn: boolean }): 
 }
 
 /** Runs as it should, unless its owner is gone, or the clock or its health say otherwise. */
-function whileRunning({ barred, hours, uptimeMsMax, health, restartsIll, nowMs }: Facts, state: State): Step<never> {
+function whileRunning(
+  { barred, hours, uptimeMsMax, health, restartsIll, nowMs }: Facts,
+  state: ObservedState,
+): Step<never> {
   const endsAtMs = state.since_ms + uptimeMsMax;
   if (barred !== "") return { kind: "report", phase: "stopping", reason: barred };
   if (!hours.isOpen) return { kind: "report", phase: "stopping", reason: "Its hours are over." };

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import type { Container } from "../containers/mod.ts";
-import { ALWAYS_OPEN } from "./hours.ts";
+import type { Container } from "../drivers/mod.ts";
+import { ALWAYS_OPEN } from "./schedule.ts";
 import { type Facts, LABELS, nextStep } from "./next_step.ts";
-import type { State } from "./space.ts";
+import type { ObservedState } from "./space.ts";
 
 const HOUR_MS = 3_600_000;
 const NOW_MS = 1_000 * HOUR_MS;
@@ -15,7 +15,9 @@ const OPEN = { isOpen: true, sinceMs: NOW_MS - HOUR_MS, untilMs: NOW_MS + 8 * HO
 const CLOSED = { isOpen: false, sinceMs: NOW_MS - HOUR_MS, untilMs: NOW_MS + 15 * HOUR_MS };
 
 /** A space that somebody started two hours ago, and that runs. */
-function factsWith({ state = {}, ...changes }: Partial<Omit<Facts, "state">> & { state?: Partial<State> }): Facts {
+function factsWith(
+  { state = {}, ...changes }: Partial<Omit<Facts, "state">> & { state?: Partial<ObservedState> },
+): Facts {
   return {
     wanted: { run: true, request: "r1", restart: false, renew: false },
     state: {

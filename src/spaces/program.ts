@@ -1,5 +1,5 @@
 import { systemClock, within } from "../base/mod.ts";
-import { type Command, EngineError, type Output, type Process } from "../containers/mod.ts";
+import { type Command, DriverError, type OutputChunk, type Process } from "../drivers/mod.ts";
 import type { Place } from "./inside.ts";
 import { readStart } from "./shell_command.ts";
 
@@ -14,12 +14,12 @@ const START_MS_MAX = 1_000;
 /** A command that runs in a space. */
 export interface Program {
   readonly process: Process;
-  readonly output: AsyncIterable<Output>;
+  readonly output: AsyncIterable<OutputChunk>;
   /** Ends it, and what it has started: engines let a command run on when nobody waits for it. Never rejects. */
   hangUp(): Promise<void>;
 }
 
-/** Runs a command in a space: in the home folder where `workdir` is "". @throws {EngineError} */
+/** Runs a command in a space: in the home folder where `workdir` is "". @throws {DriverError} */
 export async function runProgram(
   place: Place,
   { command, workdir }: { command: readonly string[]; workdir: string },
@@ -28,7 +28,7 @@ export async function runProgram(
   const process = await run(place, { command: ["sh", "-c", script, "sh", ...command], workdir });
   let hasStarted = false;
   const told = Promise.withResolvers<number | undefined>();
-  async function* output(): AsyncGenerator<Output> {
+  async function* output(): AsyncGenerator<OutputChunk> {
     try {
       for await (const piece of process.output) {
         const isFirst = !hasStarted && piece.stream === "stderr";
@@ -67,6 +67,6 @@ async function run({ engine, containerId }: Place, command: Command): Promise<Pr
     return await engine.run(containerId, command);
   } catch (error) {
     if ((await engine.container(containerId))?.state === "running") throw error;
-    throw new EngineError("refused", "The space does not run: start it first", { cause: error });
+    throw new DriverError("rejected", "The space does not run: start it first", { cause: error });
   }
 }

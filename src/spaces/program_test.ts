@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { simulatedEngine } from "../../tests/fakes/running_space.ts";
 import { systemClock } from "../base/mod.ts";
-import type { Output, Process } from "../containers/mod.ts";
+import type { OutputChunk, Process } from "../drivers/mod.ts";
 import { runProgram } from "./program.ts";
 
 Deno.test("a command ends also when its client leaves before it has begun", async () => {
@@ -9,7 +9,7 @@ Deno.test("a command ends also when its client leaves before it has begun", asyn
   const begin = Promise.withResolvers<void>();
   const closed = Promise.withResolvers<void>();
   const killed = Promise.withResolvers<string>();
-  async function* output(): AsyncGenerator<Output> {
+  async function* output(): AsyncGenerator<OutputChunk> {
     await Promise.race([begin.promise, closed.promise]);
     yield { stream: "stderr", bytes: new TextEncoder().encode("\x1b]knot;42;\x07") };
   }

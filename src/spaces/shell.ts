@@ -1,5 +1,5 @@
 import { type Clock, pause } from "../base/mod.ts";
-import type { Process, TerminalSize } from "../containers/mod.ts";
+import type { Process, TerminalSize } from "../drivers/mod.ts";
 import { withoutQuestions } from "./old_output.ts";
 import { OutputTail, type Part } from "./output_tail.ts";
 import { readStart, type StartedShell } from "./shell_command.ts";

@@ -1,13 +1,13 @@
 import { Buffer } from "node:buffer";
 import type { Principal } from "../accounts/mod.ts";
 import { type CancelTimer, type Clock, type Entropy, type Logger, pause, within } from "../base/mod.ts";
-import type { TerminalSize } from "../containers/mod.ts";
+import type { TerminalSize } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { type Place, whereIs } from "./inside.ts";
 import type { Part } from "./output_tail.ts";
 import { Shell, type ShellProcess, type Viewer } from "./shell.ts";
 import { shellCommand, TERMINAL_ENVIRONMENT } from "./shell_command.ts";
-import { type Space, spaceOf, standingOf } from "./space.ts";
+import { type Space, spaceOf, statusOf } from "./space.ts";
 import { type TerminalAccess, terminalAccess, type TerminalAccessParts } from "./terminal_access.ts";
 
 /** How long a shell waits for its user to come back: a lost line, a closed lid, a window closed by mistake. */
@@ -147,7 +147,7 @@ export class Shells {
       signal.throwIfAborted();
       const record = node.get("space", spaceId);
       const space = record && spaceOf(node, record);
-      const standing = space && standingOf(space);
+      const standing = space && statusOf(space);
       if (space !== undefined && standing === "running") return space;
       if (standing !== "starting") throw new Error(space?.state?.reason || "The space does not run");
       await changeOf(node, spaceId, signal);

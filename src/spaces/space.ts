@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Node } from "../node/mod.ts";
 import type { RecordView } from "../records/mod.ts";
+import { PortVisibilities, type PortVisibility, readShares, type Share } from "./shares.ts";
 
 const text = z.string().catch("");
 
@@ -15,14 +16,14 @@ const WantedFields = z.object({
 });
 
 /** What people want of a space. One register: whoever clicks last is obeyed, on whichever server. */
-export type Wanted = Readonly<z.output<typeof WantedFields>>;
+export type DesiredState = Readonly<z.output<typeof WantedFields>>;
 
 /** Of a space that nobody has started yet. */
-export const NEVER_WANTED: Wanted = { run: false, request: "", restart: false, renew: false };
+export const NEVER_STARTED: DesiredState = { run: false, request: "", restart: false, renew: false };
 
 const StateFields = z.object({
   server: z.string(),
-  /** Of the {@link Wanted} that it answers. */
+  /** Of the {@link DesiredState} that it answers. */
   request: z.string(),
   /** Where a space is on its way. `restarting` ends in `starting`, `stopping` in `stopped`. */
   phase: z.enum(["starting", "running", "restarting", "stopping", "stopped", "failed"]),
@@ -45,14 +46,14 @@ const StateFields = z.object({
 });
 
 /** What is, as the space's server says. No other server writes it. */
-export type State = Readonly<z.output<typeof StateFields>>;
+export type ObservedState = Readonly<z.output<typeof StateFields>>;
 
 /** Where a space is on its way. */
-export type Phase = State["phase"];
+export type Phase = ObservedState["phase"];
 
 /** What the health check of a running space says. */
 export interface Health {
-  readonly kind: State["health"];
+  readonly kind: ObservedState["health"];
   /** For people: what is wrong; else "". */
   readonly reason: string;
 }
@@ -72,13 +73,16 @@ export const SpaceFields = z.object({
   custom_fields: z.array(z.object({ name: z.string(), value: z.string() })).catch([]),
   /** Volumes that it took over: by the name that its template gives, the one that the engine has. */
   volume_data: z.record(z.string(), z.object({ id: z.string(), type: z.string() })).catch({}),
-  wanted: WantedFields.catch(NEVER_WANTED),
+  wanted: WantedFields.catch(NEVER_STARTED),
 });
 
 /** A space as it is stored. Names are those of the REST API. */
 export interface Space extends Readonly<z.output<typeof SpaceFields>> {
   readonly space_id: string;
-  readonly state: State | undefined;
+  readonly state: ObservedState | undefined;
+  readonly shares: readonly Share[];
+  /** Visibility that the owner chose, by port. `portVisibility()` applies the template's maximum. */
+  readonly port_visibility: Readonly<Record<string, PortVisibility>>;
   readonly created_at_ms: number;
   /** Another space of its owner has its name, since a partition. */
   readonly in_conflict: boolean;
@@ -101,6 +105,8 @@ function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
     space_id: record.id,
     ...SpaceFields.parse(record.fields),
     state: StateFields.safeParse(record.fields.state).data,
+    shares: readShares(record),
+    port_visibility: PortVisibilities.parse(record.fields.port_visibility),
     created_at_ms: record.createdAtMs,
     version: record.version,
   };
@@ -118,10 +124,10 @@ export function hasNewTemplate({ template_id, state }: Pick<Space, "template_id"
 }
 
 /** How a space looks to people. `waiting`: its server has not answered the last click, and is not reached. */
-export type Standing = "stopped" | "starting" | "running" | "stopping" | "failed" | "waiting";
+export type SpaceStatus = "stopped" | "starting" | "running" | "stopping" | "failed" | "waiting";
 
 /** Joins what is wanted with what is. */
-export function standingOf({ wanted, state }: Pick<Space, "wanted" | "state">, isReached = true): Standing {
+export function statusOf({ wanted, state }: Pick<Space, "wanted" | "state">, isReached = true): SpaceStatus {
   const phase = state?.phase ?? "stopped";
   if (wanted.request !== (state?.request ?? "")) {
     if (!isReached) return "waiting";

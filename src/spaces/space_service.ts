@@ -20,7 +20,7 @@ import { recordId, type RecordView } from "../records/mod.ts";
 import type { CreateOptions } from "../resources/mod.ts";
 import type { Builder } from "./builder.ts";
 import type { KeptVolumes, VolumeKeeper } from "./kept_volumes.ts";
-import { amountsOf, type Holdings, LimitTurns, spacesOf, usedBy } from "./limits.ts";
+import { amountsOf, type Holdings, LimitTurns, spacesOf, usedBy } from "./quota.ts";
 import { type Host, hostIn, hostsFor } from "./placement.ts";
 import {
   actionRefusal,
@@ -30,14 +30,25 @@ import {
   roomRefusal,
   templateRefusal,
   unknownFields,
-} from "./refusals.ts";
-import { hasNewTemplate, NEVER_WANTED, type Space, spaceOf, standingOf, type State, type Wanted } from "./space.ts";
+} from "./admission.ts";
+import {
+  type DesiredState,
+  hasNewTemplate,
+  NEVER_STARTED,
+  type ObservedState,
+  type Space,
+  spaceOf,
+  statusOf,
+} from "./space.ts";
 import { NewSpace, SpaceChange } from "./space_input.ts";
 
 /** What people do with a space. `update` starts or restarts it with a new container, from the template as it is now. */
-export type Action = "start" | "stop" | "restart" | "update";
+export type LifecycleAction = "start" | "stop" | "restart" | "update";
 
-const DONE = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } satisfies Record<Action, string>;
+const DONE = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } satisfies Record<
+  LifecycleAction,
+  string
+>;
 
 /** Spaces that one user may make: 500 at once, then one each 3 minutes. A deleted one is remembered by every server. */
 const MADE_LIMITS = { burst: 500, refillMs: 180_000 };
@@ -102,7 +113,7 @@ export class SpaceService {
   /** What a user has, and how many of their spaces run in this zone. */
   usageOf(userId: string): ReturnType<typeof usedBy> & { readonly runningHere: number } {
     const own = spacesOf(this.#parts, userId);
-    const here = own.filter((space) => space.zone === this.#parts.zone && standingOf(space) === "running");
+    const here = own.filter((space) => space.zone === this.#parts.zone && statusOf(space) === "running");
     return { ...usedBy(this.#parts.resources, own), runningHere: here.length };
   }
 
@@ -172,7 +183,7 @@ export class SpaceService {
       zone: host.zone,
       node_id: host.node_id,
       custom_fields,
-      wanted: { ...NEVER_WANTED },
+      wanted: { ...NEVER_STARTED },
     };
     const outcome = created(id, await node.write([{ op: "create", kind: "space", id, fields }], write));
     if (outcome.kind === "created") this.#note(principal, "Create", { space_id: id, name: given.name });
@@ -215,11 +226,11 @@ export class SpaceService {
     if (selected_node_id !== undefined && selected_node_id !== space.node_id) {
       const host = template && hostsFor(node, template).find(({ node_id }) => node_id === selected_node_id);
       if (host === undefined) return invalid("selected_node_id", "is no server that can run this template now");
-      if (standingOf(space) === "running") {
+      if (statusOf(space) === "running") {
         return { kind: "wrong_state", reason: "The space runs: stop it before it moves" };
       }
       // It begins there stopped, with empty volumes.
-      const wanted = { ...NEVER_WANTED, request: this.#newRequest() };
+      const wanted = { ...NEVER_STARTED, request: this.#newRequest() };
       Object.assign(fields, { node_id: host.node_id, zone: host.zone, wanted });
     }
     const change = { op: "update", kind: "space", id: space.space_id, fields, version } as const;
@@ -232,7 +243,7 @@ export class SpaceService {
   async act(
     principal: Principal,
     idOrName: string,
-    action: Action,
+    action: LifecycleAction,
     write?: WriteOptions,
   ): Promise<UpdateOutcome> {
     // A stop takes nothing: it waits for nobody.
@@ -265,10 +276,15 @@ export class SpaceService {
     return asked.map(({ name }) => ({ name, value: answers.get(name) ?? "" }));
   }
 
-  async #want(principal: Principal, space: Space, action: Action, write?: WriteOptions): Promise<UpdateOutcome> {
+  async #want(
+    principal: Principal,
+    space: Space,
+    action: LifecycleAction,
+    write?: WriteOptions,
+  ): Promise<UpdateOutcome> {
     const refused = actionRefusal(this.#parts, space, action);
     if (refused !== undefined) return refused;
-    const wanted: Wanted = {
+    const wanted: DesiredState = {
       run: action !== "stop",
       request: this.#newRequest(),
       restart: action === "restart" || action === "update",
@@ -288,7 +304,7 @@ export class SpaceService {
   ): Promise<DeleteOutcome> {
     const space = this.get(principal, idOrName);
     if (space === undefined) return { kind: "not_found" };
-    if (!force && ["running", "starting"].includes(standingOf(space))) {
+    if (!force && ["running", "starting"].includes(statusOf(space))) {
       return { kind: "wrong_state", reason: "The space runs: stop it first" };
     }
     const outcome = deleted(await this.#parts.node.write([{ op: "delete", kind: "space", id: space.space_id }], write));
@@ -319,7 +335,7 @@ export class SpaceService {
     const newId = recordId(clock.wallMs(), entropy(16));
     const { writes, volume_data } = volumes.handOver(kept, newId);
     const { nodeId } = node.status();
-    const state: State = {
+    const state: ObservedState = {
       server: nodeId,
       request: "",
       phase: "stopped",
@@ -337,7 +353,7 @@ export class SpaceService {
       ...kept.space,
       zone,
       node_id: nodeId,
-      wanted: { ...NEVER_WANTED },
+      wanted: { ...NEVER_STARTED },
       volume_data,
       state: { ...state },
     };
@@ -354,7 +370,7 @@ export class SpaceService {
     return this.#turns.of(space?.user_id ?? "");
   }
 
-  /** Of a click, see {@link Wanted}. */
+  /** Of a click, see {@link DesiredState}. */
   #newRequest(): string {
     return Buffer.from(this.#parts.entropy(8)).toString("hex");
   }

@@ -1,6 +1,6 @@
 import { type AuditService, OwnedIds } from "../accounts/mod.ts";
 import type { Clock, Entropy, Logger } from "../base/mod.ts";
-import type { Engine, EngineName } from "../containers/mod.ts";
+import type { Engine, EngineName } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import { Builder } from "./builder.ts";

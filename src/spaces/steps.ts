@@ -1,12 +1,12 @@
 import { type Clock, printable } from "../base/mod.ts";
-import type { PullProgress } from "../containers/mod.ts";
+import type { PullProgress } from "../drivers/mod.ts";
 import type { Node, Value } from "../node/mod.ts";
 import type { Builder } from "./builder.ts";
 import type { Engines, PlacedContainer } from "./engines.ts";
 import type { HealthChecks } from "./health.ts";
 import type { VolumeKeeper } from "./kept_volumes.ts";
 import { byWorth, type Facts, LABELS, QUICK_END_MS, type Step } from "./next_step.ts";
-import { type Phase, type Space, spaceOf, type State } from "./space.ts";
+import { type ObservedState, type Phase, type Space, spaceOf } from "./space.ts";
 
 /** Time for the programs of a container to end by themselves, as Docker gives. */
 const GRACE_SECONDS = 10;
@@ -63,7 +63,7 @@ export class Steps {
     for (const space of this.spaces()) if (space.zone !== zone) await this.#write(space, { zone });
   }
 
-  /** The containers of one space, or of all. @throws {EngineError} when the engine that has the space's does not answer */
+  /** The containers of one space, or of all. @throws {DriverError} when the engine that has the space's does not answer */
   async containers(spaceId?: string): Promise<PlacedContainer[]> {
     const { clock, engines, isOurs, volumes } = this.#parts;
     const found = spaceId === undefined
@@ -200,7 +200,7 @@ export class Steps {
   ): Promise<void> {
     const { nodeId, clock, health } = this.#parts;
     const before = space.state?.server === nodeId ? space.state : undefined;
-    const state: State = {
+    const state: ObservedState = {
       server: nodeId,
       request: space.wanted.request,
       phase,
@@ -224,7 +224,7 @@ export class Steps {
   }
 }
 
-type Place = Pick<State, "engine" | "container_id" | "made_from" | "template_id">;
+type Place = Pick<ObservedState, "engine" | "container_id" | "made_from" | "template_id">;
 
 const NOWHERE: Place = { engine: "", container_id: "", made_from: "", template_id: "" };
 

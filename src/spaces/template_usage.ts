@@ -1,5 +1,5 @@
 import type { Node } from "../node/mod.ts";
-import { spaceOf, standingOf } from "./space.ts";
+import { spaceOf, statusOf } from "./space.ts";
 
 /** How many spaces a template has, in the names of the REST API. */
 export interface TemplateUsage {
@@ -17,7 +17,7 @@ export function templateUsage(node: Node): ReadonlyMap<string, TemplateUsage> {
   return new Map(
     [...byTemplate].map(([id, spaces]) => [
       id,
-      { usage: spaces.length, deployed: spaces.filter((space) => standingOf(space) === "running").length },
+      { usage: spaces.length, deployed: spaces.filter((space) => statusOf(space) === "running").length },
     ]),
   );
 }

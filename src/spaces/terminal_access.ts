@@ -3,7 +3,7 @@ import type { Node } from "../node/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import type { Engines } from "./engines.ts";
 import { whereIs } from "./inside.ts";
-import { type Space, type Standing, standingOf } from "./space.ts";
+import { type Space, type SpaceStatus, statusOf } from "./space.ts";
 import type { SpaceService } from "./space_service.ts";
 
 /** Whether somebody can open a terminal in a space. */
@@ -13,7 +13,7 @@ export type TerminalAccess =
   /** There is none that they may see. */
   | { readonly kind: "not_found" }
   | { readonly kind: "forbidden"; readonly space: Space; readonly reason: string }
-  | { readonly kind: "off"; readonly space: Space; readonly standing: Standing }
+  | { readonly kind: "off"; readonly space: Space; readonly standing: SpaceStatus }
   /** It runs on another server, which people reach at `url`; "" where that is not known. */
   | { readonly kind: "elsewhere"; readonly space: Space; readonly hostname: string; readonly url: string };
 
@@ -40,7 +40,7 @@ export function terminalAccess(
   if (resources.templates.get(OPERATOR, space.template_id)?.with_terminal !== true) {
     return forbidden("The space's template has no terminal");
   }
-  const standing = standingOf(space);
+  const standing = statusOf(space);
   if (standing !== "running" && standing !== "starting") return { kind: "off", space, standing };
   const place = whereIs(space, parts);
   return place.kind === "elsewhere" ? { ...place, space } : { kind: "open", space, standing };

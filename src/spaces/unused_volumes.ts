@@ -1,6 +1,6 @@
 import { type AuditService, eventOf, type Principal, type Refusal } from "../accounts/mod.ts";
 import { type Clock, within } from "../base/mod.ts";
-import { type Engine, EngineError, type EngineName, type Volume } from "../containers/mod.ts";
+import { DriverError, type Engine, type EngineName, type Volume } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Engines } from "./engines.ts";
 import { KEPT_MS, type KeptVolumes, namesIn, type VolumeKeeper } from "./kept_volumes.ts";
@@ -82,9 +82,9 @@ export class UnusedVolumes {
         if (!(await this.#unusedIn(engine, principal)).some((volume) => volume.name === name)) continue;
         await engine.removeVolume(name);
       } catch (error) {
-        if (!(error instanceof EngineError)) throw error;
+        if (!(error instanceof DriverError)) throw error;
         // Somebody's own container may have it.
-        return { kind: error.kind === "unreachable" ? "unavailable" : "wrong_state", reason: error.message };
+        return { kind: error.kind === "unavailable" ? "unavailable" : "wrong_state", reason: error.message };
       }
       for (const { space_id } of this.#keepersIn(engine).get(name) ?? []) await volumes.forget(space_id, name);
       isFound = true;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Plan } from "../../tests/simulation/spaces/plans.ts";
 import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
 import { OPERATOR } from "../accounts/mod.ts";
-import { EngineError } from "../containers/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
 import { reasonOf } from "./space.ts";
 
 const MINUTE_MS = 60_000;
@@ -37,7 +37,7 @@ for (const [what, plan, refused, reason] of FAILURES) {
   Deno.test(`a space whose update makes a container ${what} goes on as it was`, async () => {
     const { server, engine, id, containers, update, before } = await running();
     engine.fault = ({ method, subject }) =>
-      method === refused && subject !== before.id ? new EngineError("refused", `cannot ${method}`) : undefined;
+      method === refused && subject !== before.id ? new DriverError("rejected", `cannot ${method}`) : undefined;
     await update(plan);
     const space = server.space(id)!;
     assert.equal(space.state?.phase, "running", space.state?.reason);

@@ -41,10 +41,18 @@ export interface Assets {
 export function loadAssets(folder: string = findStaticFolder()): Assets {
   const assets = new Map<string, Asset>();
   for (const entry of Deno.readDirSync(folder)) {
-    const contentType = CONTENT_TYPES[entry.name.slice(entry.name.lastIndexOf(".") + 1)];
-    if (!entry.isFile || contentType === undefined) continue;
-    const bytes = Deno.readFileSync(`${folder}/${entry.name}`);
-    assets.set(entry.name, { bytes, contentType, etag: etagOf(bytes) });
+    const isVendor = entry.isDirectory && entry.name === "vendor";
+    const names = isVendor
+      ? [...Deno.readDirSync(`${folder}/vendor`)].map(({ name }) => `vendor/${name}`)
+      : entry.isFile
+      ? [entry.name]
+      : [];
+    for (const name of names) {
+      const contentType = CONTENT_TYPES[name.slice(name.lastIndexOf(".") + 1)];
+      if (contentType === undefined) continue;
+      const bytes = Deno.readFileSync(`${folder}/${name}`);
+      assets.set(name, { bytes, contentType, etag: etagOf(bytes) });
+    }
   }
   const url = (name: string) => {
     const asset = assets.get(name);
@@ -52,6 +60,7 @@ export function loadAssets(folder: string = findStaticFolder()): Assets {
   };
   const routes = new Hono();
   routes.get("/:name", (c) => serve(c, assets.get(c.req.param("name"))));
+  routes.get("/vendor/:name", (c) => serve(c, assets.get(`vendor/${c.req.param("name")}`)));
   return { url, routes };
 }
 

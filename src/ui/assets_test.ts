@@ -56,11 +56,11 @@ Deno.test("the terminal's files are those of its packages, unchanged", async () 
     "addon-web-links.mjs": "@xterm/addon-web-links",
   };
   const read = (path: string) => Deno.readTextFile(new URL(path));
-  const licences = await read(import.meta.resolve("../../static/xterm-license.txt"));
+  const licences = await read(import.meta.resolve("../../static/vendor/xterm-license.txt"));
   for (const [name, from] of Object.entries(files)) {
     const library = import.meta.resolve(from); // Its `lib/NAME.js`.
     const original = new URL(name.endsWith(".css") ? `../css/${name}` : name, library).href;
-    assert.ok(await read(import.meta.resolve(`../../static/${name}`)) === await read(original), name);
+    assert.ok(await read(import.meta.resolve(`../../static/vendor/${name}`)) === await read(original), name);
     assert.ok(licences.includes((await read(new URL("../LICENSE", library).href)).trim()), name);
   }
 });

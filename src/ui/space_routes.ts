@@ -1,5 +1,5 @@
 import { type Context, Hono } from "hono";
-import type { Action, Space } from "../spaces/mod.ts";
+import type { LifecycleAction, Space } from "../spaces/mod.ts";
 import { setFlash } from "./flash.ts";
 import { usesSpaces } from "./menu.ts";
 import { pageBefore } from "./page_before.ts";
@@ -41,7 +41,7 @@ export function spaceRoutes(site: Site): Hono<SignedIn> {
   routes.get("/:id/edit", withSpace((c, space) => editSpacePage(c, site, space)));
   routes.post("/:id/edit", withSpace((c, space) => saveSpace(c, site, space)));
 
-  for (const action of ["start", "stop", "restart"] satisfies Action[]) {
+  for (const action of ["start", "stop", "restart"] satisfies LifecycleAction[]) {
     routes.post(
       `/:id/${action}`,
       withSpace(async (c, space) => {

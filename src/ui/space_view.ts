@@ -1,7 +1,7 @@
 import { OPERATOR, Permission, type Principal } from "../accounts/mod.ts";
 import { isGone, type MemberStatus } from "../node/mod.ts";
 import type { Template } from "../resources/mod.ts";
-import { type Space, type Standing, standingOf } from "../spaces/mod.ts";
+import { type Space, type SpaceStatus, statusOf } from "../spaces/mod.ts";
 import { serverName } from "./cluster_summary.ts";
 import type { Site } from "./site.ts";
 
@@ -25,7 +25,7 @@ export interface SpaceView {
   readonly space: Space;
   /** Of its page: by name for one's own. */
   readonly path: string;
-  readonly standing: Standing;
+  readonly standing: SpaceStatus;
   readonly server: ServerView;
   /** Undefined where it was deleted. */
   readonly template: Template | undefined;
@@ -52,7 +52,7 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
   return (space) => {
     const isHere = space.node_id === status.nodeId;
     const server = serverOf(space, members.get(space.node_id), isHere);
-    const standing = standingOf(space, server.reach === "reached");
+    const standing = statusOf(space, server.reach === "reached");
     const isOwn = space.user_id === principal.userId;
     const template = templateOf(space.template_id);
     return {

@@ -1,6 +1,6 @@
 /** What every engine does alike: the simulated one, Docker and Podman. */
 import assert from "node:assert/strict";
-import { type ContainerSpec, type Engine, EngineError, type Output, type Process } from "../../src/containers/mod.ts";
+import { type ContainerSpec, DriverError, type Engine, type OutputChunk, type Process } from "../../src/drivers/mod.ts";
 import { until } from "../e2e/deadline.ts";
 
 const WITHIN_MS = 30_000;
@@ -79,7 +79,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
       `${name}.replaced-0a`,
       next,
     ]);
-    await refuses(engine.rename(running, name), "busy", /in use/i);
+    await refuses(engine.rename(running, name), "transient", /in use/i);
   });
 
   test("lists the containers with all of the labels, and how they ended", async ({ engine, spec, labels, name }) => {
@@ -98,28 +98,28 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
   });
 
   test("refuses a container whose image is missing, or whose name is taken", async ({ engine, spec }) => {
-    await refuses(engine.create(spec({ image: "knot-test:none" })), "refused", /image/i);
+    await refuses(engine.create(spec({ image: "knot-test:none" })), "rejected", /image/i);
     await engine.create(spec());
-    await refuses(engine.create(spec()), "busy", /in use/i);
+    await refuses(engine.create(spec()), "transient", /in use/i);
   });
 
   test("refuses to start or enter a container that is gone", async ({ engine }) => {
-    await refuses(engine.start("0".repeat(64)), "refused", /no such container/i);
-    await refuses(engine.run("0".repeat(64), { command: ["sh"] }), "refused", /no such container/i);
+    await refuses(engine.start("0".repeat(64)), "rejected", /no such container/i);
+    await refuses(engine.run("0".repeat(64), { command: ["sh"] }), "rejected", /no such container/i);
   });
 
   test("knows its images, and fails to pull from a registry that is away", async ({ engine, image, lostImage }) => {
     assert.equal(await engine.hasImage(image), true);
     assert.equal(await engine.hasImage(lostImage), false);
-    await assert.rejects(engine.pull(lostImage, {}), EngineError);
-    await assert.rejects(engine.pull(lostImage, { signal: AbortSignal.abort() }), EngineError);
+    await assert.rejects(engine.pull(lostImage, {}), DriverError);
+    await assert.rejects(engine.pull(lostImage, { signal: AbortSignal.abort() }), DriverError);
   });
 
   test("keeps a volume until it is removed", async ({ engine, name, labels, started }) => {
     for (const _ of [1, 2]) await engine.createVolume({ name, labels });
     assert.deepEqual(await engine.volumes(labels), [{ name, labels }]);
     const id = await started({ mounts: [{ source: name, target: "/data", modes: ["rw"] }] });
-    await refuses(engine.removeVolume(name), "busy", /in use|being used/i);
+    await refuses(engine.removeVolume(name), "transient", /in use|being used/i);
     await engine.remove(id);
     assert.deepEqual(await engine.volumes(labels), [{ name, labels }]);
     assert.ok(((await engine.volumeSizes()).get(name) ?? -1) >= 0);
@@ -137,7 +137,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     assert.deepEqual(await outputOf(cat), { stdout: "one two", stderr: "" });
     assert.equal(await cat.exitCode(), 0);
     await cat.closeInput();
-    await refuses(cat.write(bytes("late")), "refused", /no input any more/);
+    await refuses(cat.write(bytes("late")), "rejected", /no input any more/);
     cat.close();
 
     const apart = await engine.run(id, { command: ["sh", "-c", "echo out; echo err >&2; exit 3"] });
@@ -164,7 +164,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     shell.close();
     shell.close();
     await outputOf(shell);
-    await assert.rejects(shell.write(bytes("late")), EngineError);
+    await assert.rejects(shell.write(bytes("late")), DriverError);
   });
 
   test("ends a command with its container", async ({ engine, started }) => {
@@ -181,7 +181,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
   test("runs no command in a container that has stopped", async ({ engine, spec }) => {
     await refuses(
       engine.run(await engine.create(spec()), { command: ["sh"] }),
-      "busy",
+      "transient",
       /not running|running containers/i,
     );
   });
@@ -192,7 +192,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
       const lines = await Array.fromAsync(engine.logs(id));
       return lines.length === 3 && lines;
     });
-    const byText = lines.toSorted((a, b) => a.text < b.text ? -1 : 1); // Output and errors are written side by side.
+    const byText = lines.toSorted((a, b) => a.text < b.text ? -1 : 1); // OutputChunk and errors are written side by side.
     assert.deepEqual(byText.map(({ stream, text }) => [stream, text]), [
       ["stdout", "one"],
       ["stdout", "three four"],
@@ -228,7 +228,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     const archive = await new Response(await engine.readFiles(id, "/tmp/greeting.txt")).text();
     assert.match(archive, /greeting\.txt/);
     assert.match(archive, /hello from outside/);
-    await refuses(engine.readFiles(id, "/nowhere"), "refused", /no such file|could not find/i);
+    await refuses(engine.readFiles(id, "/nowhere"), "rejected", /no such file|could not find/i);
   });
 
   test("tells when containers start, end and go", async ({ engine, spec, labels }) => {
@@ -314,7 +314,7 @@ const SLEEPER: ContainerSpec = {
 };
 
 /** All that a command writes, by stream. */
-export async function outputOf(process: Process): Promise<Record<Output["stream"], string>> {
+export async function outputOf(process: Process): Promise<Record<OutputChunk["stream"], string>> {
   const seen = { stdout: "", stderr: "" };
   for await (const piece of process.output) seen[piece.stream] += text(piece);
   return seen;
@@ -324,13 +324,13 @@ export function bytes(text: string): Uint8Array {
   return new TextEncoder().encode(text);
 }
 
-function text(output: Output | undefined): string {
+function text(output: OutputChunk | undefined): string {
   return new TextDecoder().decode(output?.bytes);
 }
 
-export async function refuses(task: Promise<unknown>, kind: EngineError["kind"], message: RegExp): Promise<void> {
+export async function refuses(task: Promise<unknown>, kind: DriverError["kind"], message: RegExp): Promise<void> {
   await assert.rejects(task, (error) => {
-    assert.ok(error instanceof EngineError, String(error));
+    assert.ok(error instanceof DriverError, String(error));
     assert.match(error.message, message);
     assert.equal(error.kind, kind, error.message);
     return true;

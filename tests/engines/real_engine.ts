@@ -1,4 +1,4 @@
-import { type EngineName, openEngine } from "../../src/containers/mod.ts";
+import { type EngineName, openEngine } from "../../src/drivers/mod.ts";
 
 /** Docker is up in two seconds on an idle machine. */
 const START_MS_MAX = 60_000;

@@ -1,6 +1,6 @@
 /** What only a real engine can show: what a container is like from inside. */
 import assert from "node:assert/strict";
-import { EngineError, type EngineName, openEngine } from "../../src/containers/mod.ts";
+import { DriverError, type EngineName, openEngine } from "../../src/drivers/mod.ts";
 import { until } from "../e2e/deadline.ts";
 import { bytes, type EngineTest, outputOf, refuses, tarOf, testEngine } from "./engine_suite.ts";
 import { startEngine, TEST_IMAGE } from "./real_engine.ts";
@@ -49,8 +49,8 @@ export function testRealEngine(name: EngineName): EngineTest {
     await write("/tmp", "file");
     const paths = ["/tmp", "/tmp/", "/tmp/file", "/nowhere"];
     assert.deepEqual(await Promise.all(paths.map((path) => engine.isFolder(id, path))), [true, true, false, false]);
-    await assert.rejects(write("/", "tmp"), EngineError); // Podman may lose the reason on the way.
-    await refuses(write("/tmp/file", "file"), "refused", /not a directory/);
+    await assert.rejects(write("/", "tmp"), DriverError); // Podman may lose the reason on the way.
+    await refuses(write("/tmp/file", "file"), "rejected", /not a directory/);
     assert.equal(await engine.isFolder(id, "/tmp"), true);
   });
 
@@ -101,7 +101,7 @@ export function testRealEngine(name: EngineName): EngineTest {
 
   test("says why a container does not start", async ({ engine, spec }) => {
     const id = await engine.create(spec({ command: ["no-such-program"] }));
-    const why = { kind: "refused", message: /cannot start container [0-9a-f]{12}: .*no-such-program/i };
+    const why = { kind: "rejected", message: /cannot start container [0-9a-f]{12}: .*no-such-program/i };
     await assert.rejects(engine.start(id), why);
   });
   return test;

@@ -1,5 +1,5 @@
 import { type Random, seededRandom } from "../../src/base/mod.ts";
-import { type EngineName, openEngine } from "../../src/containers/mod.ts";
+import { type EngineName, openEngine } from "../../src/drivers/mod.ts";
 import { ADMIN, type ApiClient, type Server, until, withServer } from "../e2e/mod.ts";
 import { startEngine, TEST_IMAGE } from "./real_engine.ts";
 

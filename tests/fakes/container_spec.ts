@@ -1,4 +1,4 @@
-import type { ContainerSpec } from "../../src/containers/mod.ts";
+import type { ContainerSpec } from "../../src/drivers/mod.ts";
 
 /** A container of the image `box:1` that asks for nothing, but for what `more` says. */
 export function containerSpec(name: string, more: Partial<ContainerSpec> = {}): ContainerSpec {

@@ -1,10 +1,10 @@
 import { OPERATOR } from "../../src/accounts/mod.ts";
 import type { Clock } from "../../src/base/mod.ts";
-import { SimulatedEngine } from "../../src/containers/mod.ts";
 import { containerSpec } from "./container_spec.ts";
 import type { Node } from "../../src/node/mod.ts";
 import type { Spaces } from "../../src/spaces/mod.ts";
 import type { Resources } from "../../src/resources/mod.ts";
+import { SimulatedEngine } from "./simulated_engine.ts";
 
 const IMAGE = "box:1";
 

@@ -1,6 +1,5 @@
 import type { Hono } from "hono";
 import type { AccountsConfig } from "../../src/accounts/mod.ts";
-import { SimulatedEngine } from "../../src/containers/mod.ts";
 import type { MemberStatus } from "../../src/node/mod.ts";
 import { ADMIN_ROLE_ID } from "../../src/records/mod.ts";
 import type { Spaces } from "../../src/spaces/mod.ts";
@@ -8,6 +7,7 @@ import { type Ui, uiRoutes } from "../../src/ui/mod.ts";
 import { SESSION_COOKIE } from "../../src/web/mod.ts";
 import { type AccountsBench, accountsBench } from "./accounts_bench.ts";
 import { idleSpaces } from "./idle_spaces.ts";
+import { SimulatedEngine } from "./simulated_engine.ts";
 
 /** The pages over real accounts and a memory node, asked without a socket. */
 export interface UiBench extends AccountsBench {

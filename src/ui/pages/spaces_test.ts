@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { OPERATOR, Permission, type Principal } from "../../accounts/mod.ts";
-import { EngineError } from "../../containers/mod.ts";
+import { DriverError } from "../../drivers/mod.ts";
 import { formFields, memberStatus, type UiBench, uiBench } from "../../../tests/fakes/ui_bench.ts";
 
 /** Turns of the event loop until the keeper has done what one click asks for. */
@@ -138,7 +138,7 @@ Deno.test("a failure stands where it happened, with its reason and the way out",
   const ann = await developer(bench, "ann");
   const id = await space(bench, ann, { name: "web", template_id });
   bench.engine.fault = ({ method }) =>
-    method === "pull" ? new EngineError("refused", "no image <box:1> in the registry") : undefined;
+    method === "pull" ? new DriverError("rejected", "no image <box:1> in the registry") : undefined;
   await bench.spaces.service.act(ann, id, "start");
   const visitor = await bench.visitor("ann");
   const page = async () => await (await visitor.get("/spaces")).text();
@@ -268,7 +268,7 @@ Deno.test("an update that fails is told, and the space runs on", async () => {
   await bench.spaces.service.act(ann, id, "start");
   await until("the space runs", () => bench.spaces.service.get(ann, id)?.state?.phase === "running");
   await bench.resources.templates.update(OPERATOR, template_id, { job: JOB.replace("box:1", "box:2") });
-  bench.engine.fault = ({ method }) => method === "pull" ? new EngineError("refused", "no image box:2") : undefined;
+  bench.engine.fault = ({ method }) => method === "pull" ? new DriverError("rejected", "no image box:2") : undefined;
   const annes = await bench.visitor("ann");
   await annes.post(`/spaces/${id}/update`);
   const told = /notice warn">It could not be updated, and goes on with its container from before: no image box:2\./;

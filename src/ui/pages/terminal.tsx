@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import type { Context } from "hono";
 import type { Child, FC } from "hono/jsx";
 import { systemEntropy } from "../../base/mod.ts";
-import { SHELLS, type Space, type Standing } from "../../spaces/mod.ts";
+import { SHELLS, type Space, type SpaceStatus } from "../../spaces/mod.ts";
 import { takeFlash } from "../flash.ts";
 import { Icon } from "../parts/icon.tsx";
 import { barePage } from "../parts/layout.tsx";
@@ -62,7 +62,7 @@ export async function terminalPage(c: Context<SignedIn>, site: Site): Promise<Re
   }
 }
 
-function offPage(c: Context, site: Site, { space, standing }: { space: Space; standing: Standing }) {
+function offPage(c: Context, site: Site, { space, standing }: { space: Space; standing: SpaceStatus }) {
   if (standing === "stopping") c.header("Refresh", LOOK_AGAIN_S);
   const flash = takeFlash(c);
   const reason = space.state?.reason ?? "";
@@ -87,7 +87,7 @@ function noTerminal(
   c: Context,
   site: Site,
   space: Space,
-  { standing, content }: { standing: Standing; content: Child },
+  { standing, content }: { standing: SpaceStatus; content: Child },
 ) {
   const head = { title: `Terminal of ${space.name}`, status: 409, styles: ["terminal.css"] } as const;
   const main = (
@@ -106,7 +106,7 @@ function openPage(c: Context, site: Site, { space, standing }: { space: Space; s
   allowOwnStyles(c, nonce);
   const head = {
     title: `Terminal of ${space.name}`,
-    styles: ["xterm.css", "terminal.css"],
+    styles: ["vendor/xterm.css", "terminal.css"],
     scripts: ["terminal.js"],
   };
   const content = (

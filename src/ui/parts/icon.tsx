@@ -1,7 +1,7 @@
 import type { FC } from "hono/jsx";
 import { raw } from "hono/html";
 
-/** Drawings of Lucide, 24 units wide; `static/icons-license.txt` has their licence. */
+/** Drawings of Lucide, 24 units wide; `static/vendor/icons-license.txt` has their licence. */
 const DRAWINGS = {
   "layout-dashboard":
     '<rect width="7" height="9" x="3" y="3" rx="1"/><rect width="7" height="5" x="14" y="3" rx="1"/><rect width="7" height="9" x="14" y="12" rx="1"/><rect width="7" height="5" x="3" y="16" rx="1"/>',

@@ -1,5 +1,5 @@
 import type { Child, FC } from "hono/jsx";
-import type { Standing } from "../../spaces/mod.ts";
+import type { SpaceStatus } from "../../spaces/mod.ts";
 import type { ServerView, SpaceView } from "../space_view.ts";
 import type { IconName } from "./icon.tsx";
 import { Moment } from "./moment.tsx";
@@ -13,7 +13,7 @@ export const STANDINGS = {
   stopped: { kind: "off", label: "Stopped" },
   failed: { kind: "bad", label: "Failed" },
   waiting: { kind: "warn", label: "Waiting" },
-} as const satisfies Record<Standing, object>;
+} as const satisfies Record<SpaceStatus, object>;
 
 /** How the state of a space looks, and its word. */
 export function lookOf({ standing, space, server }: SpaceView) {

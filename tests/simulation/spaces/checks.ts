@@ -1,5 +1,5 @@
-import type { Container } from "../../../src/containers/mod.ts";
-import { hoursAt } from "../../../src/spaces/hours.ts";
+import type { Container } from "../../../src/drivers/mod.ts";
+import { hoursAt } from "../../../src/spaces/schedule.ts";
 import { type Space, spaceOf } from "../../../src/spaces/space.ts";
 import { LASTING, PLANS } from "./plans.ts";
 import type { World } from "./world.ts";

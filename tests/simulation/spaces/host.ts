@@ -1,16 +1,11 @@
 import { type Accounts, createAccounts } from "../../../src/accounts/mod.ts";
 import { type Clock, type Logger, type Random } from "../../../src/base/mod.ts";
-import {
-  EngineError,
-  type EngineName,
-  type Fault,
-  type SimulatedCall,
-  SimulatedEngine,
-} from "../../../src/containers/mod.ts";
+import { DriverError, type EngineName } from "../../../src/drivers/mod.ts";
 import type { Node, Write, WriteOutcome } from "../../../src/node/mod.ts";
 import { createResources, type Resources } from "../../../src/resources/mod.ts";
 import { createSpaces, type Spaces } from "../../../src/spaces/mod.ts";
 import { MemoryNode } from "../../fakes/memory_node.ts";
+import { type Fault, type SimulatedCall, SimulatedEngine } from "../../fakes/simulated_engine.ts";
 import type { VirtualClock } from "../virtual_clock.ts";
 import { renderPlan } from "./plans.ts";
 
@@ -152,19 +147,19 @@ export class Host {
       complain(`${method} of a container that is not ours`);
     }
     if (method === "removeVolume") complain(`volume ${subject} was removed`);
-    if (this.silentEngines.has(name)) return new EngineError("unreachable", `${name} does not answer`);
+    if (this.silentEngines.has(name)) return new DriverError("unavailable", `${name} does not answer`);
     if (this.hasHiccup && method === "stop") {
       this.hasHiccup = false;
-      return new EngineError("busy", "try again");
+      return new DriverError("transient", "try again");
     }
     if (!this.hasWeather || random.below(FAULT_EVERY) > 0) return undefined;
     const faults: Fault[] = [
       "hang",
       "lose_answer",
       "lose_answer",
-      new EngineError("busy", "no space left on device"),
-      new EngineError("unreachable", "connection reset"),
-      new EngineError("refused", "something is wrong with it"),
+      new DriverError("transient", "no space left on device"),
+      new DriverError("unavailable", "connection reset"),
+      new DriverError("rejected", "something is wrong with it"),
     ];
     return faults[random.below(faults.length)];
   }

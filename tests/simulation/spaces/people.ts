@@ -1,5 +1,5 @@
 import { OPERATOR } from "../../../src/accounts/mod.ts";
-import type { Action } from "../../../src/spaces/mod.ts";
+import type { LifecycleAction } from "../../../src/spaces/mod.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
 import type { Host } from "./host.ts";
 import { PLANS } from "./plans.ts";
@@ -8,7 +8,7 @@ import { USERS, type World } from "./world.ts";
 const MINUTE_MS = 60_000;
 /** Spaces at the same time: few, so that each is clicked often. */
 const SPACES_MAX = 5;
-const ACTIONS: readonly Action[] = ["start", "start", "start", "stop", "restart", "update"];
+const ACTIONS: readonly LifecycleAction[] = ["start", "start", "start", "stop", "restart", "update"];
 
 /** What people do, and what befalls the servers, by how often. */
 export function somethingHappens(world: World): void {

@@ -1,5 +1,5 @@
 import { OPERATOR } from "../../../src/accounts/mod.ts";
-import { hoursAt } from "../../../src/spaces/hours.ts";
+import { hoursAt } from "../../../src/spaces/schedule.ts";
 import { findings, idle, running } from "./checks.ts";
 import { somethingHappens } from "./people.ts";
 import { SHIFT } from "./plans.ts";

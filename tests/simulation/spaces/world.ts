@@ -1,8 +1,9 @@
 import { type Random, seededRandom } from "../../../src/base/mod.ts";
-import type { EngineName, SimulatedEngine } from "../../../src/containers/mod.ts";
+import type { EngineName } from "../../../src/drivers/mod.ts";
 import type { MemberStatus } from "../../../src/node/mod.ts";
 import { isLocalKind, mergeRecords, type RecordState, recordVersion } from "../../../src/records/mod.ts";
 import { silentLog } from "../../fakes/silent_log.ts";
+import type { SimulatedEngine } from "../../fakes/simulated_engine.ts";
 import { VirtualClock } from "../virtual_clock.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
 import { Host } from "./host.ts";

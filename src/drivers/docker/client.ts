@@ -1,7 +1,8 @@
 import { z } from "zod";
-import { printable } from "../base/mod.ts";
+import { printable } from "../../base/mod.ts";
+import { DriverError } from "../driver.ts";
 import { type EngineAddress, engineAddress } from "./address.ts";
-import { ENGINE_TITLES, EngineError, type EngineName } from "./engine.ts";
+import { ENGINE_TITLES, type EngineName } from "./engine.ts";
 import { type RawLine, upgrade } from "./upgrade.ts";
 
 /** Most answers take milliseconds. An engine that starts many containers at once is slower. */
@@ -47,7 +48,7 @@ export interface Call {
 }
 
 /** What an engine said no to. */
-export class Refusal extends EngineError {
+export class Refusal extends DriverError {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -57,9 +58,9 @@ export class Refusal extends EngineError {
 }
 
 /** 409 is about what a container does just now. 5xx can be anything, with Podman above all: there the words decide. */
-function kindOf(status: number, message: string): EngineError["kind"] {
-  if (status >= 500) return LASTING.test(message) ? "refused" : "busy";
-  return status === 409 || status === 429 ? "busy" : "refused";
+function kindOf(status: number, message: string): DriverError["kind"] {
+  if (status >= 500) return LASTING.test(message) ? "rejected" : "transient";
+  return status === 409 || status === 429 ? "transient" : "rejected";
 }
 
 /** Undefined where the engine refuses `task` with one of `statuses`: then things are already as they should be. */
@@ -72,7 +73,7 @@ export async function unless<T>(statuses: readonly number[], task: Promise<T>): 
   }
 }
 
-/** Speaks Docker's REST API. Every method throws {@link EngineError} and nothing else. */
+/** Speaks Docker's REST API. Every method throws {@link DriverError} and nothing else. */
 export class EngineClient implements Disposable {
   readonly name: EngineName;
   readonly #host: string;
@@ -155,12 +156,12 @@ export class EngineClient implements Disposable {
   }
 
   /** An answer that no engine gives. */
-  nonsense(call: Call, why: string): EngineError {
-    return new EngineError("unreachable", `${this.#place} answers nonsense when asked to ${call.aim}: ${why}`);
+  nonsense(call: Call, why: string): DriverError {
+    return new DriverError("unavailable", `${this.#place} answers nonsense when asked to ${call.aim}: ${why}`);
   }
 
   /** For an error that came inside an answer which began as a success. */
-  refused(call: Call, why: string): EngineError {
+  refused(call: Call, why: string): DriverError {
     return new Refusal(500, `${ENGINE_TITLES[this.name]} cannot ${call.aim}: ${shown(why)}`);
   }
 
@@ -237,13 +238,13 @@ export class EngineClient implements Disposable {
     );
   }
 
-  #failure(call: Call, error: unknown): EngineError {
-    if (error instanceof EngineError) return error;
+  #failure(call: Call, error: unknown): DriverError {
+    if (error instanceof DriverError) return error;
     if (call.signal?.aborted && !isTimeout(call.signal.reason)) {
-      return new EngineError("busy", `${ENGINE_TITLES[this.name]} was asked to ${call.aim}, and then to leave it`);
+      return new DriverError("transient", `${ENGINE_TITLES[this.name]} was asked to ${call.aim}, and then to leave it`);
     }
     this.#prefix = undefined; // The engine that comes back may be another one.
-    return new EngineError("unreachable", `${this.#place} does not answer: ${shown(reasonOf(error))}`, {
+    return new DriverError("unavailable", `${this.#place} does not answer: ${shown(reasonOf(error))}`, {
       cause: error,
     });
   }

@@ -1,7 +1,9 @@
 import { z } from "zod";
+import { DriverError } from "../driver.ts";
+import type { OutputChunk, Process, TerminalSize } from "../process.ts";
 import { type Call, type EngineClient, unless } from "./client.ts";
 import { named } from "./containers.ts";
-import { type Engine, EngineError, type Output, type Process, type TerminalSize } from "./engine.ts";
+import type { Engine } from "./engine.ts";
 import { frames } from "./stream.ts";
 import { closeQuietly, type RawLine, writeAll } from "./upgrade.ts";
 
@@ -49,7 +51,7 @@ export function commandCalls(client: EngineClient): Pick<Engine, "run"> {
 
 /** A command behind a raw connection. */
 class EngineProcess implements Process {
-  readonly output: AsyncIterable<Output>;
+  readonly output: AsyncIterable<OutputChunk>;
   readonly #client: EngineClient;
   readonly #path: string;
   readonly #call: Call;
@@ -109,7 +111,7 @@ class EngineProcess implements Process {
     try {
       await done;
     } catch (cause) {
-      throw new EngineError("refused", `The command that was asked to ${this.#call.aim} takes no input any more`, {
+      throw new DriverError("rejected", `The command that was asked to ${this.#call.aim} takes no input any more`, {
         cause,
       });
     }
@@ -131,6 +133,6 @@ class EngineProcess implements Process {
   }
 }
 
-async function* asOutput(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Output> {
+async function* asOutput(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<OutputChunk> {
   for await (const bytes of pieces) yield { stream: "stdout", bytes };
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type DayHours, hoursAt, minutesOf } from "./hours.ts";
+import { type DayHours, hoursAt, minutesOf } from "./schedule.ts";
 
 const HOUR_MS = 3_600_000;
 const CLOSED: DayHours = { enabled: false, from: "", to: "" };

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { testEngine } from "../../tests/engines/engine_suite.ts";
-import { containerSpec } from "../../tests/fakes/container_spec.ts";
-import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
-import { systemClock } from "../base/mod.ts";
-import { EngineError, SimulatedEngine } from "./mod.ts";
+import { testEngine } from "../engines/engine_suite.ts";
+import { containerSpec } from "../fakes/container_spec.ts";
+import { SimulatedEngine } from "../fakes/simulated_engine.ts";
+import { VirtualClock } from "../fakes/virtual_clock.ts";
+import { systemClock } from "../../src/base/mod.ts";
+import { DriverError } from "../../src/drivers/mod.ts";
 
 const SPEC = containerSpec("web", {
   hostname: "",
@@ -16,19 +17,19 @@ testEngine("SimulatedEngine", () => {
   const engine = new SimulatedEngine({ clock: systemClock, images: ["box:1"] });
   const lostImage = "lost.example/box:1";
   engine.fault = ({ method, subject }) =>
-    method === "pull" && subject === lostImage ? new EngineError("busy", "no such host") : undefined;
+    method === "pull" && subject === lostImage ? new DriverError("transient", "no such host") : undefined;
   return Promise.resolve({ engine, image: "box:1", lostImage, [Symbol.asyncDispose]: () => Promise.resolve() });
 });
 
 Deno.test("a simulated engine fails as it is told: before, after, or without an answer", async () => {
   const clock = new VirtualClock();
   const engine = new SimulatedEngine({ clock, images: ["box:1"] });
-  engine.fault = () => new EngineError("busy", "no space left");
-  await assert.rejects(engine.create(SPEC), { kind: "busy", message: "no space left" });
+  engine.fault = () => new DriverError("transient", "no space left");
+  await assert.rejects(engine.create(SPEC), { kind: "transient", message: "no space left" });
   engine.fault = () => "lose_answer";
-  await assert.rejects(engine.create(SPEC), { kind: "unreachable" });
+  await assert.rejects(engine.create(SPEC), { kind: "unavailable" });
   engine.fault = () => "hang";
-  const hanging = assert.rejects(engine.remove("web"), { kind: "unreachable" });
+  const hanging = assert.rejects(engine.remove("web"), { kind: "unavailable" });
   clock.advance(60_000);
   await hanging;
   engine.fault = () => undefined;
@@ -42,7 +43,7 @@ Deno.test("a simulated engine takes as long as it is told, and can be left", asy
   const clock = new VirtualClock();
   const engine = new SimulatedEngine({ clock, delayMs: ({ method }) => method === "pull" ? 5_000 : 0 });
   const leaving = new AbortController();
-  const left = assert.rejects(engine.pull("box:1", { signal: leaving.signal }), { kind: "busy" });
+  const left = assert.rejects(engine.pull("box:1", { signal: leaving.signal }), { kind: "transient" });
   leaving.abort();
   await left;
   const pulled = engine.pull("box:1", {});
@@ -76,7 +77,7 @@ Deno.test("a simulated engine gives a port of the server to one container at a t
   const engine = new SimulatedEngine({ clock: new VirtualClock(), images: ["box:1"] });
   const [first, second] = [await engine.create(SPEC), await engine.create({ ...SPEC, name: "other" })];
   await engine.start(first);
-  await assert.rejects(engine.start(second), { kind: "busy", message: /8080/ });
+  await assert.rejects(engine.start(second), { kind: "transient", message: /8080/ });
   engine.exit(first, 1);
   await engine.start(second);
 });

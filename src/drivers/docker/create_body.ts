@@ -1,4 +1,4 @@
-import type { ContainerSpec } from "./engine.ts";
+import type { ContainerSpec } from "../container_spec.ts";
 
 /** Containers stay for months. Docker keeps all that they write, unless somebody sets a bound. */
 const LOG_FILE = { Type: "json-file", Config: { "max-size": "50m", "max-file": "2" } };

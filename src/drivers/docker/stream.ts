@@ -1,6 +1,6 @@
 import type { z } from "zod";
+import type { OutputChunk } from "../process.ts";
 import type { Call, EngineClient } from "./client.ts";
-import type { Output } from "./engine.ts";
 
 /** Engines cut output into frames of 32 KiB at most, and events and progress are some hundred bytes. */
 const ITEM_BYTES_MAX = 1024 * 1024;
@@ -13,7 +13,7 @@ export async function* frames(
   pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
   client: EngineClient,
   call: Call,
-): AsyncGenerator<Output> {
+): AsyncGenerator<OutputChunk> {
   let rest = new Uint8Array();
   for await (const piece of pieces) {
     rest = joined(rest, piece);

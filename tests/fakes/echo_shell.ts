@@ -1,18 +1,19 @@
-import { EngineError, type Output, type Process } from "./engine.ts";
+import { DriverError } from "../../src/drivers/driver.ts";
+import type { OutputChunk, Process } from "../../src/drivers/process.ts";
 
 /** What waits for a reader; a kernel's pipe holds some more. */
 const WAITING_PIECES_MAX = 64;
 
 /** What a command does, as far as a simulation understands it. */
 export interface Script {
-  readonly output: readonly Output[];
+  readonly output: readonly OutputChunk[];
   /** Undefined where it goes on. */
   readonly exitCode: number | undefined;
 }
 
 /** Understands `echo TEXT`, `echo TEXT >&2` and `exit N` between semicolons. Anything else goes on until it is ended. */
 export function scriptOf(command: readonly string[]): Script {
-  const output: Output[] = [];
+  const output: OutputChunk[] = [];
   for (const step of (command.at(-1) ?? "").split(";").map((step) => step.trim())) {
     const [, text, toErrors] = /^echo (.*?)( *>&2)?$/.exec(step) ?? [];
     const exitCode = /^exit (\d+)$/.exec(step)?.[1];
@@ -25,13 +26,13 @@ export function scriptOf(command: readonly string[]): Script {
 
 /** Writes back what it gets. A line `exit N` ends it with N. */
 export class EchoShell implements Process {
-  readonly output: AsyncIterable<Output>;
-  readonly #writer: WritableStreamDefaultWriter<Output>;
+  readonly output: AsyncIterable<OutputChunk>;
+  readonly #writer: WritableStreamDefaultWriter<OutputChunk>;
   #line = "";
   #exitCode: number | undefined;
 
   constructor(command: readonly string[]) {
-    const pipe = new TransformStream<Output, Output>({}, undefined, { highWaterMark: WAITING_PIECES_MAX });
+    const pipe = new TransformStream<OutputChunk, OutputChunk>({}, undefined, { highWaterMark: WAITING_PIECES_MAX });
     this.output = pipe.readable;
     this.#writer = pipe.writable.getWriter();
     this.#writer.closed.catch(() => {}); // The reader went away.
@@ -41,7 +42,7 @@ export class EchoShell implements Process {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    if (this.#exitCode !== undefined) throw new EngineError("refused", "The command takes no input any more");
+    if (this.#exitCode !== undefined) throw new DriverError("rejected", "The command takes no input any more");
     const lines = (this.#line + new TextDecoder().decode(bytes)).split(/[\r\n]/);
     this.#line = lines.pop() ?? "";
     await this.#writer.write({ stream: "stdout", bytes: bytes.slice() }).catch(() => {});

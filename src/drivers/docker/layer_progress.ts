@@ -1,4 +1,4 @@
-import type { PullProgress } from "./engine.ts";
+import type { PullProgress } from "../driver.ts";
 
 /** Images have 127 layers at most. */
 const LAYERS_MAX = 1_000;

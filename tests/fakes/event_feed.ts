@@ -1,4 +1,4 @@
-import type { ContainerEvent } from "./engine.ts";
+import type { ContainerEvent } from "../../src/drivers/docker/engine.ts";
 
 /** Hands events to everybody who listens, in memory. */
 export class EventFeed {

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { z } from "zod";
-import { containerSpec } from "../../tests/fakes/container_spec.ts";
+import { containerSpec } from "../../../tests/fakes/container_spec.ts";
 import { EngineClient } from "./client.ts";
-import { EngineError, openEngine } from "./mod.ts";
+import { DriverError, openEngine } from "../mod.ts";
 
 /** An engine that answers `/version`, and everything else as `handler` says. */
 async function withEngine(
@@ -55,9 +55,9 @@ async function withRawEngine(
   }
 }
 
-async function fails(task: Promise<unknown>, kind: EngineError["kind"], message: RegExp): Promise<void> {
+async function fails(task: Promise<unknown>, kind: DriverError["kind"], message: RegExp): Promise<void> {
   await assert.rejects(task, (error) => {
-    assert.ok(error instanceof EngineError, String(error));
+    assert.ok(error instanceof DriverError, String(error));
     assert.match(error.message, message);
     assert.equal(error.kind, kind, error.message);
     return true;
@@ -67,14 +67,14 @@ async function fails(task: Promise<unknown>, kind: EngineError["kind"], message:
 Deno.test("an engine that does not run is named with its address", async () => {
   using engine = openEngine({ name: "podman", host: "unix:///nowhere/podman.sock" });
   const message = /^Podman at unix:\/\/\/nowhere\/podman\.sock does not answer: .*no such file/i;
-  await fails(engine.info(), "unreachable", message);
-  await fails(engine.run("a", { command: ["sh"] }), "unreachable", message);
-  await fails(Array.fromAsync(engine.logs("a")), "unreachable", message);
+  await fails(engine.info(), "unavailable", message);
+  await fails(engine.run("a", { command: ["sh"] }), "unavailable", message);
+  await fails(Array.fromAsync(engine.logs("a")), "unavailable", message);
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   listener.close();
   const host = `tcp://127.0.0.1:${listener.addr.port}`;
   using elsewhere = openEngine({ name: "docker", host });
-  await fails(elsewhere.info(), "unreachable", new RegExp(`^Docker at ${host} does not answer: .*refused`, "i"));
+  await fails(elsewhere.info(), "unavailable", new RegExp(`^Docker at ${host} does not answer: .*refused`, "i"));
 });
 
 Deno.test("an engine's refusal is passed on with what was asked for", async () => {
@@ -82,16 +82,16 @@ Deno.test("an engine's refusal is passed on with what was asked for", async () =
   await withEngine((request) => answers[new URL(request.url).pathname].clone(), async (host) => {
     using engine = openEngine({ name: "docker", host });
     answers["/v1.41/containers/a/start"] = Response.json({ message: "no space\u001b[2J left" }, { status: 500 });
-    await fails(engine.start("a"), "busy", /^Docker cannot start container "a": no space\\u001b\[2J left$/);
+    await fails(engine.start("a"), "transient", /^Docker cannot start container "a": no space\\u001b\[2J left$/);
     answers["/v1.41/containers/a/start"] = new Response("<h1>Not here</h1>", { status: 404 });
-    await fails(engine.start("a"), "refused", /: <h1>Not here<\/h1>$/);
+    await fails(engine.start("a"), "rejected", /: <h1>Not here<\/h1>$/);
     answers["/v1.41/containers/a/start"] = new Response(null, { status: 502 });
-    await fails(engine.start("a"), "busy", /: status 502$/);
+    await fails(engine.start("a"), "transient", /: status 502$/);
     const taken = "driver failed on endpoint ann-web (0d5f): listen tcp4 0.0.0.0:80: bind: address already in use";
     answers["/v1.41/containers/a/start"] = Response.json({ message: taken }, { status: 500 });
     await fails(
       engine.start("a"),
-      "refused",
+      "rejected",
       /: driver failed: listen tcp4 0\.0\.0\.0:80: bind: address already in use$/,
     );
     // Podman's words for a template's mistakes: to try again would not help.
@@ -107,7 +107,7 @@ Deno.test("an engine's refusal is passed on with what was asked for", async () =
       ]
     ) {
       answers["/v1.41/containers/a/start"] = Response.json({ message }, { status: 500 });
-      await fails(engine.start("a"), "refused", /cannot start container "a"/);
+      await fails(engine.start("a"), "rejected", /cannot start container "a"/);
     }
   });
 });
@@ -164,14 +164,14 @@ Deno.test("nonsense is an error, whatever it looks like", async () => {
   for (const text of nonsense) {
     await withEngine(() => new Response(text), async (host) => {
       using engine = openEngine({ name: "docker", host });
-      await fails(engine.info(), "unreachable", /^Docker at .* answers nonsense when asked to tell of itself: /);
+      await fails(engine.info(), "unavailable", /^Docker at .* answers nonsense when asked to tell of itself: /);
     });
   }
   const frames = [[9, 0, 0, 0, 0, 0, 0, 1, 65], [1, 0, 0, 0, 255, 255, 255, 255], [1, 0, 0, 0, 0, 0, 0, 9, 65], [1, 0]];
   for (const frame of frames) {
     await withEngine(() => new Response(Uint8Array.from(frame)), async (host) => {
       using engine = openEngine({ name: "docker", host });
-      await fails(Array.fromAsync(engine.logs("a")), "unreachable", /nonsense/);
+      await fails(Array.fromAsync(engine.logs("a")), "unavailable", /nonsense/);
     });
   }
 });
@@ -180,14 +180,14 @@ Deno.test("an engine that dies in the middle of an answer is an error", async ()
   const half = 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"status":"Pulling"}\n{"sta';
   await withRawEngine({ answer: half, isOpen: false }, async (host) => {
     using engine = openEngine({ name: "docker", host });
-    await fails(engine.pull("a", {}), "unreachable", /does not answer: /);
-    await fails(engine.info(), "unreachable", /does not answer: /);
+    await fails(engine.pull("a", {}), "unavailable", /does not answer: /);
+    await fails(engine.info(), "unavailable", /does not answer: /);
   });
   await withRawEngine({ answer: "HTTP/1.1 101 Upg", isOpen: false }, async (host) => {
     using client = new EngineClient({ name: "docker", host });
     await fails(
       client.upgrade({ aim: "think", path: "/think" }),
-      "unreachable",
+      "unavailable",
       /does not answer: it closed the connection/,
     );
   });
@@ -197,13 +197,13 @@ Deno.test("an engine that hangs is given up", async () => {
   await withRawEngine({ answer: "HTTP/1.1 ", isOpen: true }, async (host) => {
     using client = new EngineClient({ name: "docker", host });
     const call = { aim: "think", path: "/think", answerMsMax: 50 };
-    await fails(client.json(z.unknown(), call), "unreachable", /does not answer: it took more than 0\.05 s/);
-    await fails(client.upgrade(call), "unreachable", /does not answer: it took more than 0\.05 s/);
+    await fails(client.json(z.unknown(), call), "unavailable", /does not answer: it took more than 0\.05 s/);
+    await fails(client.upgrade(call), "unavailable", /does not answer: it took more than 0\.05 s/);
   });
   await withRawEngine({ answer: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", isOpen: true }, async (host) => {
     using client = new EngineClient({ name: "docker", host });
     const body = await client.open({ aim: "think", path: "/think", bodyMsMax: 50 });
-    await fails(Array.fromAsync(body), "unreachable", /does not answer: it took more than 0\.05 s/);
+    await fails(Array.fromAsync(body), "unavailable", /does not answer: it took more than 0\.05 s/);
   });
 });
 
@@ -219,7 +219,7 @@ Deno.test("a line that has been open for long ends when it is told to", async ()
     await new Promise((resolve) => setTimeout(resolve)); // What this turn still holds is no garbage.
     collectGarbage();
     leaving.abort();
-    await assert.rejects(next, EngineError);
+    await assert.rejects(next, DriverError);
   });
 });
 
@@ -245,7 +245,7 @@ Deno.test("pull() asks for one tag, signs in, adds up the layers, and finds the 
       seen.push(`${progress.doneBytes}/${progress.totalBytes}`);
     await fails(
       engine.pull("reg:5000/a", { login, onProgress }),
-      "refused",
+      "rejected",
       /^Docker cannot pull image "reg:5000\/a": manifest/,
     );
     assert.deepEqual(seen, ["5/10", "6/40", "11/40"]);

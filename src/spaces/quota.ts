@@ -2,7 +2,7 @@ import { OPERATOR, type OwnedIds } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { readFields } from "../records/mod.ts";
 import type { Resources } from "../resources/mod.ts";
-import { type Space, spaceOf, standingOf } from "./space.ts";
+import { type Space, spaceOf, statusOf } from "./space.ts";
 
 const NO_LIMITS = { max_spaces: 0, compute_units: 0, storage_units: 0, max_tunnels: 0 };
 
@@ -43,7 +43,7 @@ export function spacesOf({ node, owned }: Pick<Holdings, "node" | "owned">, user
 
 /** Whether a space counts as one that runs: also while it starts or stops. */
 export function takesPower(space: Space): boolean {
-  return !["stopped", "failed"].includes(standingOf(space));
+  return !["stopped", "failed"].includes(statusOf(space));
 }
 
 /** What a user's spaces take: room of all that exist, power of those that run or start. */

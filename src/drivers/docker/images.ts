@@ -1,6 +1,7 @@
 import { z } from "zod";
+import type { RegistryLogin } from "../container_spec.ts";
 import { type Call, type EngineClient, unless } from "./client.ts";
-import type { Engine, RegistryLogin } from "./engine.ts";
+import type { Engine } from "./engine.ts";
 import { LayerProgress } from "./layer_progress.ts";
 import { jsonLines } from "./stream.ts";
 

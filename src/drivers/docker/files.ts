@@ -1,9 +1,10 @@
 import { Buffer } from "node:buffer";
 import { posix } from "node:path";
 import { z } from "zod";
+import { DriverError } from "../driver.ts";
 import { type EngineClient, unless } from "./client.ts";
 import { named } from "./containers.ts";
-import { type Engine, EngineError } from "./engine.ts";
+import type { Engine } from "./engine.ts";
 
 /** 10 GB at 3 MB/s. */
 const TRANSFER_MS_MAX = 60 * 60 * 1000;
@@ -54,5 +55,8 @@ async function reachVolumes(
   const { State, Mounts } = await client.json(MOUNTED, { aim, path: `/containers/${id}/json` });
   const isAbove = ({ Destination }: { Destination: string }) => !/^(\.\.|$)/.test(posix.relative(path, Destination));
   if (State.Running || !Mounts.some(isAbove)) return;
-  throw new EngineError("refused", `Podman reaches the volumes in "${path}" only while the space runs: start it first`);
+  throw new DriverError(
+    "rejected",
+    `Podman reaches the volumes in "${path}" only while the space runs: start it first`,
+  );
 }

@@ -3,10 +3,10 @@ import type { Clock } from "../base/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import type { Template } from "../resources/mod.ts";
 import type { Builder } from "./builder.ts";
-import { amountsOf, hasPower, type Holdings, takesPower } from "./limits.ts";
+import { amountsOf, hasPower, type Holdings, takesPower } from "./quota.ts";
 import { type Host, hostsFor } from "./placement.ts";
-import { type Space, type Standing, standingOf } from "./space.ts";
-import type { Action } from "./space_service.ts";
+import { type Space, type SpaceStatus, statusOf } from "./space.ts";
+import type { LifecycleAction } from "./space_service.ts";
 
 /** Of a limit that is too low for one space alone. */
 const ASK = "ask an admin for more";
@@ -18,9 +18,9 @@ interface Rules extends Holdings {
 }
 
 /** Why a space cannot do that now. */
-export function actionRefusal(parts: Rules, space: Space, action: Action): Refusal | undefined {
+export function actionRefusal(parts: Rules, space: Space, action: LifecycleAction): Refusal | undefined {
   const { builder, clock, node, resources } = parts;
-  const standing: Standing = standingOf(space);
+  const standing: SpaceStatus = statusOf(space);
   const isOn = standing === "running" || standing === "starting";
   if (action === "stop") {
     return standing === "stopped" ? { kind: "wrong_state", reason: "The space does not run" } : undefined;

@@ -1,4 +1,4 @@
-import { directClient } from "../base/mod.ts";
+import { directClient } from "../../base/mod.ts";
 
 /** Docker's own port without TLS. */
 const TCP_PORT = 2375;

@@ -1,22 +1,17 @@
-import type { Clock } from "../base/mod.ts";
+import type { Clock } from "../../src/base/mod.ts";
+import type { ContainerSpec } from "../../src/drivers/container_spec.ts";
+import { DriverError, type LogLine, type LogOptions, type PullProgress, type Usage } from "../../src/drivers/driver.ts";
+import type { Command, Process } from "../../src/drivers/process.ts";
 import { EchoShell, scriptOf } from "./echo_shell.ts";
 import { EventFeed } from "./event_feed.ts";
-import {
-  type Command,
-  type Container,
-  type ContainerEvent,
-  type ContainerSpec,
-  type Engine,
-  EngineError,
-  type EngineInfo,
-  type EngineName,
-  type LogLine,
-  type LogOptions,
-  type Process,
-  type PullProgress,
-  type Usage,
-  type Volume,
-} from "./engine.ts";
+import type {
+  Container,
+  ContainerEvent,
+  Engine,
+  EngineInfo,
+  EngineName,
+  Volume,
+} from "../../src/drivers/docker/engine.ts";
 
 /** As long as a real engine's client waits for an answer. */
 const ANSWER_MS_MAX = 60_000;
@@ -31,7 +26,7 @@ export interface SimulatedCall {
 }
 
 /** `hang`: no answer comes. `lose_answer`: it is done, a removal by half, and nobody hears of it. An error: it is not done. */
-export type Fault = "hang" | "lose_answer" | EngineError;
+export type Fault = "hang" | "lose_answer" | DriverError;
 
 interface SimulatedContainer {
   spec: ContainerSpec;
@@ -49,7 +44,7 @@ interface SimulatedContainer {
  * @example
  * ```ts
  * const engine = new SimulatedEngine({ clock });
- * engine.fault = ({ method }) => method === "start" ? new EngineError("busy", "no space left on device") : undefined;
+ * engine.fault = ({ method }) => method === "start" ? new DriverError("transient", "no space left on device") : undefined;
  * ```
  */
 export class SimulatedEngine implements Engine {
@@ -145,8 +140,8 @@ export class SimulatedEngine implements Engine {
 
   create(spec: ContainerSpec): Promise<string> {
     return this.#call("create", spec.name, () => {
-      if (!this.#images.has(spec.image)) throw new EngineError("refused", `No such image: ${spec.image}`);
-      if (this.#find(spec.name)) throw new EngineError("busy", `The name "${spec.name}" is in use`);
+      if (!this.#images.has(spec.image)) throw new DriverError("rejected", `No such image: ${spec.image}`);
+      if (this.#find(spec.name)) throw new DriverError("transient", `The name "${spec.name}" is in use`);
       const id = (++this.#created).toString(16).padStart(64, "0");
       const parts = { log: [], archives: new Map(), shells: new Set<EchoShell>() };
       this.#containers.set(id, { id, spec, state: "created", exitCode: 0, ...parts });
@@ -158,7 +153,9 @@ export class SimulatedEngine implements Engine {
   rename(id: string, name: string): Promise<void> {
     return this.#call("rename", id, () => {
       const container = this.#found(id);
-      if ((this.#find(name) ?? container) !== container) throw new EngineError("busy", `The name "${name}" is in use`);
+      if ((this.#find(name) ?? container) !== container) {
+        throw new DriverError("transient", `The name "${name}" is in use`);
+      }
       container.spec = { ...container.spec, name };
     });
   }
@@ -167,9 +164,9 @@ export class SimulatedEngine implements Engine {
     return this.#call("start", id, () => {
       const container = this.#found(id);
       if (container.state === "running") return;
-      if (container.state === "removing") throw new EngineError("busy", `Container ${id} is marked for removal`);
+      if (container.state === "removing") throw new DriverError("transient", `Container ${id} is marked for removal`);
       const taken = this.#takenPort(container.spec);
-      if (taken !== undefined) throw new EngineError("busy", `Port ${taken} is already allocated`);
+      if (taken !== undefined) throw new DriverError("transient", `Port ${taken} is already allocated`);
       container.state = "running";
       this.#events.tell(event(container));
       const { output, exitCode } = scriptOf(container.spec.command);
@@ -210,7 +207,7 @@ export class SimulatedEngine implements Engine {
   removeVolume(name: string): Promise<void> {
     return this.#call("removeVolume", name, () => {
       const user = [...this.#containers.values()].find(({ spec }) => spec.mounts.some(({ source }) => source === name));
-      if (user) throw new EngineError("busy", `Volume "${name}" is in use by container "${user.spec.name}"`);
+      if (user) throw new DriverError("transient", `Volume "${name}" is in use by container "${user.spec.name}"`);
       this.#volumes.delete(name);
     });
   }
@@ -247,7 +244,7 @@ export class SimulatedEngine implements Engine {
     return this.#call("readFiles", id, () => {
       const { archives } = this.#found(id);
       const found = [...archives].find(([folder]) => `${path}/`.startsWith(`${folder}/`));
-      if (found === undefined) throw new EngineError("refused", `No such file or folder: ${path}`);
+      if (found === undefined) throw new DriverError("rejected", `No such file or folder: ${path}`);
       return new Blob([found[1]]).stream();
     });
   }
@@ -277,15 +274,15 @@ export class SimulatedEngine implements Engine {
     const call = { method, subject };
     const fault = this.fault(call);
     await this.#pass(fault === "hang" ? ANSWER_MS_MAX : this.#delayMs(call), signal);
-    if (fault instanceof EngineError) throw fault;
+    if (fault instanceof DriverError) throw fault;
     const result = fault === "hang" ? undefined : task({ isCutOff: fault !== undefined });
-    if (fault !== undefined) throw new EngineError("unreachable", `The engine does not answer when asked to ${method}`);
+    if (fault !== undefined) throw new DriverError("unavailable", `The engine does not answer when asked to ${method}`);
     return result as T;
   }
 
   #pass(ms: number, signal?: AbortSignal): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const leave = () => reject(new EngineError("busy", "The engine was told to leave it"));
+    const leave = () => reject(new DriverError("transient", "The engine was told to leave it"));
     const cancel = ms > 0 ? this.#clock.after(ms, resolve) : undefined;
     if (signal?.aborted) leave();
     else if (cancel === undefined) resolve();
@@ -302,13 +299,13 @@ export class SimulatedEngine implements Engine {
 
   #found(id: string): SimulatedContainer {
     const container = this.#find(id);
-    if (container === undefined) throw new EngineError("refused", `No such container: ${id}`);
+    if (container === undefined) throw new DriverError("rejected", `No such container: ${id}`);
     return container;
   }
 
   #running(id: string): SimulatedContainer {
     const container = this.#found(id);
-    if (container.state !== "running") throw new EngineError("busy", `Container ${id} is not running`);
+    if (container.state !== "running") throw new DriverError("transient", `Container ${id} is not running`);
     return container;
   }
 

@@ -1,6 +1,8 @@
+import type { LogLine } from "../driver.ts";
+import type { OutputChunk } from "../process.ts";
 import type { EngineClient } from "./client.ts";
 import { named } from "./containers.ts";
-import type { Engine, LogLine, Output } from "./engine.ts";
+import type { Engine } from "./engine.ts";
 import { frames } from "./stream.ts";
 
 /** Engines keep logs of 100 MB and more. */
@@ -33,7 +35,7 @@ export function logCalls(client: EngineClient): Pick<Engine, "logs"> {
 }
 
 /** Each frame is one line, or a piece of a long one, behind its time. */
-function logLine({ stream, bytes }: Output): LogLine {
+function logLine({ stream, bytes }: OutputChunk): LogLine {
   const text = new TextDecoder().decode(bytes).replace(/\r?\n$/, "");
   const space = text.indexOf(" ");
   return { stream, time: text.slice(0, Math.max(space, 0)), text: text.slice(space + 1) };

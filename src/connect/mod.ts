@@ -1,0 +1,2 @@
+/** Authorized access to the inside of a space, on this server or through another: commands, terminals, ports and files. */
+export * from "./connection.ts";

@@ -1,0 +1,6 @@
+/** The `Driver` interface through which knot runs spaces, and its implementation for each runtime. */
+export * from "./container_spec.ts";
+export * from "./driver.ts";
+export * from "./process.ts";
+export * from "./docker/engine.ts";
+export { openEngine } from "./docker/open_engine.ts";
