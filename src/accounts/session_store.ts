@@ -98,6 +98,12 @@ export class SessionStore {
     return session && this.#isOpen(session) ? session : undefined;
   }
 
+  /** Returns the token hash of a stored or local session. */
+  hashOf(id: string): string | undefined {
+    const stored = this.#node.get("session", id)?.fields.token_hash;
+    return typeof stored === "string" ? stored : [...this.#local].find(([, local]) => local.id === id)?.[0];
+  }
+
   /** The session of this id, stored or of this server only, expired ones left out. */
   get(id: string): StoredSession | undefined {
     const record = this.#node.get("session", id);

@@ -129,6 +129,13 @@ export class SignIn {
     return (bearer === undefined ? undefined : this.#byToken(hash)) ?? this.#bySession(hash);
   }
 
+  /** Returns the current principal of a session or token by its record ID; undefined once it has ended. */
+  resume({ kind, id }: Principal["credential"]): Principal | undefined {
+    const { node, sessions } = this.#parts;
+    if (kind === "token") return this.#byToken(String(node.get("api_token", id)?.fields.token_hash));
+    return kind === "session" ? this.#bySession(sessions.hashOf(id) ?? "") : undefined;
+  }
+
   #byToken(hash: string): Principal | undefined {
     const { node, tokens } = this.#parts;
     const token = tokens.findHashed(hash);

@@ -1,6 +1,6 @@
 import type { Principal } from "../accounts/mod.ts";
 import type { ByteStream } from "../channels/mod.ts";
-import type { LogLine, Process, PullProgress, TerminalSize, Usage } from "../drivers/mod.ts";
+import type { Driver, InstanceRef, LogLine, Process, PullProgress, TerminalSize, Usage } from "../drivers/mod.ts";
 import type { ConnectAction, Space } from "../spaces/mod.ts";
 
 /** Entry point for all access to the inside of a space. */
@@ -70,6 +70,21 @@ export interface SpaceOperations extends AgentOperations {
   isDirectory(path: string): Promise<boolean>;
   /** Archives all volumes as one tar whose paths are relative to `/`. */
   exportVolumes(): Promise<ReadableStream<Uint8Array>>;
+  /** Starts the browser editor if necessary, and returns its status without waiting. */
+  editor(): Promise<EditorStatus>;
+}
+
+/** Progress of the browser editor's start. */
+export interface EditorStatus {
+  readonly state: "ready" | "preparing" | "failed";
+  readonly message: string;
+}
+
+/** A running space of this server, for features that work on the host. Performs no authorization. */
+export interface LocalSpace extends Pick<SpaceOperations, "exec"> {
+  readonly space: Space;
+  readonly driver: Driver;
+  readonly instance: InstanceRef;
 }
 
 /** The operations that need the agent inside the space. */

@@ -139,7 +139,7 @@ function authorizeWebPort(
   if (asMember.kind === "allowed") return asMember;
   const visibility = portVisibility(records, space, port);
   const isSignedIn = principal !== undefined && isInScope(principal, RULES.forward);
-  return visibility === "public" || (visibility === "users" && isSignedIn)
+  return visibility === "public" || (visibility === "authenticated" && isSignedIn)
     ? { kind: "allowed", as: "visitor" }
     : asMember;
 }

@@ -8,8 +8,8 @@ export interface Share {
   readonly id: string;
 }
 
-/** Audiences of a web port, narrowest first. `users` means every signed-in user. */
-export const PORT_VISIBILITIES = ["private", "users", "public"] as const;
+/** Audiences of a web port, narrowest first. `authenticated` means every signed-in user. */
+export const PORT_VISIBILITIES = ["private", "authenticated", "public"] as const;
 
 /** One of {@link PORT_VISIBILITIES}. */
 export type PortVisibility = (typeof PORT_VISIBILITIES)[number];
