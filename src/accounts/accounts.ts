@@ -14,6 +14,7 @@ import { SessionStore } from "./session_store.ts";
 import { Setup } from "./setup_service.ts";
 import { setupTokenFile } from "./setup_token_file.ts";
 import { ADDRESS_LIMITS, SignIn } from "./sign_in_service.ts";
+import { SshKeys } from "./ssh_keys.ts";
 import { TokenStore } from "./token_store.ts";
 import { UserAccess } from "./user_access.ts";
 
@@ -99,6 +100,7 @@ export function createAccounts(parts: AccountsParts): Accounts {
     audit,
     access,
     tokens,
+    sshKeys: new SshKeys(node),
     members,
     sealer,
     async close() {

@@ -5,6 +5,7 @@ import type { Sealer } from "./sealer.ts";
 import type { createSessionService } from "./session_service.ts";
 import type { Setup } from "./setup_service.ts";
 import type { SignIn } from "./sign_in_service.ts";
+import type { SshKeys } from "./ssh_keys.ts";
 import type { TokenStore } from "./token_store.ts";
 import type { UserAccess } from "./user_access.ts";
 
@@ -83,6 +84,7 @@ export interface Accounts {
   /** What lets users in, for those who manage them. */
   readonly access: UserAccess;
   readonly tokens: TokenStore;
+  readonly sshKeys: SshKeys;
   /** Users by the ids of their roles and groups. */
   readonly members: OwnedIds;
   /** Seals what is stored in secret. */

@@ -19,6 +19,8 @@ export interface Principal {
 /** What proved a request. A token's scopes narrow what it may reach; none: everything its user may. */
 export type Credential =
   | { readonly kind: "session" | "operator"; readonly id: string }
+  /** `id` is the key's fingerprint. Several users may hold the same key. */
+  | { readonly kind: "ssh_key"; readonly id: string }
   | { readonly kind: "token"; readonly id: string; readonly scopes: readonly string[] };
 
 /** The operator at the machine's own console (`knot admin …` over the socket in the data folder): may do everything, is no user. */

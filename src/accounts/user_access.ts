@@ -96,7 +96,7 @@ export class UserAccess {
     return { kind: "codes", codes: secret === "" ? [] : [...recoveryCodes(secret, user).values()] };
   }
 
-  /** What is stored for a password. One that somebody else sets makes all sessions and tokens void, on every server. */
+  /** Returns the fields to store for a password. A reset by another user revokes all sessions, tokens and SSH keys. */
   async newPassword(
     password: string,
     { isOwn }: { isOwn: boolean },
@@ -104,7 +104,9 @@ export class UserAccess {
     const hash = await this.#parts.hasher.hash(password);
     if (hash === "busy") return BUSY;
     const fields = { password_hash: hash };
-    return { kind: "hashed", fields: isOwn ? fields : { ...fields, access_epoch: newSecret(this.#parts.entropy) } };
+    if (isOwn) return { kind: "hashed", fields };
+    const epoch = newSecret(this.#parts.entropy);
+    return { kind: "hashed", fields: { ...fields, access_epoch: epoch, ssh_key_epoch: epoch } };
   }
 
   /** Whether a password is the user's; one that cannot be checked now counts as theirs. */

@@ -1,8 +1,14 @@
 import { z } from "zod";
-import { email, password, PASSWORD_CHARACTERS_MAX, Permission, username } from "../../accounts/mod.ts";
+import {
+  authorizedKeysProblem,
+  email,
+  password,
+  PASSWORD_CHARACTERS_MAX,
+  Permission,
+  username,
+} from "../../accounts/mod.ts";
 import { line, list, timeText, timezoneLike, timezoneNamed } from "../../base/mod.ts";
 import { readFields } from "../../records/mod.ts";
-import { authorizedKeysProblem } from "../authorized_keys.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
 import { choiceField, flagField, limitFields, recordsField, textField, wordsField } from "../fields.ts";
 import { userRules } from "./user_rules.ts";

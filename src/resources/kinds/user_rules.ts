@@ -7,6 +7,7 @@ import {
   type Principal,
   type Refusal,
   rightsOfRoles,
+  sshKeyFields,
 } from "../../accounts/mod.ts";
 import { ADMIN_ROLE_ID, readFields, type RecordView, type Value } from "../../records/mod.ts";
 import { added, isAsMade, removed } from "../change.ts";
@@ -103,7 +104,8 @@ export function userRules({ node, timezone, accounts: { access, members, sealer 
       const changed = password === undefined ? undefined : await access.newPassword(password, { isOwn: own });
       if (changed !== undefined && changed.kind !== "hashed") return changed;
       const secrets = sealed(record, given, { seesSecrets: seesSecrets(change) });
-      return { values: { ...open, ...secrets, ...changed?.fields } };
+      const values = { ...open, ...secrets, ...changed?.fields };
+      return { values: { ...values, ...sshKeyFields(record, values) } };
     },
     /** Changes that could take the last admin are made in turn, each looking anew; all others do not wait for them. */
     commit: (change, write) => endsAdmin(change) ? turn.run(async () => lastAdmin(change) ?? await write()) : write(),

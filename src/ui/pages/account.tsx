@@ -12,6 +12,7 @@ import { type Complaint, complaintOf } from "../refusal.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf } from "../values.ts";
 import { endSession, SessionsCard } from "./account_sessions.tsx";
+import { SshKeysCard } from "./account_ssh_keys.tsx";
 import { tokenRoutes, TokensCard } from "./account_tokens.tsx";
 import { notFoundPage } from "./not_found.tsx";
 import { Preferences, readPreferences, USER_LABELS, userInput } from "./user_form.tsx";
@@ -142,6 +143,7 @@ function accountPage(
         {user.has_totp && site.accounts.signIn.usesTotp
           ? <CodesCard attempt={attempt?.form === "codes" ? attempt : undefined} codes={recoveryCodes} />
           : null}
+        <SshKeysCard keys={site.accounts.sshKeys.list(user.id)} />
         <TokensCard tokens={site.resources.tokens.owned(principal)} nowMs={site.node.agreedWallMs()} />
         <SessionsCard
           sessions={site.accounts.sessions.list(principal)}
