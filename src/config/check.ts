@@ -5,6 +5,8 @@ import { checkTls } from "./check_tls.ts";
 import { CLUSTER_KEY_LENGTH, type Key, type Values } from "./keys.ts";
 import { weakness } from "./weak_key.ts";
 import { sharesCookieDomain } from "./wildcard_domain.ts";
+import { checkAcme } from "./check_acme.ts";
+import { checkOidc } from "./check_oidc.ts";
 
 /** What the checks between keys look at. */
 export interface Checked {
@@ -28,7 +30,14 @@ export interface Findings {
 
 /** Checks what involves more than one key, or the files that keys name. */
 export function checkTogether(checked: Checked): Findings {
-  const findings = [checkTls(checked), checkKeys(checked), checkUrl(checked), checkWildcardDomain(checked)];
+  const findings = [
+    checkTls(checked),
+    checkAcme(checked),
+    checkOidc(checked),
+    checkKeys(checked),
+    checkUrl(checked),
+    checkWildcardDomain(checked),
+  ];
   const { values, invalid } = checked;
   if (!invalid.has("server.cluster.advertise_addr")) {
     const clustered = values["server.cluster.advertise_addr"] !== "";
@@ -147,6 +156,7 @@ function leadsElsewhere({ values, invalid, name }: Checked): string[] {
       `set server.listen = ":${port}", unless a proxy forwards port ${port} to it`,
     ];
   }
+  if (values["server.acme.enabled"]) return [];
   if (!wantsTls || values["server.tls.cert_file"] !== "" || invalid.has("server.tls.cert_file")) return [];
   return [`${key}: "${address}" needs TLS: set server.tls.cert_file and key_file, unless a proxy terminates it`];
 }

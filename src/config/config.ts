@@ -1,3 +1,7 @@
+import type { BackupConfig } from "./backup_keys.ts";
+import type { AcmeConfig } from "./acme_keys.ts";
+import type { OidcConfig } from "./oidc_keys.ts";
+
 /** The whole configuration after all sources were read, checked and defaulted. Units are in the names. */
 export interface KnotConfig {
   readonly server: {
@@ -61,6 +65,9 @@ export interface KnotConfig {
     /** The first that runs is taken where a template leaves the choice. */
     readonly localContainers: { readonly runtimePref: ReadonlyArray<"docker" | "podman"> };
     readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
+    readonly backup: BackupConfig;
+    readonly acme: AcmeConfig;
+    readonly oidc: OidcConfig;
   };
   readonly log: { readonly level: "trace" | "debug" | "info" | "warn" | "error"; readonly format: "text" | "json" };
 }

@@ -1,6 +1,10 @@
 import { timezoneNamed } from "../base/mod.ts";
 import { parseHostPort } from "./address.ts";
 import type { Values } from "./keys.ts";
+import { BACKUP_DEFAULTS } from "./backup_keys.ts";
+import { ACME_DEFAULTS } from "./acme_keys.ts";
+import { OIDC_DEFAULTS } from "./oidc_keys.ts";
+import { acmeDomains } from "./check_acme.ts";
 
 /** What the defaults take from the machine. */
 export interface Machine {
@@ -58,6 +62,9 @@ export const DEFAULTS: Values = {
   "server.totp.enabled": false,
   "server.totp.window": 1,
   "server.totp.issuer": "Knot",
+  ...BACKUP_DEFAULTS,
+  ...ACME_DEFAULTS,
+  ...OIDC_DEFAULTS,
   "log.level": "info",
   "log.format": "text",
 };
@@ -68,6 +75,7 @@ export function completed(values: Values, machine: Machine): Values {
   return {
     ...values,
     "server.hostname": hostname,
+    "server.acme.domains": acmeDomains(values),
     "server.zone": values["server.zone"] || [...hostname].slice(0, ZONE_LENGTH_MAX).join(""),
     "server.timezone": values["server.timezone"] || machine.timezone,
     // Upstream configurations may set only the token, and rely on the default address.

@@ -11,6 +11,9 @@ import {
 import { SCHEDULER_KEYS } from "./scheduler_keys.ts";
 import { checkedText, choice, integer, label, list, path, toggle } from "./value.ts";
 import { normalizeWildcardDomain, wildcardDomainProblem } from "./wildcard_domain.ts";
+import { BACKUP_KEYS } from "./backup_keys.ts";
+import { ACME_KEYS } from "./acme_keys.ts";
+import { OIDC_KEYS } from "./oidc_keys.ts";
 
 /** How one key is checked, and what it is called outside the file. */
 export interface KeyDefinition {
@@ -303,6 +306,9 @@ export const KEYS = {
     placeholder: "NAME",
     help: "name shown in authenticator apps (default Knot)",
   },
+  ...BACKUP_KEYS,
+  ...ACME_KEYS,
+  ...OIDC_KEYS,
   "log.level": {
     schema: choice(LOG_LEVELS),
     form: "text",

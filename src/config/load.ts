@@ -8,6 +8,9 @@ import { type Given, shown } from "./given.ts";
 import { definitionOf, type Key, KEY_NAMES, type Values } from "./keys.ts";
 import { type Environment, type Flags, readEnvironment, readFlags } from "./text_sources.ts";
 import { isInHome } from "./value.ts";
+import { backupConfig } from "./backup_keys.ts";
+import { acmeConfig } from "./acme_keys.ts";
+import { oidcConfig } from "./oidc_keys.ts";
 
 /** Everything that configuration is read from. */
 export interface Sources {
@@ -209,6 +212,9 @@ function toConfig(values: Values): KnotConfig {
         window: values["server.totp.window"],
         issuer: values["server.totp.issuer"],
       },
+      backup: backupConfig(values),
+      acme: acmeConfig(values),
+      oidc: oidcConfig(values),
     },
     log: { level: values["log.level"], format: values["log.format"] },
   };

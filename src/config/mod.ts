@@ -14,3 +14,6 @@ export { loadConfig, type Loaded, type Sources } from "./load.ts";
 export { ORIGINAL_FLAGS } from "./original.ts";
 export { scaffold } from "./scaffold.ts";
 export { type Environment, type Flags } from "./text_sources.ts";
+export type { BackupConfig } from "./backup_keys.ts";
+export type { AcmeConfig } from "./acme_keys.ts";
+export type { OidcConfig } from "./oidc_keys.ts";

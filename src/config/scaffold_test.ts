@@ -9,11 +9,11 @@ import { tomlLines } from "./toml_lines.ts";
 const uncommented = scaffold().replaceAll(/^#(?=[a-z_]+ = )/gm, "");
 
 Deno.test("scaffold() sets nothing as it is printed", () => {
-  const flat = JSON.stringify(parse(scaffold()));
-  assert.equal(
-    flat,
-    '{"server":{"cluster":{},"tls":{},"docker":{},"podman":{},"nomad":{},"kubernetes":{},"local_containers":{},"totp":{}},"tls":{},"log":{}}',
-  );
+  const settings = (table: object): unknown[] =>
+    Object.values(table).flatMap((value) =>
+      typeof value === "object" && !Array.isArray(value) ? settings(value) : [value]
+    );
+  assert.deepEqual(settings(parse(scaffold())), []);
 });
 
 Deno.test("scaffold() has every key, its flag and its variable", () => {
