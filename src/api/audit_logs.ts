@@ -12,7 +12,7 @@ const ITEMS_MAX = 1_000;
 /** Longer than any name or sentence that an entry holds. */
 const QUERY_CHARACTERS_MAX = 512;
 
-/** The original's, by what an entry calls them. */
+/** Maps CSV columns to entry fields: upstream's columns first, then those that version 0.1 exported. */
 const COLUMNS = {
   time: "when",
   zone: "zone",
@@ -20,6 +20,8 @@ const COLUMNS = {
   actor_type: "actor_type",
   event: "event",
   details: "details",
+  when: "when",
+  properties: "properties",
 } as const;
 
 /** Routes under `/api/audit-logs`: what was done through this server. */
@@ -84,7 +86,7 @@ function wholeNumber(c: Context, name: string, { otherwise, max }: { otherwise: 
 /** RFC 4180. What a spreadsheet would take for a formula gets an apostrophe in front: names come from anybody. */
 function csvLine(item: AuditItem): string {
   return Object.values(COLUMNS).map((name) => {
-    const text = item[name];
+    const text = name === "properties" ? JSON.stringify(item.properties) : item[name];
     const safe = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
     return `"${safe.replaceAll('"', '""')}"`;
   }).join(",");

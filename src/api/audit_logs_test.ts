@@ -44,8 +44,11 @@ Deno.test("the audit log is downloaded as CSV that no spreadsheet runs", async (
   assert.equal(status, 200);
   assert.match(headers.get("content-type")!, /^text\/csv/);
   const [head, line, end] = text.split("\r\n");
-  assert.equal(head, "time,zone,actor,actor_type,event,details");
-  assert.match(line, /^"2026-01-05T12:00:00.000Z","","'=1\+""1""","User","Login Failed","a, b"$/);
+  assert.equal(head, "time,zone,actor,actor_type,event,details,when,properties");
+  assert.match(
+    line,
+    /^"2026-01-05T12:00:00.000Z","","'=1\+""1""","User","Login Failed","a, b","2026-01-05T12:00:00.000Z","\{\}"$/,
+  );
   assert.equal(end, "");
 });
 

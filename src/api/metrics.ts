@@ -115,6 +115,11 @@ function addRecordGauges(registry: Registry, { node }: ApiParts): void {
     },
   });
   new Gauge({
+    name: "knot_records_quarantined",
+    help: "Deprecated and always 0: records are no longer quarantined.",
+    registers: [registry],
+  }).set(0);
+  new Gauge({
     name: "knot_records_held",
     help: "Records on this server, tombstones included.",
     registers: [registry],

@@ -3,6 +3,7 @@ import type { AdminSeats, AtServer } from "./admin_seat.ts";
 import { clusterForgetCommand } from "./cluster_forget.ts";
 import { clusterKeyCommand, clusterRotateKeyCommand } from "./cluster_key.ts";
 import { clusterLeaveCommand } from "./cluster_leave.ts";
+import { clusterLostEditsCommand } from "./cluster_lost_edits.ts";
 import { clusterMembersCommand } from "./cluster_members.ts";
 import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
@@ -27,5 +28,6 @@ export function clusterCommand(io: Io, seats: AdminSeats): Command {
     .addCommand(addConfigOptions(clusterKeyCommand(atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterRotateKeyCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterForgetCommand(atServer), ["server.data_dir"]))
-    .addCommand(addConfigOptions(clusterLeaveCommand(atServer), ["server.data_dir"]));
+    .addCommand(addConfigOptions(clusterLeaveCommand(atServer), ["server.data_dir"]))
+    .addCommand(addConfigOptions(clusterLostEditsCommand(io), ["server.data_dir"]));
 }

@@ -73,16 +73,19 @@ export const variable = defineKind({
       find: (name) =>
         node.findByName(LOCAL, "name", name) ?? [named(name, zone), named(name, "")].find(counts) ?? named(name),
       // Protected by one server while another one changed the value: it is not shown either.
-      computed: ({ kind }, fields) => ({
-        local: kind === LOCAL,
+      computed: (record, fields) => ({
+        local: record.kind === LOCAL || hasLegacyLocalMark(record),
         is_managed: false,
         ...(fields.protected && { value: "" }),
       }),
       refuse: ({ record, given: { local } }) =>
-        record !== undefined && local !== undefined && local !== (record.kind === LOCAL) ? LOCAL_STAYS : undefined,
-      store({ record, given: { local = false, value, ...values } }): Stored | Refusal {
+        record !== undefined && local !== undefined && local !== (record.kind === LOCAL) && !hasLegacyLocalMark(record)
+          ? LOCAL_STAYS
+          : undefined,
+      store({ record, given: { local, value, ...values } }): Stored | Refusal {
         const placed = placedValue(record, { value, isProtected: values.protected }, sealer);
         if ((placed.protected_value?.length ?? 0) > SEALED_CHARACTERS_MAX) return TOO_LONG;
+        if (record && hasLegacyLocalMark(record)) return { values: { ...values, ...placed, local } };
         return { values: { ...values, ...placed }, recordKind: local ? LOCAL : SHARED };
       },
       isMadeOf(record, input) {
@@ -97,6 +100,11 @@ export const variable = defineKind({
 
 /** A template variable as it is shown: of a protected one, the value is "". */
 export type Variable = ItemOf<typeof variable>;
+
+/** Checks for the `local` field of version 0.1, which marked a variable as local but still replicated it. */
+function hasLegacyLocalMark(record: RecordView): boolean {
+  return record.kind === SHARED && record.fields.local === true;
+}
 
 /**
  * Where the value is kept. A protected one has a field of its own: whichever edits of two servers are merged, one that takes the protection

@@ -150,3 +150,15 @@ Deno.test("a value that was edited while another server protected it is not show
   here.node.accept(there.node.states.values());
   assert.deepEqual([here.variables.get(OPERATOR, id)!.protected, here.variables.get(OPERATOR, id)!.value], [true, ""]);
 });
+
+Deno.test("a variable that version 0.1 marked local stays local until the mark is cleared", async () => {
+  await using all = await bench();
+  const { node, variables } = all;
+  const id = "01a28541-22a6-76fa-ac77-bfaf2559bc90";
+  await node.write([{ op: "create", kind: "template_variable", id, fields: { name: "old", value: "a", local: true } }]);
+  for (const [edit, local] of [[{ value: "b" }, true], [{ local: true }, true], [{ local: false }, false]] as const) {
+    assert.equal((await variables.update(OPERATOR, id, edit)).kind, "updated");
+    assert.equal(variables.get(OPERATOR, id)!.local, local);
+  }
+  assert.equal((await variables.update(OPERATOR, id, { local: true })).kind, "invalid");
+});
