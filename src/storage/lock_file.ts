@@ -79,18 +79,8 @@ async function write(file: Deno.FsFile, state: DatabaseState): Promise<void> {
 async function lockWithin(file: Deno.FsFile, clock: Clock): Promise<boolean> {
   const deadlineMs = clock.monotonicMs() + LOCK_WAIT_MS;
   while (true) {
-    if (await tryLock(file, clock)) return true;
+    if (await file.tryLock(true)) return true;
     if (clock.monotonicMs() >= deadlineMs) return false;
     await pause(clock, LOCK_RETRY_MS);
   }
-}
-
-/** Deno before 2.5 has no `tryLock`: there the wait for `lock` is given up, and ends with the file's closing. */
-async function tryLock(file: Deno.FsFile, clock: Clock): Promise<boolean> {
-  if ("tryLock" in file) return await file.tryLock(true);
-  const unlimited = file as Deno.FsFile;
-  return await Promise.race([
-    unlimited.lock(true).then(() => true, () => false),
-    pause(clock, LOCK_WAIT_MS).then(() => false),
-  ]);
 }

@@ -188,7 +188,7 @@ class Websockets implements WebsocketTransport {
     if (!this.#client) throw new DialError(`Cannot connect to "${to}": the transport was not started`);
     if (!url.tls || !this.#options.skipVerify) return { url, client: this.#client, relay: undefined, close() {} };
     const relay = await openUnverifiedRelay({ host: unbracketed(url.http.hostname), port: portOf(url) });
-    const client = clientThrough(relay, to);
+    const client = clientThrough(relay);
     let closed = false;
     return {
       url: plain(url),
@@ -258,17 +258,8 @@ class Websockets implements WebsocketTransport {
 const CLIENT = { http2: false, poolMaxIdlePerHost: 0 } as const;
 
 /** Takes every request to the relay, whatever host its URL names. */
-function clientThrough(relay: UnverifiedRelay, to: Address): Deno.HttpClient {
-  try {
-    return directClient({ ...CLIENT, proxy: { transport: "tcp", hostname: "127.0.0.1", port: relay.port } });
-  } catch (cause) { // Older runtimes have no such way.
-    relay.close();
-    const wayOut = "set tls.skip_verify = false, and DENO_CERT to the file of the authority that they come from";
-    throw new DialError(
-      `Cannot connect to "${to}": this executable's runtime cannot leave certificates unchecked: ${wayOut}`,
-      { cause },
-    );
-  }
+function clientThrough(relay: UnverifiedRelay): Deno.HttpClient {
+  return directClient({ ...CLIENT, proxy: { transport: "tcp", hostname: "127.0.0.1", port: relay.port } });
 }
 
 function portOf(url: ClusterUrl): number {

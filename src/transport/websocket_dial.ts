@@ -22,7 +22,7 @@ export function openWebsocket<S>(
 ): Promise<{ kind: "opened"; stream: S } | { kind: "refused"; cause: string }> {
   signal.throwIfAborted();
   return new Promise((resolve, reject) => {
-    const { socket, hint } = createSocket(url.websocket, [SUBPROTOCOL, response], client);
+    const socket = new WebSocket(url.websocket, { protocols: [SUBPROTOCOL, response], client });
     function giveUp(outcome: () => void) {
       signal.removeEventListener("abort", abort);
       socket.onopen = socket.onerror = socket.onclose = null;
@@ -41,7 +41,7 @@ export function openWebsocket<S>(
     signal.addEventListener("abort", abort);
     socket.onerror = (event) => {
       const cause = (event as ErrorEvent).message || "no cause given";
-      refused(cause + (/certificate|NoApplicationProtocol/i.test(cause) ? hint : NO_UPGRADE_HINT));
+      refused(cause + (/certificate|NoApplicationProtocol/i.test(cause) ? "" : NO_UPGRADE_HINT));
     };
     socket.onclose = () => refused("closed before it opened");
     socket.onopen = () => {
@@ -55,16 +55,3 @@ export function openWebsocket<S>(
 
 /** The peer has just answered by HTTP: as a rule, something between takes the upgrade away. */
 const NO_UPGRADE_HINT = "; a proxy in front of it must pass on the headers Upgrade and Connection";
-
-/** `hint` belongs behind a complaint about certificates. */
-function createSocket(url: URL, protocols: string[], client: Deno.HttpClient): { socket: WebSocket; hint: string } {
-  try {
-    return { socket: new WebSocket(url, { protocols, client }), hint: "" };
-  } catch (error) {
-    if (!(error instanceof DOMException && error.name === "SyntaxError")) throw error;
-    // Older runtimes know no options, and so nothing of server.tls.ca_file.
-    const hint = "; this executable's runtime knows private authorities only from the environment: " +
-      "set DENO_CERT to the file of server.tls.ca_file";
-    return { socket: new WebSocket(url, protocols), hint };
-  }
-}

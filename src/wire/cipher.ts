@@ -1,6 +1,5 @@
 import { Buffer } from "node:buffer";
 import { createCipheriv, createDecipheriv } from "node:crypto";
-import { chacha20poly1305 } from "@noble/ciphers/chacha.js";
 
 /** Bytes that sealing adds: the Poly1305 tag. */
 export const TAG_BYTES = 16;
@@ -23,24 +22,10 @@ export interface Cipher {
   open(context: SealContext, box: Uint8Array): Uint8Array | undefined;
 }
 
-/** The reference, in plain TypeScript; the fallback where the runtime lacks the cipher. */
-export const portableCipher: Cipher = {
-  seal({ key, nonce, associated }, plaintext, output) {
-    chacha20poly1305(key, nonce, associated).encrypt(plaintext, output.subarray(0, plaintext.length + TAG_BYTES));
-  },
-  open({ key, nonce, associated }, box) {
-    if (box.length < TAG_BYTES) return undefined;
-    try {
-      return chacha20poly1305(key, nonce, associated).decrypt(box);
-    } catch {
-      return undefined; // The tag is wrong: it throws for nothing else with sizes that we chose.
-    }
-  },
-};
-
 const OPTIONS = { authTagLength: TAG_BYTES };
 
-const opensslCipher: Cipher = {
+/** The runtime's native implementation. */
+export const cipher: Cipher = {
   seal({ key, nonce, associated }, plaintext, output) {
     const cipher = createCipheriv("chacha20-poly1305", key, nonce, OPTIONS);
     cipher.setAAD(associated, { plaintextLength: plaintext.length });
@@ -63,29 +48,3 @@ const opensslCipher: Cipher = {
     }
   },
 };
-
-/** The runtime's own cipher, several times faster; undefined where there is none or it makes other bytes. */
-export const nativeCipher: Cipher | undefined = agreesWithReference(opensslCipher) ? opensslCipher : undefined;
-
-/** The cipher in use. */
-export const cipher: Cipher = nativeCipher ?? portableCipher;
-
-function agreesWithReference(candidate: Cipher): boolean {
-  const context = {
-    key: new Uint8Array(32).fill(1),
-    nonce: new Uint8Array(NONCE_BYTES).fill(2),
-    associated: new Uint8Array(5).fill(3),
-  };
-  const plaintext = new Uint8Array(100).fill(4);
-  const expected = new Uint8Array(plaintext.length + TAG_BYTES);
-  const found = new Uint8Array(plaintext.length + TAG_BYTES);
-  portableCipher.seal(context, plaintext, expected);
-  try {
-    candidate.seal(context, plaintext, found); // Throws where the runtime was built without it.
-  } catch {
-    return false;
-  }
-  if (!found.every((byte, at) => byte === expected[at])) return false;
-  found[0] ^= 1;
-  return candidate.open(context, expected) !== undefined && candidate.open(context, found) === undefined;
-}

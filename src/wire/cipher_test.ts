@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { getCiphers } from "node:crypto";
+import { chacha20poly1305 } from "@noble/ciphers/chacha.js";
 import { hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import fc from "fast-check";
-import { type Cipher, cipher, nativeCipher, portableCipher, type SealContext, TAG_BYTES } from "./cipher.ts";
+import { type Cipher, cipher, type SealContext, TAG_BYTES } from "./cipher.ts";
 
 /** RFC 8439 §2.8.2. */
 const RFC = {
@@ -21,7 +21,22 @@ const RFC = {
   ),
 };
 
-const ciphers: Cipher[] = nativeCipher === undefined ? [portableCipher] : [portableCipher, nativeCipher];
+/** An independent implementation, which some builds of version 0.2 use. */
+const referenceCipher: Cipher = {
+  seal({ key, nonce, associated }, plaintext, output) {
+    chacha20poly1305(key, nonce, associated).encrypt(plaintext, output.subarray(0, plaintext.length + TAG_BYTES));
+  },
+  open({ key, nonce, associated }, box) {
+    if (box.length < TAG_BYTES) return undefined;
+    try {
+      return chacha20poly1305(key, nonce, associated).decrypt(box);
+    } catch {
+      return undefined; // The tag is wrong: it throws for nothing else with sizes that we chose.
+    }
+  },
+};
+
+const ciphers = [referenceCipher, cipher];
 
 function seal(one: Cipher, context: SealContext, plaintext: Uint8Array): Uint8Array {
   const box = new Uint8Array(plaintext.length + TAG_BYTES);
@@ -37,11 +52,6 @@ Deno.test("both ciphers make the box of RFC 8439 and open it", () => {
     assert.deepEqual(seal(one, RFC.context, RFC.plaintext), RFC.box);
     assert.deepEqual(one.open(RFC.context, RFC.box), RFC.plaintext);
   }
-});
-
-Deno.test("the runtime's cipher is in use where there is one", () => {
-  assert.equal(cipher, nativeCipher ?? portableCipher);
-  if (getCiphers().includes("chacha20-poly1305")) assert.ok(nativeCipher, "it makes other bytes than the reference");
 });
 
 Deno.test("both ciphers make the same bytes and open each other's", () => {

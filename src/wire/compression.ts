@@ -1,5 +1,5 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { Inflate, inflateSync } from "fflate";
+import { inflateSync } from "fflate";
 import { freshBytes } from "../base/mod.ts";
 import { FormatError } from "../codec/mod.ts";
 
@@ -29,8 +29,8 @@ const SAMPLE_BYTES = 16 * 1024;
 /** A sample that shrinks less than this is of sealed or compressed things. */
 const SAMPLE_GAIN_MIN = 0.1;
 
-/** Inflated at a time: bounds what one step can produce to 16 MiB, whatever the bytes. */
-const INFLATE_STEP_BYTES = 16 * 1024;
+/** Largest input inflated in JavaScript, which cannot stop early: it expands to 16 MiB at most. */
+const SMALL_DEFLATED_BYTES_MAX = 16 * 1024;
 
 /** The runtime's own name for a result past `maxOutputLength`, and the smallest output buffer that it takes. */
 const OUTPUT_TOO_LARGE = "ERR_BUFFER_TOO_LARGE";
@@ -88,11 +88,9 @@ export function unpackMessage(
   return inflate(deflated, length);
 }
 
-/** At once where that is short work whatever the bytes; else natively, or step by step where the runtime sets no bound. */
+/** Inflates to exactly `length` bytes, with bounded work for any input. */
 function inflate(deflated: Uint8Array, length: number): Uint8Array {
-  if (deflated.length > INFLATE_STEP_BYTES) {
-    return nativeInflateStops() ? inflateNatively(deflated, length) : inflateInSteps(deflated, length);
-  }
+  if (deflated.length > SMALL_DEFLATED_BYTES_MAX) return inflateNatively(deflated, length);
   let message: Uint8Array;
   try {
     message = inflateSync(deflated, { out: new Uint8Array(length + 1) }); // It stops silently at the end of `out`.
@@ -119,44 +117,10 @@ function inflateNatively(deflated: Uint8Array, length: number): Uint8Array {
   return ofLength(new Uint8Array(message.buffer, message.byteOffset, message.length), length); // No `Buffer`.
 }
 
-let stops: boolean | undefined;
-
-/** Whether native inflating heeds its bound: some runtimes take the option and do not. */
-function nativeInflateStops(): boolean {
-  if (stops !== undefined) return stops;
-  try {
-    inflateRawSync(deflateRawSync(new Uint8Array(2)), { maxOutputLength: 1 });
-    return stops = false;
-  } catch (error) {
-    return stops = (error as { code?: string }).code === OUTPUT_TOO_LARGE;
-  }
-}
-
 function ofLength(message: Uint8Array, length: number): Uint8Array {
   if (message.length > length) throw new FormatError("Cannot unpack message: it is too long", "too_large");
   if (message.length < length) throw new FormatError("Cannot unpack message: it is too short", "malformed");
   return message;
-}
-
-/** A stream that yields more than it claims is left at once. */
-function inflateInSteps(deflated: Uint8Array, length: number): Uint8Array {
-  const message = new Uint8Array(length);
-  let filled = 0;
-  const stream = new Inflate((part) => {
-    if (filled + part.length > length) throw new FormatError("Cannot unpack message: it is too long", "too_large");
-    message.set(part, filled);
-    filled += part.length;
-  });
-  try {
-    for (let at = 0; at < deflated.length; at += INFLATE_STEP_BYTES) {
-      const end = at + INFLATE_STEP_BYTES;
-      stream.push(deflated.subarray(at, end), end >= deflated.length);
-    }
-  } catch (error) {
-    if (error instanceof FormatError) throw error;
-    throw new FormatError("Cannot unpack message: it is no deflate stream", "malformed");
-  }
-  return ofLength(message.subarray(0, filled), length);
 }
 
 function tooLarge(length: number, messageBytesMax: number): FormatError {

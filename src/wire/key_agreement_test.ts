@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { x25519 } from "@noble/curves/ed25519.js";
 import { hexToBytes } from "@noble/hashes/utils.js";
 import fc from "fast-check";
-import { type KeyAgreement, keyAgreement, nativeAgreement, portableAgreement, X25519_BYTES } from "./key_agreement.ts";
+import { type KeyAgreement, keyAgreement, X25519_BYTES } from "./key_agreement.ts";
 
 /** RFC 7748 §6.1. */
 const ALICE = {
@@ -14,9 +15,19 @@ const BOB = {
 };
 const SHARED = hexToBytes("4a5d9d5ba4ce2de1728e3bf480350f25e07e21c947d19e3376f09b3c1e161742");
 
-const agreements: KeyAgreement[] = nativeAgreement === undefined
-  ? [portableAgreement]
-  : [portableAgreement, nativeAgreement];
+/** An independent implementation to compare with. */
+const referenceAgreement: KeyAgreement = (secretKey) => ({
+  publicKey: x25519.getPublicKey(secretKey),
+  sharedSecret(theirPublicKey) {
+    try {
+      return x25519.getSharedSecret(secretKey, theirPublicKey);
+    } catch {
+      return undefined; // An all-zero result: it throws for nothing else with 32-byte keys.
+    }
+  },
+});
+
+const agreements = [referenceAgreement, keyAgreement];
 const secretKey = fc.uint8Array({ minLength: X25519_BYTES, maxLength: X25519_BYTES });
 
 Deno.test("both key agreements make the keys of RFC 7748", () => {
@@ -27,10 +38,6 @@ Deno.test("both key agreements make the keys of RFC 7748", () => {
     assert.deepEqual(alice.sharedSecret(BOB.publicKey), SHARED);
     assert.deepEqual(bob.sharedSecret(ALICE.publicKey), SHARED);
   }
-});
-
-Deno.test("the runtime's key agreement is in use where there is one", () => {
-  assert.equal(keyAgreement, nativeAgreement ?? portableAgreement);
 });
 
 Deno.test("both key agreements make the same bytes, for any key that may come", () => {

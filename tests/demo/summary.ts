@@ -20,15 +20,13 @@ export function printSummary(cluster: Cluster, { transport, binary }: DemoOption
   console.log(`\n  Each server's folder, with its knot.toml and its data:\n`);
   for (const { configFile, settings } of cluster.servers) console.log(`  ${settings.zone.padEnd(6)} ${configFile}`);
   const start = knotWords(binary);
-  // As the servers themselves were started: an executable with the older runtime takes a private authority from here only.
-  const trust = transport === "wss" && binary ? `DENO_CERT=${cluster.folder}/ca.pem ` : "";
   const [first] = cluster.servers;
   const last = cluster.servers.at(-1)!;
   console.log(
     `\n  In another terminal, to ask a server, and to start server ${last.settings.zone} again after \`kill PROCESS\`:\n`,
   );
   console.log(`  ${start} cluster members --config ${first.configFile}`);
-  console.log(`  ${trust}${start} server --config ${last.configFile}`);
+  console.log(`  ${start} server --config ${last.configFile}`);
 }
 
 function table(head: readonly string[], rows: readonly string[][]): string {
