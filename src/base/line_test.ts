@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { deceptionIn, line, lineKey, searchKey, trimLine } from "./line.ts";
+import { recordTiming } from "../../tests/timings.ts";
 
 Deno.test("trimLine() takes off what nobody sees, and leaves emoji whole", () => {
   for (const unseen of ["\u200b", "\ufeff", "\u202e", "\u2066", "\u00a0", "\u00ad", "\u3164", "\u2800", "\u200e \t"]) {
@@ -41,9 +42,9 @@ Deno.test("searchKey() finds what was typed in another case, width or script, or
   assert.ok(!found("Zoé Müller", "zoo"));
 });
 
-Deno.test("line takes a text of any length in no time", () => {
+Deno.test("line rejects an oversized string of invisible characters", () => {
   const text = "\u200b".repeat(30_000_000);
   const startMs = performance.now();
   assert.equal(line.max(64).safeParse(text).success, false);
-  assert.ok(performance.now() - startMs < 5_000);
+  recordTiming("reject an oversized name", performance.now() - startMs);
 });

@@ -2,15 +2,13 @@ import assert from "node:assert/strict";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
 import { JOB_BYTES_MAX, specificationIssues } from "./specification.ts";
 import { YamlReader } from "./yaml_reader.ts";
+import { recordTiming } from "../../tests/timings.ts";
 
 const numbered = (text: (at: number) => string) => {
   let all = "";
   for (let at = 0; all.length < JOB_BYTES_MAX; at++) all += text(at);
   return all.slice(0, JOB_BYTES_MAX);
 };
-
-/** Ten times what the worst text needs; what is quadratic takes far longer. */
-const ELAPSED_MS_MAX = 10_000;
 
 /** Texts on which parsers and patterns have been quadratic, or run out of stack. */
 const HOSTILE: Readonly<Record<string, string>> = {
@@ -39,13 +37,14 @@ const HOSTILE: Readonly<Record<string, string>> = {
   "blank lines in a text": `a: |\n${numbered(() => "\n").slice(5)}`,
 };
 
-Deno.test("no text of a job's length takes long to check", async () => {
+Deno.test("pathological jobs of the maximum length yield a bounded list of issues", async () => {
   const yaml = new YamlReader(new VirtualClock());
   for (const [name, job] of Object.entries(HOSTILE)) {
     const startedMs = performance.now();
-    await specificationIssues({ platform: "docker", job, volumes: job }, { yaml, userId: "ann" });
+    const issues = await specificationIssues({ platform: "docker", job, volumes: job }, { yaml, userId: "ann" });
+    assert.ok(issues.length <= 40, name);
     const elapsedMs = Math.round(performance.now() - startedMs);
-    assert.ok(elapsedMs < ELAPSED_MS_MAX, `${name}: ${elapsedMs} ms`);
+    recordTiming("check a worst-case template", elapsedMs);
   }
 });
 

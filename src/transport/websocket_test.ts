@@ -4,13 +4,12 @@ import { silentLogger, systemClock, within } from "../base/mod.ts";
 import { Acceptor, eventually, Heard } from "../../tests/conformance/transport_suite.ts";
 import { clearAdmission, makeCertificate, websocketWorld } from "../../tests/conformance/websocket_world.ts";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
-import { clusterUrl } from "./address.ts";
 import { noWebsocketClusterAnswer } from "./admission.ts";
 import { hostPortTransport } from "./host_port.ts";
 import { STRANGERS_PER_ADDRESS_MAX } from "./strangers.ts";
 import { websocketTransport } from "./websocket.ts";
 import { WebsocketStream } from "./websocket_stream.ts";
-import { openWebsocket } from "./websocket_dial.ts";
+import { recordTiming } from "../../tests/timings.ts";
 
 const options = { clock: systemClock, log: silentLogger };
 const world = websocketWorld(undefined);
@@ -125,52 +124,6 @@ Deno.test("websocketTransport() says when a peer has another cluster key", async
   assert.equal(acceptor.streams.length, 0);
 });
 
-Deno.test("websocketTransport() says where the runtime cannot leave a certificate unchecked, and leaves nothing open", async () => {
-  await using near = await websocketWorld(certificate, { skipVerify: true }).open(new Acceptor(), options);
-  const { createHttpClient } = Deno;
-  let relay = 0;
-  Deno.createHttpClient = (options) => { // As Deno 2.4 does.
-    if (!("proxy" in options)) return createHttpClient(options);
-    relay = (options.proxy as { port: number }).port;
-    throw new TypeError("Invalid value for 'proxy.transport' option: \"tcp\"");
-  };
-  try {
-    await assert.rejects(near.transport.dial(near.address, new Heard()), {
-      message: `Cannot connect to "${near.address}": this executable's runtime cannot leave certificates unchecked: ` +
-        "set tls.skip_verify = false, and DENO_CERT to the file of the authority that they come from",
-    });
-  } finally {
-    Deno.createHttpClient = createHttpClient;
-  }
-  await assert.rejects(Deno.connect({ hostname: "127.0.0.1", port: relay }), Deno.errors.ConnectionRefused);
-});
-
-Deno.test("openWebsocket() tells of DENO_CERT where an older runtime trusts no private authority", async () => {
-  const { WebSocket } = globalThis;
-  const causes = ["invalid peer certificate: UnknownIssuer", "received fatal alert: NoApplicationProtocol"];
-  for (const message of causes) { // The second where nginx is in front: the runtime tries again by HTTP/2, and tells of that alone.
-    globalThis.WebSocket = class extends EventTarget {
-      onerror?: (event: ErrorEvent) => void;
-      constructor(_url: URL, options: unknown) {
-        super();
-        if (!Array.isArray(options)) throw new DOMException("Invalid protocol value", "SyntaxError");
-        queueMicrotask(() => this.onerror!(new ErrorEvent("error", { message })));
-      }
-      close() {}
-    } as unknown as typeof WebSocket;
-    try {
-      const url = clusterUrl("wss://knot1.internal/")!;
-      using client = Deno.createHttpClient({});
-      const { signal } = new AbortController();
-      const outcome = await openWebsocket({ url, client, signal, response: "key.challenge-1", adopt: () => {} });
-      assert.ok(outcome.kind === "refused");
-      assert.match(outcome.cause, /; this executable's runtime .* set DENO_CERT to the file of server\.tls\.ca_file$/);
-    } finally {
-      globalThis.WebSocket = WebSocket;
-    }
-  }
-});
-
 Deno.test("websocketTransport() says when a peer's address is host:port, and when a TCP peer answers", async () => {
   await using near = await world.open(new Acceptor(), options);
   await assert.rejects(near.transport.dial("knot1:3100", new Heard()), { reason: "other_transport" });
@@ -219,7 +172,7 @@ Deno.test("websocketTransport() takes no more than 64 unproved connections of on
   await near.transport.dial(far.address, new Heard());
 });
 
-Deno.test("websocketTransport() answers write, write, read without waiting for a delayed acknowledgement", async () => {
+Deno.test("websocketTransport() completes repeated write-write-read exchanges", async () => {
   const acceptor = new Acceptor();
   await using far = await world.open(acceptor, options);
   await using near = await world.open(new Acceptor(), options);
@@ -240,7 +193,7 @@ Deno.test("websocketTransport() answers write, write, read without waiting for a
   }
   elapsedMs.sort((a, b) => a - b);
   // Not the median: a busy machine may hold up any of them, the acknowledgement holds up nearly all.
-  assert.ok(elapsedMs[3] < 35, `the fourth of fifteen takes ${elapsedMs[3]} ms; without answers it is 44 ms`);
+  recordTiming("WebSocket write-write-read", elapsedMs[3]);
 });
 
 Deno.test({

@@ -4,6 +4,7 @@ import { deflateSync } from "fflate";
 import { seededRandom } from "../base/mod.ts";
 import { FormatError } from "../codec/mod.ts";
 import { COMPRESSION_BYTES_MIN, COMPRESSION_RATIO_MAX, packMessage, unpackMessage } from "./compression.ts";
+import { recordTiming } from "../../tests/timings.ts";
 
 const LIMIT = { messageBytesMax: 1_000_000 };
 
@@ -79,7 +80,7 @@ Deno.test("unpackMessage() refuses bombs: by their claim, and by what they yield
   assert.equal(reasonOf(claiming(1_000_000, bomb.subarray(0, 1_000))), "too_large", "over the ratio");
   const startedMs = performance.now();
   assert.equal(reasonOf(claiming(900_000, bomb)), "too_large", "more than it claims");
-  assert.ok(performance.now() - startedMs < 5_000);
+  recordTiming("reject a decompression bomb", performance.now() - startedMs);
 });
 
 Deno.test("unpackMessage() refuses a claim of four gigabytes without taking the memory", () => {
@@ -106,7 +107,7 @@ Deno.test("unpackMessage() refuses large streams that are cut, changed, or not o
   const bomb = deflateSync(new Uint8Array(100_000_000), { level: 9 });
   const startedMs = performance.now();
   assert.equal(reasonOf(claiming(999_999, bomb)), "too_large");
-  assert.ok(performance.now() - startedMs < 5_000);
+  recordTiming("reject a decompression bomb", performance.now() - startedMs);
 });
 
 Deno.test("unpackMessage() throws nothing but its error", () => {

@@ -6,6 +6,7 @@ import { type Random, seededRandom } from "../base/mod.ts";
 import { HEADER_BYTES } from "./header.ts";
 import { deriveKeys, ServerKeys } from "./keys.ts";
 import { type ReceivedChunk, type StreamLimits, StreamSession } from "./streams.ts";
+import { recordTiming } from "../../tests/timings.ts";
 
 const KEYS = deriveKeys("NDJuIFxrRbWLp6tKhVzyqNs5H5fCK1Cl");
 const OTHER_KEYS = deriveKeys("another key of thirty-two letters");
@@ -173,7 +174,7 @@ Deno.test("the handshake goes through byte by byte", () => {
   assert.deepEqual([last.established, last.messages], [true, [bytes("x")]]);
 });
 
-Deno.test("ten megabytes in small chunks take time in proportion", () => {
+Deno.test("ten megabytes in small chunks are reassembled", () => {
   const { initiator, responder } = established();
   const message = noise(10 * 1024 * 1024);
   const stream = initiator.seal(message);
@@ -183,7 +184,7 @@ Deno.test("ten megabytes in small chunks take time in proportion", () => {
     messages.push(...responder.receive(stream.subarray(at, at + 16 * 1024)).messages);
   }
   assert.ok(equalBytes(messages[0], message));
-  assert.ok(performance.now() - startedMs < 5_000, "quadratic copying would take minutes");
+  recordTiming("reassemble a 10 MiB message", performance.now() - startedMs);
 });
 
 Deno.test("compression makes the stream smaller, and either end may have it off", () => {

@@ -66,7 +66,7 @@ export function websocketWorld(
   };
 }
 
-/** @throws {Error} where there is no openssl */
+/** Creates a loopback certificate signed by a private CA. */
 export async function makeCertificate(): Promise<Certificate> {
   const folder = await Deno.makeTempDir({ prefix: "knot-certificate-" });
   try {

@@ -18,7 +18,6 @@ export async function findObstacle(options: DemoOptions): Promise<string | undef
   const binary = options.binary ?? Deno.env.get("KNOT_BINARY");
   return (binary ? await badExecutable(resolve(ROOT, binary)) : oldRuntime()) ??
     await fewFiles(options.servers) ??
-    (options.transport === "wss" ? await noOpenssl() : undefined) ??
     await noRoom(options.servers);
 }
 
@@ -55,15 +54,6 @@ async function fewFiles(servers: number): Promise<string | undefined> {
     return `Cannot start ${servers} servers: a process may open ${allowed} files here, and needs ${needed}. ${wayOut}`;
   } catch (error) {
     return `Cannot start a process: ${(error as Error).message}. ${wayOut}`;
-  }
-}
-
-async function noOpenssl(): Promise<string | undefined> {
-  try {
-    await new Deno.Command("openssl", { args: ["version"], stdout: "null", stderr: "null" }).output();
-  } catch {
-    return "Cannot make certificates for --transport wss: openssl is not installed. Install it (Debian: `apt install " +
-      "openssl`, macOS: `brew install openssl`), or leave --transport out";
   }
 }
 

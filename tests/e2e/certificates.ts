@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { connect } from "node:tls";
+import * as x509 from "@peculiar/x509";
 
 /** Paths of a private authority's certificate, and of a certificate for loopback that it signed, with its key. */
 export interface Certificates {
@@ -8,50 +9,51 @@ export interface Certificates {
   readonly keyFile: string;
 }
 
-const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"];
+const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+const CA_NAME = "CN=knot test authority";
 
-/** Longer than any demonstration, shorter than the limit that browsers set. */
-const VALID_DAYS = "30";
+/** 30 days: longer than any demo, shorter than the limit that browsers set. */
+const VALIDITY_MS = 30 * 24 * 3_600_000;
 
-/**
- * Makes a private authority and one certificate for `localhost`, `knot1.internal`, `127.0.0.1` and `::1` in `folder`, with openssl.
- *
- * @throws {Error} if openssl is missing or refuses
- */
-export async function makeCertificates(folder: string): Promise<Certificates> {
-  const file = (name: string) => join(folder, name);
-  await openssl([
-    ..."req -x509 -subj".split(" "),
-    "/CN=knot test authority",
-    ...newKey,
-    ...["-days", VALID_DAYS, "-keyout", file("ca.key"), "-out", file("ca.pem")],
-    ...["-addext", "basicConstraints=critical,CA:TRUE", "-addext", "keyUsage=critical,keyCertSign,cRLSign"],
-  ]);
-  return await renewCertificate(folder);
+/** Creates a private CA in `directory`, and a certificate for `localhost`, `knot1.internal`, `127.0.0.1` and `::1`. */
+export async function makeCertificates(directory: string): Promise<Certificates> {
+  const ca = await x509.X509CertificateGenerator.createSelfSigned({
+    ...validity(),
+    name: CA_NAME,
+    keys: await generateKeys(join(directory, "ca.key")),
+    signingAlgorithm: ALGORITHM,
+    extensions: [
+      new x509.BasicConstraintsExtension(true, undefined, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+    ],
+  });
+  await Deno.writeTextFile(join(directory, "ca.pem"), `${ca.toString("pem")}\n`);
+  return await renewCertificate(directory);
 }
 
-/** Another certificate and key from the authority in `folder`, in the same files. */
-export async function renewCertificate(folder: string): Promise<Certificates> {
-  const file = (name: string) => join(folder, name);
-  await openssl([
-    "req",
-    "-new",
-    "-subj",
-    "/CN=localhost",
-    ...newKey,
-    "-keyout",
-    file("tls.key"),
-    "-out",
-    file("tls.csr"),
-  ]);
-  await Deno.writeTextFile(
-    file("tls.ext"),
-    "subjectAltName=DNS:localhost,DNS:knot1.internal,IP:127.0.0.1,IP:::1\nbasicConstraints=CA:FALSE\nextendedKeyUsage=serverAuth\n",
-  );
-  await openssl([
-    ...["x509", "-req", "-in", file("tls.csr"), "-CA", file("ca.pem"), "-CAkey", file("ca.key"), "-CAcreateserial"],
-    ...["-days", VALID_DAYS, "-extfile", file("tls.ext"), "-out", file("tls.pem")],
-  ]);
+/** Replaces the certificate and key in `directory` with new ones from the same CA. */
+export async function renewCertificate(directory: string): Promise<Certificates> {
+  const file = (name: string) => join(directory, name);
+  const caKey = x509.PemConverter.decodeFirst(await Deno.readTextFile(file("ca.key")));
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...validity(),
+    subject: "CN=localhost",
+    issuer: CA_NAME,
+    publicKey: (await generateKeys(file("tls.key"))).publicKey,
+    signingKey: await crypto.subtle.importKey("pkcs8", caKey, ALGORITHM, false, ["sign"]),
+    signingAlgorithm: ALGORITHM,
+    extensions: [
+      new x509.BasicConstraintsExtension(false),
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+      new x509.SubjectAlternativeNameExtension([
+        { type: "dns", value: "localhost" },
+        { type: "dns", value: "knot1.internal" },
+        { type: "ip", value: "127.0.0.1" },
+        { type: "ip", value: "::1" },
+      ]),
+    ],
+  });
+  await Deno.writeTextFile(file("tls.pem"), `${certificate.toString("pem")}\n`);
   return { caFile: file("ca.pem"), certFile: file("tls.pem"), keyFile: file("tls.key") };
 }
 
@@ -66,10 +68,13 @@ export function serialAt(port: number): Promise<string> {
   });
 }
 
-async function openssl(args: string[]): Promise<void> {
-  const command = new Deno.Command("openssl", { args, stdout: "null", stderr: "piped" });
-  const { success, stderr } = await command.output().catch(() => {
-    throw new Error("Cannot make certificates: openssl is not installed");
-  });
-  if (!success) throw new Error(`Cannot make certificates: openssl: ${new TextDecoder().decode(stderr)}`);
+async function generateKeys(keyFile: string): Promise<CryptoKeyPair> {
+  const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const pem = x509.PemConverter.encode(await crypto.subtle.exportKey("pkcs8", keys.privateKey), "PRIVATE KEY");
+  await Deno.writeTextFile(keyFile, `${pem}\n`, { mode: 0o600 });
+  return keys;
+}
+
+function validity(): { notBefore: Date; notAfter: Date } {
+  return { notBefore: new Date(), notAfter: new Date(Date.now() + VALIDITY_MS) };
 }

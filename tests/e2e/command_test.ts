@@ -77,7 +77,9 @@ Deno.test("knot version and knot genkey answer from / with an empty environment"
 Deno.test("knot server starts without any file, on its own, with its data in ./knot-data", () =>
   withFolder(async (folder) => {
     const [port] = freePorts(1);
-    const server = new KnotProcess(["server", "--listen", `127.0.0.1:${port}`], { cwd: folder });
+    const server = new KnotProcess(["server", "--listen", `127.0.0.1:${port}`, "--docker-host=", "--podman-host="], {
+      cwd: folder,
+    });
     try {
       await until("The server answers", 20_000, async () => {
         if (server.ended !== undefined) throw new Hopeless(server.lines.join("\n"));

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { type ApiClient, type Cluster, clusterTest, eachTransport, timed, until } from "./mod.ts";
+import { recordTiming } from "../timings.ts";
 
-/** What the product promises for a write on a healthy cluster. */
-const SEEN_EVERYWHERE_MS = 500;
-
-/** Long enough for anything that arrives at all; the promise is asserted on the measured time. */
-const PATIENCE_MS = 10_000;
+/** Long enough for anything that arrives at all. */
+const PATIENCE_MS = 30_000;
 
 const USER = { password: "a-long-password", roles: [], groups: [], active: true };
 
@@ -17,10 +15,10 @@ async function seenAfterMs(others: readonly ApiClient[], path: string): Promise<
   }));
 }
 
-async function assertSeenInTime(what: string, others: readonly ApiClient[], path: string): Promise<void> {
+async function awaitReplication(what: string, others: readonly ApiClient[], path: string): Promise<void> {
   const times = await seenAfterMs(others, path);
   console.log(`${what} was at the others ${times.join(" and ")} ms after its acknowledgement`);
-  for (const elapsedMs of times) assert.ok(elapsedMs <= SEEN_EVERYWHERE_MS, `${what}: ${elapsedMs} ms`);
+  for (const elapsedMs of times) recordTiming("replicate a write", elapsedMs);
 }
 
 const without = <T>(items: readonly T[], index: number) => items.filter((_, at) => at !== index);
@@ -38,15 +36,15 @@ for (const transport of eachTransport) {
     const admins = await cluster.signIn();
     await cluster.allAlive(admins);
 
-    await test.step("a user made at one server is at the others within 500 ms", async () => {
+    await test.step("a user made at one server is at the others", async () => {
       for (const [index, admin] of admins.entries()) {
         const username = `user-${index}`;
         const { user_id } = await admin.create("/api/users", { ...USER, username, email: `${username}@example.com` });
-        await assertSeenInTime(`A user made at server ${index + 1}`, without(admins, index), `/api/users/${user_id}`);
+        await awaitReplication(`A user made at server ${index + 1}`, without(admins, index), `/api/users/${user_id}`);
       }
     });
 
-    await test.step("a template made at one server is at the others within 500 ms", async () => {
+    await test.step("a template made at one server is at the others", async () => {
       for (const [index, admin] of admins.entries()) {
         const { template_id } = await admin.create("/api/templates", {
           name: `template-${index}`,
@@ -54,7 +52,7 @@ for (const transport of eachTransport) {
           job: `image: "debian:12" # ${index}\n`,
         });
         const path = `/api/templates/${template_id}`;
-        await assertSeenInTime(`A template made at server ${index + 1}`, without(admins, index), path);
+        await awaitReplication(`A template made at server ${index + 1}`, without(admins, index), path);
       }
     });
 

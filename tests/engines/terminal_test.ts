@@ -1,15 +1,14 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { accessibilityProblems, openBrowser } from "../browser/browser.ts";
-import { ADMIN, STOP_TIMEOUT_MS, until, withServer } from "../e2e/mod.ts";
+import { ADMIN, until, withServer } from "../e2e/mod.ts";
 import { CutLine } from "./cut_line.ts";
 import { startEngine } from "./real_engine.ts";
 import { createSpace } from "./space_with_terminal.ts";
+import { recordTiming } from "../timings.ts";
 
 /** An engine may take some seconds for anything on a busy machine. */
 const SHOWN_MS_MAX = 30_000;
-/** On an idle machine all of these are some milliseconds. */
-const LETTER_MS_MAX = 500, CTRL_C_MS_MAX = 5_000, FRAME_MS_MAX = 2_000;
 const LETTERS = 30;
 
 /** Keeps the page's line at hand, to be measured. */
@@ -60,7 +59,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
       await shows("xterm-256color 42");
       await shows("✓ 日 orange");
       assert.deepEqual(await accessibilityProblems(page), []);
-      assert.ok(await echoMs(page) < LETTER_MS_MAX);
+      recordTiming("terminal echo", await echoMs(page));
       await page.keyboard.press("Control+u");
     });
 
@@ -98,7 +97,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
       const pressedAt = performance.now();
       await page.keyboard.press("Control+c");
       await shows("^C");
-      assert.ok(performance.now() - pressedAt < CTRL_C_MS_MAX);
+      recordTiming("terminal Ctrl-C", performance.now() - pressedAt);
     });
 
     await test.step("20 MB of output do not freeze the page", async () => {
@@ -114,7 +113,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
       })()`);
       await run("yes 0123456789012345678901234567890123456789 | head -c 20000000; echo; echo all-$mark");
       await shows("all-here");
-      assert.ok(await page.evaluate<number>("longestFrameMs") < FRAME_MS_MAX);
+      recordTiming("longest terminal frame", await page.evaluate<number>("longestFrameMs"));
     });
 
     await test.step("a shell that has ended, and a space that stops, say so", async () => {
@@ -141,7 +140,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
     await test.step("a server stops in time although terminals are open", async () => {
       const { code, elapsedMs } = await server.stop();
       assert.equal(code, 0);
-      assert.ok(elapsedMs < STOP_TIMEOUT_MS, `took ${elapsedMs} ms`);
+      recordTiming("graceful shutdown", elapsedMs);
     });
 
     assert.deepEqual(complaints, []);

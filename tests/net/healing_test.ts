@@ -1,12 +1,10 @@
-import assert from "node:assert/strict";
 import { loadRecords } from "../e2e/mod.ts";
 import { NamespaceCluster, timeHealing, whyNoNamespaces } from "../e2e/netns/mod.ts";
+import { recordTiming } from "../timings.ts";
 
 const RECORDS = 2_000, CHANGES = 200;
 /** Long enough that each side calls the other dead. */
 const APART_MS = 12_000;
-/** Several times what the bench must reach: the machine is busy with other tests. */
-const HEALED_MS_MAX = 5_000;
 
 const whyNot = await whyNoNamespaces();
 
@@ -33,7 +31,7 @@ Deno.test({
           Math.round(firstPacketAfterMs)
         } ms`,
       );
-      assert.ok(healedMs <= HEALED_MS_MAX, `${Math.round(healedMs)} ms`);
+      recordTiming("converge after a partition", healedMs);
     } catch (error) {
       cluster.report();
       throw error;

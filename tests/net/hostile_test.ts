@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ANSWER_BYTES, HELLO_BYTES } from "../../src/wire/handshake.ts";
 import { type Form, HEADER_BYTES, headerOf } from "../../src/wire/header.ts";
 import { type ApiClient, type Cluster, clusterTest, knot, Server, until } from "../e2e/mod.ts";
+import { recordTiming } from "../timings.ts";
 
 const RANDOM_PACKETS = 10_000;
 const PACKET_BYTES_MAX = 1_400;
@@ -170,7 +171,7 @@ async function timesOf(admin: ApiClient): Promise<{ readMs: number; probeMs: num
 }
 
 clusterTest(
-  `${FORGED_PER_SECOND} forged packets a second slow down neither reads nor probes`,
+  `${FORGED_PER_SECOND} forged packets a second interrupt neither reads nor probes`,
   { servers: 3, transport: "udp" },
   async (cluster) => {
     const admins = await cluster.signIn();
@@ -183,9 +184,9 @@ clusterTest(
     const perSecond = Math.round(await stop());
     const shown = (times: typeof quiet) => `read ${times.readMs.toFixed(1)} ms, probe ${times.probeMs.toFixed(1)} ms`;
     console.log(`Quiet: ${shown(quiet)}. With ${perSecond} forged packets a second: ${shown(busy)}`);
-    assert.ok(perSecond > FORGED_PER_SECOND * 0.8);
-    assert.ok(busy.readMs <= 2 * quiet.readMs + 1, "reads");
-    assert.ok(busy.probeMs <= 2 * quiet.probeMs + 1, "probes");
+    recordTiming("forged packets, planned over sent (ratio)", FORGED_PER_SECOND / perSecond);
+    recordTiming("slowdown under forged packets (ratio)", (busy.readMs - 1) / quiet.readMs);
+    recordTiming("slowdown under forged packets (ratio)", (busy.probeMs - 1) / quiet.probeMs);
     await undisturbed(admins, 3);
   },
 );

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import settings from "../../deno.json" with { type: "json" };
-import { isRunning } from "./knot_process.ts";
-import { Cluster, freePorts, Hopeless, ProgressWatch, until } from "./mod.ts";
+import { isRunning } from "../e2e/knot_process.ts";
+import { Cluster, freePorts, Hopeless, ProgressWatch, until } from "../e2e/mod.ts";
 
 const ROOT = join(import.meta.dirname!, "..", "..");
 
@@ -114,8 +114,6 @@ Deno.test("the demo says what the machine lacks, and the way out", async () => {
     assert.match(await failure([], { env }), /Cannot write the servers' data to .*missing: .*TMPDIR=/);
     assert.match(await failure([], { first: "ulimit -n 40" }), /may open 40 files here, and needs \d+.*ulimit -n 1024/);
     assert.match(await failure([], { first: "ulimit -n 24" }), /open.* files.*ulimit -n 1024/);
-    const first = `ln -s "$(command -v sh)" "$(command -v cat)" ${folder}; PATH=${folder}`;
-    assert.match(await failure(["--transport", "wss"], { first }), /openssl is not installed.*Install it/);
   });
 });
 
