@@ -9,6 +9,7 @@ const USAGE = `Usage: deno task bench [cluster]
        deno task bench replication [--quick] [--only ROW…]
        deno task bench http [--seconds N]
        deno task bench flood [--seconds N] [--connections N] [--templates N] [--only PATTERN]
+       deno task bench cli
        deno task bench latency [PATH…]
        deno task bench spaces
        deno task bench peers`;
@@ -20,6 +21,7 @@ async function main([name = "cluster", ...args]: readonly string[]): Promise<num
   // Only here: these need more rights, and real processes.
   if (name === "replication") return await (await import("./replication.ts")).benchReplication(args);
   if (name === "peers" && args.length === 0) return await (await import("./peers.ts")).benchPeers();
+  if (name === "cli" && args.length === 0) return await (await import("./cli.ts")).benchCli();
   if (name === "latency") return await (await import("./latency.ts")).benchLatency(args);
   if (name === "http") return await (await import("./http.ts")).benchHttp(args);
   if (name === "spaces" && args.length === 0) return await (await import("./spaces.ts")).benchSpaces();

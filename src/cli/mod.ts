@@ -1,19 +1,27 @@
 /**
- * The command line, one file a command. Commands get the world through `Io` and the rest of the server through `Backend`, so that tests run
- * them without a process. Whatever goes wrong ends as lines `knot: …` and an exit code.
+ * The command line, with one file per command. Commands reach the system through `Io` and the server through `Backend`,
+ * so tests can run them in process. Every failure ends as `knot: …` lines and an exit code.
  */
-import process from "node:process";
-import { run as runCommand } from "./run.ts";
-import { systemBackend } from "./system_backend.ts";
-import { systemIo } from "./system_io.ts";
+import product from "../../deno.json" with { type: "json" };
 
 /**
- * Runs one command line in this process.
+ * Runs one command line in this process and flushes its output.
  *
- * @param args as after the name of the program
- * @returns exit code: 0 done, 1 failed, 2 usage or configuration; all output is out by then
+ * @param args the arguments after the program name
+ * @returns the exit code: 0 for success, 1 for failure, 2 for a usage or configuration error
  */
-export function run(args: readonly string[]): Promise<number> {
-  Object.assign(process, { noDeprecation: true }); // What a runtime says of its own parts is no line of a log.
-  return runCommand(args, systemIo(), systemBackend());
+export async function run(args: readonly string[]): Promise<number> {
+  // Scripts and shell prompts poll the version, which needs no parser and no library.
+  if (args.length === 1 && ["version", "--version"].includes(args[0])) {
+    console.log(product.version);
+    return 0;
+  }
+  const [{ default: process }, { run }, { systemIo }, { systemBackend }] = await Promise.all([
+    import("node:process"),
+    import("./run.ts"),
+    import("./system_io.ts"),
+    import("./system_backend.ts"),
+  ]);
+  Object.assign(process, { noDeprecation: true }); // Runtime warnings would corrupt JSON logs.
+  return await run(args, systemIo(), systemBackend());
 }

@@ -2,10 +2,10 @@ import { lookup } from "node:dns/promises";
 import { statSync } from "node:fs";
 import { dirname, posix } from "node:path";
 import process from "node:process";
+import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import type { ReadableStream as NodeReadableStream } from "node:stream/web";
-import { packTar, type UnpackOptionsFS, unpackTar } from "modern-tar/fs";
-import { Readable } from "node:stream";
+import type { UnpackOptionsFS } from "modern-tar/fs";
 import { decodeText, directClient, isLoopback, pause, systemClock, TextBytes } from "../base/mod.ts";
 import type { FileFacts, ReadFile } from "../config/mod.ts";
 import type { FetchInit, Io } from "./io.ts";
@@ -121,7 +121,10 @@ function packFiles(path: string, name: string): ReadableStream<Uint8Array> {
   const { isDirectory, isFile } = Deno.statSync(source);
   if (!isDirectory && !isFile) throw new Error("it is neither a file nor a folder");
   const type = isDirectory ? "directory" : "file";
-  return Readable.toWeb(packTar([{ type, source, target: name }])) as ReadableStream<Uint8Array>;
+  return ReadableStream.from(async function* () {
+    const { packTar } = await import("modern-tar/fs");
+    yield* packTar([{ type, source, target: name }]);
+  }());
 }
 
 /** Nothing could be put into a folder that its owner may not write to, such as those of Go's modules. */
@@ -142,6 +145,7 @@ async function unpackFiles(archive: ReadableStream<Uint8Array>, folder: string, 
     leftOut.push(name);
     return false;
   };
+  const { unpackTar } = await import("modern-tar/fs");
   await pipeline(Readable.fromWeb(archive as NodeReadableStream), unpackTar(folder, { map, filter }));
   return leftOut;
 }

@@ -143,9 +143,14 @@ export function knotWords(binary = Deno.env.get("KNOT_BINARY")): string {
 function knotCommand(args: readonly string[], options: KnotOptions & { stdin: "null" }): Deno.Command {
   const { env = {}, stdin, entry, binary = entry ? undefined : Deno.env.get("KNOT_BINARY") } = options;
   const common = { stdin, stdout: "piped", stderr: "piped", clearEnv: true, signal: options.signal } as const;
-  // The executable must not lean on anything around it: it runs from elsewhere, with an empty environment.
+  // The executable must not lean on anything around it: it runs from elsewhere, with only PATH in its environment.
   if (binary) {
-    return new Deno.Command(resolve(ROOT, binary), { ...common, args: [...args], env, cwd: options.cwd ?? "/" });
+    return new Deno.Command(resolve(ROOT, binary), {
+      ...common,
+      args: [...args],
+      env: { ...inherited(["PATH"]), ...env },
+      cwd: options.cwd ?? "/",
+    });
   }
   return new Deno.Command(Deno.execPath(), {
     ...common,

@@ -37,6 +37,7 @@ export interface ServerSettings {
   /** Shared by servers that wait for each other; default: one of its own. */
   readonly progress?: ProgressWatch;
   readonly binary?: string;
+  readonly env?: Record<string, string>;
   readonly args?: readonly string[];
 }
 
@@ -88,7 +89,7 @@ export class Server {
     await Deno.mkdir(this.settings.folder, { recursive: true });
     await Deno.writeTextFile(this.configFile, this.toml(), { mode: 0o600 }); // It has the key of the cluster.
     const args = ["server", "--config", this.configFile, ...this.settings.args ?? [], ...flags];
-    this.#process = new KnotProcess(args, { binary: this.binary, entry });
+    this.#process = new KnotProcess(args, { binary: this.binary, entry, env: this.settings.env });
     this.#progress.follow(this.#process);
   }
 

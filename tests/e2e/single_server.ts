@@ -1,14 +1,14 @@
 import { ADMIN } from "./cluster.ts";
 import { freePorts } from "./free_ports.ts";
-import { Server } from "./server.ts";
+import { Server, type ServerSettings } from "./server.ts";
 
-/** Runs `body` with one server that has its first admin; when it fails, what the server said last is printed. `args`: flags of its start. */
+/** Runs `body` with one server that has its first admin; when it fails, what the server said last is printed. */
 export async function withServer(
   body: (server: Server) => Promise<void>,
-  { args }: { args?: readonly string[] } = {},
+  settings: Pick<ServerSettings, "args" | "binary" | "env"> = {},
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "knot-server-" });
-  const server = new Server({ zone: "au", folder, port: freePorts(1)[0], args });
+  const server = new Server({ zone: "au", folder, port: freePorts(1)[0], ...settings });
   try {
     await server.start();
     await server.api.create("/api/setup", { token: await server.setupToken(), ...ADMIN });
