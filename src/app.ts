@@ -13,6 +13,7 @@ import {
 } from "./base/mod.ts";
 import { clusterMode, type KnotConfig, parseHostPort } from "./config/mod.ts";
 import { openEngine } from "./drivers/mod.ts";
+import { LinkEndpoint, Links } from "./links/mod.ts";
 import {
   AuditRows,
   checkDatabase,
@@ -104,6 +105,8 @@ export async function startServer(
   web.serve(starting(transport)); // Peers are heard from the moment that we call them.
   await node.start();
   parts.defer(() => node.stop());
+  const links = new Links({ node, endpoint: cluster?.linkEndpoint, clock, entropy, log: logger("links") });
+  parts.defer(() => links.close());
   if (former?.formerNodeId !== undefined) {
     parts.defer(forgetFormer({ node, formerNodeId: former.formerNodeId, log: logger("cluster") }));
   }
@@ -133,6 +136,7 @@ export async function startServer(
   const ui = uiRoutes({ ...common, log: logger("ui") });
   parts.defer(() => ui.close());
   web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app));
+  links.start();
 
   parts.use(
     await serveAdminSocket({
@@ -294,25 +298,26 @@ async function openNode(
 
 function clusterOptions(
   cluster: KnotConfig["server"]["cluster"],
-  { nodeId, bootId, transport, keys }: ClusterParts & { nodeId: string; bootId: string },
+  { nodeId, bootId, transport, keys, linkEndpoint }: ClusterParts & { nodeId: string; bootId: string },
 ): NodeOptions["cluster"] {
   return {
     peers: cluster.peers,
     packetBytesMax: PACKET_PAYLOAD_BYTES_MAX,
     hasDatagrams: transport.packetBytesMax > 0 && !cluster.tcpOnly,
     messenger: (events) =>
-      new SealedMessenger({
-        nodeId,
-        bootId,
-        transport,
-        keys,
-        compression: cluster.compression,
-        streamsOnly: cluster.tcpOnly,
-        keepConnections: transport.packetBytesMax === 0,
-        clock,
-        entropy,
-        log: logger("cluster"),
-      }, events),
+      linkEndpoint.wrapMessenger(events, (transport, events) =>
+        new SealedMessenger({
+          nodeId,
+          bootId,
+          transport,
+          keys,
+          compression: cluster.compression,
+          streamsOnly: cluster.tcpOnly,
+          keepConnections: transport.packetBytesMax === 0,
+          clock,
+          entropy,
+          log: logger("cluster"),
+        }, events)),
   };
 }
 
@@ -320,12 +325,14 @@ function clusterOptions(
 interface ClusterParts {
   readonly keys: ServerKeys;
   readonly transport: Transport | WebsocketTransport;
+  readonly linkEndpoint: LinkEndpoint;
 }
 
 function openCluster(config: KnotConfig, { secretKey }: Identity): ClusterParts | undefined {
   if (clusterMode(config) === "off") return undefined;
   const keys = new ServerKeys({ secretKey, cluster: deriveKeys(config.server.cluster.key) });
-  return { keys, transport: clusterTransport(config, keys) };
+  const transport = clusterTransport(config, keys);
+  return { keys, transport, linkEndpoint: new LinkEndpoint({ transport, keys, clock }) };
 }
 
 /** The key that the cluster agreed on takes the place of the configured one, now and whenever it changes. */

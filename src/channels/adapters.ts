@@ -70,7 +70,7 @@ export function streamPair(): [ByteStream, ByteStream] {
   const a = fromWebStreams({ readable: down.readable, writable: up.writable });
   const b = fromWebStreams({ readable: up.readable, writable: down.writable });
   for (const [from, to] of [[a, b], [b, a]]) {
-    void from.closed.then((reason) => reason && reason.code !== "closed" && to.reset(reason));
+    void from.closed.then((reason) => reason && reason.code !== "ended" && to.reset(reason));
   }
   return [a, b];
 }

@@ -3,7 +3,7 @@
 /**
  * The reason for a reset. A multiplexer delivers `code` and `message` to the peer.
  *
- * This module uses the codes `cancelled`, `closed` (see {@link closeStream}), `disconnected`, `protocol`, `limit`,
+ * This module uses the codes `cancelled`, `ended` (see {@link closeStream}), `disconnected`, `protocol`, `limit`,
  * `unsupported` and `failed`. Services add their own.
  */
 export class StreamError extends Error {
@@ -66,10 +66,10 @@ export async function writeAll(stream: ByteStream, source: AsyncIterable<Uint8Ar
 /** Flushes pending writes and releases the stream without waiting for the peer's end. Never rejects. */
 export async function closeStream(stream: ByteStream): Promise<void> {
   await stream.closeWrite();
-  stream.reset(CLOSED);
+  stream.reset(ENDED);
 }
 
-const CLOSED = new StreamError("closed", "The stream is closed");
+const ENDED = new StreamError("ended", "The stream is closed");
 
 /**
  * Copies both directions between two streams, forwarding half-closes and resets.
@@ -78,14 +78,14 @@ const CLOSED = new StreamError("closed", "The stream is closed");
  */
 export async function pipe(a: ByteStream, b: ByteStream): Promise<StreamError | undefined> {
   const reasons = await Promise.all([forward(a, b), forward(b, a)]);
-  return reasons.find((reason) => reason !== undefined && reason.code !== CLOSED.code);
+  return reasons.find((reason) => reason !== undefined && reason.code !== ENDED.code);
 }
 
 async function forward(from: ByteStream, to: ByteStream): Promise<StreamError | undefined> {
   const copied = copy(from, to);
   const reason = await from.closed;
   // An orderly close delivers the remaining data. An abort must not wait for a stalled reader.
-  if (reason === undefined || reason.code === CLOSED.code) await copied;
+  if (reason === undefined || reason.code === ENDED.code) await copied;
   if (reason !== undefined) to.reset(reason);
   return reason;
 }

@@ -144,7 +144,7 @@ export class Channel implements ByteStream {
 
   #enqueue(rest: Uint8Array | undefined): Promise<void> {
     if (this.#reason || this.#ending) {
-      return Promise.reject(this.#reason ?? new StreamError("closed", "The stream is closed"));
+      return Promise.reject(this.#reason ?? new StreamError("ended", "The stream is closed"));
     }
     return new Promise((resolve, reject) => {
       this.#writes.push({ rest, resolve, reject });

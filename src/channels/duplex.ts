@@ -47,6 +47,6 @@ export function toDuplex(stream: ByteStream, options: { readonly readableObjectM
       done(error);
     },
   });
-  void stream.closed.then((reason) => reason && reason.code !== "closed" && duplex.destroy(reason));
+  void stream.closed.then((reason) => reason && reason.code !== "ended" && duplex.destroy(reason));
   return duplex;
 }

@@ -39,7 +39,7 @@ export class EndpointStream implements ByteStream {
   }
 
   write(chunk: Uint8Array): Promise<void> {
-    if (this.#ending) return Promise.reject(this.#reason ?? new StreamError("closed", "The stream is closed"));
+    if (this.#ending) return Promise.reject(this.#reason ?? new StreamError("ended", "The stream is closed"));
     return this.#lastWrite = this.#lastWrite.then(() => this.#run(() => this.#endpoint.write(chunk)));
   }
 

@@ -10,3 +10,5 @@ export { type ByteStream, chunksOf, closeStream, pipe, StreamError, writeAll } f
 export { fromDuplex, toDuplex } from "./duplex.ts";
 export { type Endpoint, EndpointStream } from "./endpoint_stream.ts";
 export { type IncomingChannel, Multiplexer, type MultiplexerOptions, type OpenedChannel } from "./multiplexer.ts";
+export { ExactReader } from "./reader.ts";
+export { messagesOf, receiveValues, sendBytes, sendJson, sendValues } from "./messages.ts";

@@ -128,7 +128,7 @@ export class Multiplexer {
     if (this.#reason) return;
     const error = StreamError.from(reason);
     // Even if the connection ended in an orderly way, its open channels did not.
-    const isOrderly = reason === undefined || error.code === "closed";
+    const isOrderly = reason === undefined || error.code === "ended";
     this.#reason = isOrderly ? new StreamError("disconnected", "The connection was closed") : error;
     clearInterval(this.#keepalive);
     this.#closed.resolve(this.#reason);

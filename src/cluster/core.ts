@@ -280,6 +280,8 @@ export class Core implements MembershipObserver {
     this.membership.contact(from).lastContactMs = this.#now.wallMs;
     if (channel === "stream") this.#problems.connected(from, replyTo.address);
     switch (message.kind) {
+      case "link_request": // Handled by the link endpoint.
+        return;
       case "push":
       case "push_ack":
       case "records":

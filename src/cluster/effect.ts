@@ -10,10 +10,15 @@ import {
 } from "../membership/mod.ts";
 import type { Write } from "../records/mod.ts";
 import { REPLICATION_MESSAGES, type ReplicationEffect, type WriteOptions } from "../replication/mod.ts";
-import type { MessagesOf } from "../codec/mod.ts";
+import { message, type MessagesOf } from "../codec/mod.ts";
 
 /** All that servers say to each other. Everything travels sealed. */
-export const MESSAGES = { ...MEMBERSHIP_MESSAGES, ...REPLICATION_MESSAGES };
+export const MESSAGES = {
+  ...MEMBERSHIP_MESSAGES,
+  ...REPLICATION_MESSAGES,
+  /** Requests that the receiver open a link to the sender. Added in protocol 3. */
+  link_request: message(40, {}),
+};
 
 /** Any of {@link MESSAGES}. */
 export type Message = MessagesOf<typeof MESSAGES>;

@@ -43,6 +43,7 @@ const ranges = { range: ["0189", "0190"], hashes: [1, 65_535] };
 
 /** At least one of each kind; the compiler names one that is forgotten. */
 const EXAMPLES: { readonly [K in Message["kind"]]: ReadonlyArray<Extract<Message, { kind: K }>> } = {
+  link_request: [{ kind: "link_request" }],
   ping: [{ ...ping, updates }, { ...ping, status: { ...status, diskRefuses: true } }],
   ack: [{ kind: "ack", sequence: 0, status, updates }],
   ping_req: [{ kind: "ping_req", sequence: 1, target: OTHER, address: "[::1]:3100", updates }],

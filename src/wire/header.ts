@@ -1,7 +1,7 @@
 import { FRAMING_VERSION, type ProtocolRange } from "./protocol.ts";
 
 /** Where a message travels. */
-export type Way = "datagram" | "stream";
+export type Way = "datagram" | "stream" | "link";
 
 /** What a message is. A stream has frames without a header after its handshake, so `sealed` and `lost` are datagrams. */
 export type Form =
@@ -27,7 +27,7 @@ export type Form =
  * | bytes | |
  * |---|---|
  * | 0, 1 | `kn` |
- * | 2 | 1 in datagrams, 2 in streams; no protocol that is spoken over UDP begins like this |
+ * | 2 | 1 in datagrams, 2 in gossip streams, 3 in links; no protocol that is spoken over UDP begins like this |
  * | 3, 4 | least and greatest protocol version of the sender |
  * | 5 | form |
  */
@@ -42,7 +42,11 @@ export const HEADER_BYTES = 6;
 const FORMS: readonly Form[] = ["hello", "answer", "answer_to_new", "sealed", "lost", "ask", "tell", "refusal"];
 /** Codes of forms begin here: those below were spoken by version 0.1. */
 const FIRST_CODE = 16;
-const MAGIC: Readonly<Record<Way, readonly number[]>> = { datagram: [0x6b, 0x6e, 1], stream: [0x6b, 0x6e, 2] };
+const MAGIC: Readonly<Record<Way, readonly number[]>> = {
+  datagram: [0x6b, 0x6e, 1],
+  stream: [0x6b, 0x6e, 2],
+  link: [0x6b, 0x6e, 3],
+};
 
 /** The header of a message of ours. */
 export function headerOf(way: Way, form: Form): Uint8Array {

@@ -69,6 +69,7 @@ const FIELDS: { readonly [K in Message["kind"]]: Fields<K> } = {
   ping_req: fc.record({ sequence: uint, target: id, address: text, updates }),
   relayed_ack: fc.record({ sequence: uint, target: id }),
   nack: fc.record({ sequence: uint, target: id }),
+  link_request: fc.constant({}),
   gossip: fc.record({ updates }),
   members: fc.record({ members: updates, status, answer: fc.boolean() }),
   views_req: fc.record({ request: uint, target: id }, { requiredKeys: ["request"] }),

@@ -3,10 +3,12 @@
  * servers prove who they are. Synchronous, no I/O; randomness and time are handed in.
  */
 export { type AdmissionVerdict, CHALLENGE_MS_MAX, ClusterAdmission } from "./admission.ts";
+export { TAG_BYTES } from "./cipher.ts";
 export { MESSAGE_BYTES_MAX, messageBytes, readMessage } from "./codec.ts";
-export type { Peer } from "./handshake.ts";
+export { ANSWER_BYTES, Handshakes, HELLO_BYTES, type Peer } from "./handshake.ts";
+export { HEADER_BYTES, startsLikeHeader } from "./header.ts";
 export { type ClusterKeys, deriveKeys, publicKeyBytes, publicKeyText, ServerKeys } from "./keys.ts";
-export { NonceExhaustedError } from "./noise.ts";
+export { NOISE_MESSAGE_BYTES_MAX, type NoiseTransport, NonceExhaustedError } from "./noise.ts";
 export {
   type OpenedPacket,
   PACKET_BYTES_MAX,

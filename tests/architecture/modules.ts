@@ -1,6 +1,7 @@
 /** The modules under `src/`, a closed list, and what each may import. ARCHITECTURE.md gives the reasons. */
 export const MODULES: Readonly<Record<string, readonly string[]>> = {
   base: [],
+  channels: [],
   codec: ["base"],
   config: ["base"],
   records: ["base", "codec"],
@@ -11,15 +12,16 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   wire: ["base", "codec", "cluster"],
   transport: ["base"],
   node: ["base", "codec", "config", "records", "storage", "cluster", "wire", "transport"],
+  links: ["base", "channels", "cluster", "wire", "transport", "node"],
   accounts: ["base", "records", "node"],
   templates: ["base"],
   resources: ["base", "records", "accounts", "templates", "node"],
   drivers: ["base", "templates"],
   spaces: ["base", "records", "node", "accounts", "templates", "resources", "drivers"],
-  connect: ["base", "records", "node", "accounts", "resources", "channels", "agent", "drivers", "spaces"],
+  connect: ["base", "records", "node", "accounts", "resources", "channels", "agent", "drivers", "spaces", "links"],
   admin: ["base", "records", "accounts", "resources", "node"],
   web: ["base"],
-  api: ["base", "records", "accounts", "resources", "drivers", "spaces", "node", "web"],
+  api: ["base", "records", "accounts", "resources", "drivers", "spaces", "node", "web", "links"],
   ui: ["base", "records", "accounts", "templates", "resources", "spaces", "node", "web"],
   cli: ["base", "config", "resources", "admin", "app"],
 };

@@ -1,0 +1,8 @@
+/**
+ * Encrypted, multiplexed connections between servers, separate from gossip, with named services on top.
+ *
+ * @module
+ */
+export { LinkEndpoint } from "./endpoint.ts";
+export { LINK_PATHS, type LinkPath } from "./link_pool.ts";
+export { Links, type LinkService, type LinkStats } from "./links.ts";
