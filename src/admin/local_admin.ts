@@ -8,6 +8,7 @@ import {
   type SetupOutcome,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
+import { systemClock } from "../base/mod.ts";
 import {
   type DatabaseCheck,
   type ForgetOutcome,
@@ -19,6 +20,7 @@ import {
 import { ADMIN_ROLE_ID } from "../records/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import type { Admin, Outcome } from "./admin.ts";
+import { membersOnOldKey } from "./key_rollout.ts";
 
 type Failed = Extract<Outcome<"clusterKey">, { kind: "failed" }>;
 type NewUser = Parameters<Admin["createUser"]>[0];
@@ -126,8 +128,10 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       }
       const address = member.metadata?.address ?? "";
       note("Cluster Forget Stolen", `removed the stolen server ${member.id}`, { node_id: member.id, address });
-      const removed = { kind: "removed", nodeId: member.id, address, exposure: exposureOf(node) } as const;
-      return endSessions ? { ...removed, endedSessions: await endAllSessions(node) } : removed;
+      const ended = endSessions && { endedSessions: await endAllSessions(node) };
+      const stillTrusting = (await membersOnOldKey(node, systemClock))
+        .map(({ id, label, state, metadata }) => ({ nodeId: id, label, state, address: metadata?.address ?? "" }));
+      return { kind: "removed", nodeId: member.id, address, exposure: exposureOf(node), stillTrusting, ...ended };
     },
     async leaveCluster(): Promise<Outcome<"leaveCluster">> {
       if (cluster === undefined) return NO_CLUSTER;

@@ -34,13 +34,28 @@ async function removeStolen(
   const outcome = await admin.removeStolen({ member: node, key: generateKey(), endSessions });
   if (outcome.kind !== "removed") throw refusal(`Cannot remove "${node}"`, outcome);
   return [
-    `Removed ${forgotten(outcome)}. Neither its key pair nor the old cluster key lets anybody in`,
+    `Removed ${forgotten(outcome)}, and changed the cluster key`,
+    ...describeRollout(outcome.stillTrusting),
     ...exposed(outcome.exposure),
     outcome.endedSessions === undefined
       ? "Sessions and API tokens are hashes there, which open nothing"
       : `Ended ${outcome.endedSessions} sessions and API tokens`,
     'Write what "knot cluster key" prints into the configuration of each server',
   ].join("\n");
+}
+
+/** Lists the servers that the stolen one can still connect to, with the remedy. */
+function describeRollout(stillTrusting: Removed["stillTrusting"]): string[] {
+  if (stillTrusting === undefined) return [];
+  if (stillTrusting.length === 0) return ["Every server now rejects its key pair and the old cluster key"];
+  return [
+    "Warning: these servers have not confirmed the change and still trust the stolen server:",
+    ...stillTrusting.map(({ label, address, state, nodeId }) => `  ${label}  ${address}  ${state}  ${nodeId}`),
+    "The thief can read and change records through them. For each one:",
+    "  Allow only your other servers to reach its cluster address, then start or reconnect it.",
+    '  Keep that firewall rule until "knot cluster members" shows it alive and in sync.',
+    '  If the thief may have reached it, or it will not return, run "knot cluster forget ID --stolen" for it too.',
+  ];
 }
 
 /** A line for each secret that is on the disk, with what to do. */

@@ -36,6 +36,9 @@ for (const transport of eachTransport) {
     const { code, stdout, stderr } = await knot(args);
     assert.equal(code, 0, stderr);
     assert.match(stdout, /1 password hashes/);
+    const listed = [...stdout.matchAll(/^ {2}(\S+) {2}\S+ {2}/gm)].map(([, zone]) => zone);
+    assert.deepEqual(listed, [away.settings.zone], stdout);
+    assert.match(stdout, /still trust the stolen server[^]*Allow only your other servers/);
     await admins[0].create("/api/groups", { name: "after" });
     await triesInVain(stolen, { cluster, group: "after" });
 
