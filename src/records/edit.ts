@@ -1,4 +1,6 @@
+import { allowlistEntries, presentElements, settleAllowlist } from "./allowlist.ts";
 import { compareBytes } from "./compare_bytes.ts";
+import { isAllowlist } from "./kinds.ts";
 import type { Membership, RecordState, Register, Timestamp } from "./record.ts";
 import { decodeValue, encodeValue } from "./value.ts";
 import type { Write, WriteBase } from "./write.ts";
@@ -15,7 +17,7 @@ export type Edit = Pick<Write & { op: "update" }, "fields" | "sets" | "base">;
 export function edit(current: RecordState, { fields, sets, base }: Edit, timestamp: Timestamp): RecordState {
   const edited = {
     fields: editFields(current.fields, fields ?? {}, base?.fields, timestamp),
-    sets: editSets(current.sets, sets ?? {}, base?.sets, timestamp),
+    sets: editSets(current, sets ?? {}, base?.sets, timestamp),
   };
   if (edited.fields === current.fields && edited.sets === current.sets) return current;
   return { ...current, ...edited };
@@ -50,7 +52,7 @@ function holds(register: Register, value: Uint8Array): boolean {
 }
 
 function editSets(
-  current: RecordState["sets"],
+  { kind, sets: current }: RecordState,
   wanted: Edit["sets"] & object,
   base: WriteBase["sets"] | undefined,
   timestamp: Timestamp,
@@ -60,8 +62,10 @@ function editSets(
   for (const [name, elements] of Object.entries(wanted)) {
     if (elements === undefined) continue;
     const before = current.get(name) ?? new Map<string, Membership>();
-    const read = new Set(own(base, name) ?? present(before));
-    const after = editElements(before, { read, wanted: new Set(elements) }, timestamp);
+    const restricts = isAllowlist(kind, name);
+    const read = own(base, name) ?? (restricts ? allowlistEntries(before) : presentElements(before));
+    let after = editElements(before, { read: new Set(read), wanted: new Set(elements) }, timestamp);
+    if (restricts) after = settleAllowlist({ before, after, read, wanted: elements }, timestamp);
     if (after === before) continue;
     edited.set(name, after);
     changed = true;
@@ -89,8 +93,4 @@ function editElements(
 /** `record[name]`, but nothing inherited: a field may be called `constructor`. */
 function own<T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined {
   return record !== undefined && Object.hasOwn(record, name) ? record[name] : undefined;
-}
-
-function present(elements: ReadonlyMap<string, Membership>): string[] {
-  return [...elements].filter(([, membership]) => membership.present).map(([element]) => element);
 }

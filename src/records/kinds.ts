@@ -1,5 +1,6 @@
 import { lineKey } from "../base/mod.ts";
-import type { RecordKind, RecordState, Timestamp } from "./record.ts";
+import { allowlistEntries, isClosed, isGrant, NOBODY } from "./allowlist.ts";
+import type { RecordKind, RecordState, RecordView, Timestamp } from "./record.ts";
 import { decodeValue } from "./value.ts";
 
 /** How the names in one field are told apart. Two that look the same are one. */
@@ -21,6 +22,8 @@ export interface NameRule {
 export interface KindDefinition {
   /** Sets with a register for each element. */
   readonly sets: readonly string[];
+  /** Those of `sets` that mean "unrestricted" when empty; see `allowlist.ts`. */
+  readonly allowlists?: readonly string[];
   /** Fields whose text belongs to one record at most. */
   readonly uniqueNames: Readonly<Record<string, NameRule>>;
   /**
@@ -37,11 +40,11 @@ const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindD
   ["user", { number: 0, sets: ["roles", "groups"], uniqueNames: EMAIL_AND_USERNAME }],
   ["role", { number: 1, sets: [], uniqueNames: { name: {} } }],
   ["group", { number: 2, sets: [], uniqueNames: { name: {} } }],
-  ["template", { number: 3, sets: ["groups", "zones"], uniqueNames: { name: {} } }],
+  ["template", { number: 3, sets: ["groups", "zones"], allowlists: ["groups", "zones"], uniqueNames: { name: {} } }],
   // One name may have a value for each zone, and one for all the others.
-  ["template_variable", { number: 4, sets: ["zones"], uniqueNames: { name: { withinEach: "zones" } } }],
+  ["template_variable", { number: 4, sets: ["zones"], allowlists: ["zones"], uniqueNames: { name: { withinEach: "zones" } } }],
   // A kind of its own, not a field: what is in a shared kind is on every server before anybody reads it.
-  ["local_variable", { sets: ["zones"], uniqueNames: { name: {} } }],
+  ["local_variable", { sets: ["zones"], allowlists: ["zones"], uniqueNames: { name: {} } }],
   ["session", { number: 5, sets: [], uniqueNames: { token_hash: {} } }],
   ["api_token", { number: 6, sets: [], uniqueNames: { token_hash: {} } }],
   ["cluster", { number: 7, sets: ["members"], uniqueNames: {} }],
@@ -64,6 +67,21 @@ const NAME_LENGTH_MAX = 1024;
 /** The definition of a kind of ours; undefined for kinds that a newer version brought. */
 export function kindDefinition(kind: RecordKind): KindDefinition | undefined {
   return KINDS.get(kind);
+}
+
+/** Checks whether a set of this kind means "unrestricted" when empty. */
+export function isAllowlist(kind: RecordKind, set: string): boolean {
+  return KINDS.get(kind)?.allowlists?.includes(set) ?? false;
+}
+
+/** Checks whether records of this kind can be restricted to groups or zones. */
+export function hasAllowlists(kind: RecordKind): boolean {
+ return KINDS.get(kind)?.allowlists !== undefined;
+}
+
+/** Checks whether concurrent edits left one of the record's allowlists without any grant. */
+export function appliesToNobody({ kind, sets }: Pick<RecordView, "kind" | "sets">): boolean {
+  return KINDS.get(kind)?.allowlists?.some((name) => isClosed(sets[name] ?? [])) ?? false;
 }
 
 /** Whether records of a kind stay on their server. */
@@ -109,29 +127,30 @@ export function uniqueNames(state: RecordState): UniqueName[] {
     const text = textIn(state, field);
     if (text === undefined) continue;
     const name = normaliseName(state.kind, field, text.text);
-    for (const { within, timestamp } of placesOf(state, rule)) {
+    for (const { within, timestamp } of scopesOf(state, rule)) {
       names.push({ field, name, within, timestamp: timestamp > text.timestamp ? timestamp : text.timestamp });
     }
   }
   return names;
 }
 
-type Place = Pick<UniqueName, "within" | "timestamp">;
+type NameScope = Pick<UniqueName, "within" | "timestamp">;
 
-const WHOLE_KIND: readonly Place[] = [{ within: "", timestamp: "" }];
+const WHOLE_KIND: readonly NameScope[] = [{ within: "", timestamp: "" }];
 
 /** Where a record claims its name, and since when it is there. */
-function placesOf(state: RecordState, { within, withinEach }: NameRule): readonly Place[] {
+function scopesOf(state: RecordState, { within, withinEach }: NameRule): readonly NameScope[] {
   if (within !== undefined) {
     const place = textIn(state, within);
     return place === undefined ? WHOLE_KIND : [{ within: place.text, timestamp: place.timestamp }];
   }
   const set = withinEach === undefined ? undefined : state.sets.get(withinEach);
   if (set === undefined) return WHOLE_KIND;
-  const elements = [...set].filter(([element]) => !element.startsWith("!"));
+  const elements = [...set].filter(([element]) => isGrant(element));
   const present = elements.filter(([, { present }]) => present);
   if (present.length > 0) return present.map(([element, { timestamp }]) => ({ within: element, timestamp }));
-  return [{ within: "", timestamp: elements.map(([, { timestamp }]) => timestamp).sort().at(-1) ?? "" }]; // Since the last one went.
+  const scope = allowlistEntries(set).includes(NOBODY) ? NOBODY : "";
+  return [{ within: scope, timestamp: elements.map(([, { timestamp }]) => timestamp).sort().at(-1) ?? "" }]; // Since the last one went.
 }
 
 function textIn(state: RecordState, field: string): { text: string; timestamp: Timestamp } | undefined {
@@ -139,4 +158,18 @@ function textIn(state: RecordState, field: string): { text: string; timestamp: T
   const text = register && decodeValue(register.value);
   if (typeof text !== "string" || text === "" || text.length > NAME_LENGTH_MAX) return undefined;
   return { text, timestamp: register!.timestamp };
+}
+
+/** Returns a log entry that names the record if removals by different servers emptied one of its allowlists. */
+export function emptiedAllowlistWarning(state: RecordState): [message: string, fields: Record<string, unknown>] | undefined {
+  const { kind, id, sets } = state;
+  const field = KINDS.get(kind)?.allowlists?.find((name) => sets.has(name) && isClosed(allowlistEntries(sets.get(name)!)));
+  if (field === undefined) return undefined;
+  return ["A record applies to nobody, because different servers removed all entries of its restriction", {
+    recordKind: kind,
+    id,
+    name: textIn(state, "name")?.text,
+    field,
+    remedy: `edit the record and choose new ${field}, or remove ${NOBODY} to lift the restriction`,
+  }];
 }

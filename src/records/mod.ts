@@ -3,8 +3,12 @@
  * servers agree, and the bytes in which records are stored and sent. Pure: time and randomness are arguments, nothing
  * waits.
  */
+export { NOBODY } from "./allowlist.ts";
 export { ADMIN_ROLE_ID, idsFrom, madeAtMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";
 export {
+  appliesToNobody,
+  hasAllowlists,
+  emptiedAllowlistWarning,
   isLocalKind,
   type KindDefinition,
   kindDefinition,

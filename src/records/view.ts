@@ -1,6 +1,7 @@
 import { assert } from "../base/mod.ts";
+import { allowlistEntries, presentElements } from "./allowlist.ts";
 import { madeAtMs } from "./ids.ts";
-import { kindDefinition } from "./kinds.ts";
+import { isAllowlist, kindDefinition } from "./kinds.ts";
 import type { RecordState, RecordView, Value, Version } from "./record.ts";
 import { newestTimestamp, timestampMs, timestampsOf } from "./timestamp.ts";
 import { decodeValue } from "./value.ts";
@@ -13,7 +14,7 @@ export function viewRecord(state: RecordState, version: Version): RecordView {
   const sets: Record<string, string[]> = {};
   for (const name of kindDefinition(state.kind)?.sets ?? []) sets[name] = [];
   for (const [name, elements] of state.sets) {
-    sets[name] = [...elements].filter(([, membership]) => membership.present).map(([element]) => element).sort();
+    sets[name] = (isAllowlist(state.kind, name) ? allowlistEntries(elements) : presentElements(elements)).sort();
   }
   const updatedAtMs = timestampMs(newestTimestamp(state));
   return {
