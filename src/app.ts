@@ -290,6 +290,7 @@ async function openNode(
     random: seededRandom(new DataView(entropy(4).buffer).getUint32(0)),
     entropy,
     log: logger("cluster"),
+    probeIdleStore: true,
     freeMemoryBytes: () => Deno.systemMemoryInfo().available,
     onExpelled,
     cluster: cluster && clusterOptions(server.cluster, { nodeId, bootId, ...cluster }),

@@ -20,4 +20,5 @@ export { activeAdmins, covers, permissionsIn, rightsOfRoles } from "./rights.ts"
 export { isNarrowed, SCOPES, withinScopes } from "./scopes.ts";
 export { createSealer, type Sealer } from "./sealer.ts";
 export { sshKeyFields } from "./ssh_keys.ts";
+export { isPrincipalStale, STALE_ACCESS_MESSAGE } from "./stale_access.ts";
 export { endAllSessions, exposureOf } from "./stolen_server.ts";

@@ -11,6 +11,7 @@ import { BUSY, type Passwords } from "./password.ts";
 import type { Principal } from "./principal.ts";
 import { recoveryCodes, useOfCode } from "./recovery_codes.ts";
 import { accessEpochOf, isActive, principalOf } from "./rights.ts";
+import { isPrincipalStale } from "./stale_access.ts";
 import type { Sealer } from "./sealer.ts";
 import { secretHash } from "./secret.ts";
 import { SentSignIns } from "./sent_sign_ins.ts";
@@ -41,6 +42,12 @@ export interface SignInParts {
   /** Undefined where addresses are not limited. */
   readonly addresses: AttemptLimiter | undefined;
   readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
+}
+
+/** The secret that a request presents. */
+interface Secrets {
+  readonly bearer?: string;
+  readonly sessionToken?: string;
 }
 
 /** Signing in and proving who one is. */
@@ -121,9 +128,23 @@ export class SignIn {
    * Who a request is from, or undefined. A join at read time: the session or token exists and has not expired, its user exists and is
    * active, the session was made with the present password. A bearer value may be an API token or a session.
    */
-  authenticate(
-    { bearer, sessionToken }: { readonly bearer?: string; readonly sessionToken?: string } & Caller,
-  ): Principal | undefined {
+  authenticate(secrets: Secrets & Caller): Principal | undefined {
+    return this.#unlessStale(this.#find(secrets));
+  }
+
+  /** Checks whether {@link authenticate} rejects the secret because of a disk failure, which calls for 503 instead of 401. */
+  isUnverifiable(secrets: Secrets): boolean {
+    const { node } = this.#parts;
+    if (!secrets.bearer && !secrets.sessionToken) return false;
+    const principal = this.#find(secrets);
+    return principal ? isPrincipalStale(node, principal) : node.isStale("session") || node.isStale("api_token");
+  }
+
+  #unlessStale(principal: Principal | undefined): Principal | undefined {
+    return principal && isPrincipalStale(this.#parts.node, principal) ? undefined : principal;
+  }
+
+  #find({ bearer, sessionToken }: Secrets): Principal | undefined {
     const hash = secretHash(bearer ?? sessionToken ?? "");
     if (hash === undefined) return undefined;
     return (bearer === undefined ? undefined : this.#byToken(hash)) ?? this.#bySession(hash);
@@ -132,8 +153,8 @@ export class SignIn {
   /** Returns the current principal of a session or token by its record ID; undefined once it has ended. */
   resume({ kind, id }: Principal["credential"]): Principal | undefined {
     const { node, sessions } = this.#parts;
-    if (kind === "token") return this.#byToken(String(node.get("api_token", id)?.fields.token_hash));
-    return kind === "session" ? this.#bySession(sessions.hashOf(id) ?? "") : undefined;
+    if (kind === "token") return this.#unlessStale(this.#byToken(String(node.get("api_token", id)?.fields.token_hash)));
+    return kind === "session" ? this.#unlessStale(this.#bySession(sessions.hashOf(id) ?? "")) : undefined;
   }
 
   #byToken(hash: string): Principal | undefined {

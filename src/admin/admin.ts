@@ -87,8 +87,8 @@ export const CALLS = {
         address: text,
         exposure: z.object({ passwords: number, oneTimeCodes: number, servicePasswords: number, variables: texts }),
         endedSessions: number.optional(),
- /** Members that have not confirmed the new key. Absent when the server runs knot 0.2. */
- stillTrusting: z.array(z.object({ nodeId: text, label: text, address: text, state: text })).optional(),
+        /** Members that have not confirmed the new key. Absent when the server runs knot 0.2. */
+        stillTrusting: z.array(z.object({ nodeId: text, label: text, address: text, state: text })).optional(),
       }),
       notFound,
       ambiguous,

@@ -6,7 +6,7 @@ import { ApiError } from "./api_error.ts";
 import type { AwaitedRecords } from "./awaited_records.ts";
 import { readBody } from "./body.ts";
 import { etag, readBefore } from "./conditional.ts";
-import { createGate, type Gate } from "./gate.ts";
+import { createGate, type Gate, staleAccessError } from "./gate.ts";
 import { ownerAskedFor } from "./owner_asked_for.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
@@ -53,7 +53,8 @@ export function collectionRoutes<T extends Common>(
     return (item: T) =>
       moreOf ? { ...fieldsOf(item, where), ...moreOf(item, principal, where) } : fieldsOf(item, where);
   };
-  const missing = () => new ApiError(404, `No ${one} has this id or name`);
+  const missing = () =>
+    parts.node.isStale(kind.records[0]) ? staleAccessError() : new ApiError(404, `No ${one} has this id or name`);
   const routes = new Hono<SignedIn>();
 
   routes.get("/", access.list, async (c) => {

@@ -1,5 +1,11 @@
 import type { Context, Hono, MiddlewareHandler } from "hono";
-import { permissionName, type PermissionNumber, type Principal, withinScopes } from "../accounts/mod.ts";
+import {
+  permissionName,
+  type PermissionNumber,
+  type Principal,
+  STALE_ACCESS_MESSAGE,
+  withinScopes,
+} from "../accounts/mod.ts";
 import { assert } from "../base/mod.ts";
 import { ApiError } from "./api_error.ts";
 import { callerOf, isCrossSite, sessionCookie, sessionHeader } from "../web/mod.ts";
@@ -111,11 +117,17 @@ export function credentialsOf(c: Context) {
 function authenticate(c: Context, parts: ApiParts): Principal {
   const credentials = credentialsOf(c);
   const principal = parts.accounts.signIn.authenticate(credentials);
+  if (!principal && parts.accounts.signIn.isUnverifiable(credentials)) throw staleAccessError();
   if (!principal) throw strangerError(parts);
   if (credentials.sessionToken !== undefined && isCrossSite(c.req.raw, parts.url)) {
     throw new ApiError(403, "This request was sent by a page of another site");
   }
   return principal;
+}
+
+/** Creates the 503 response to a request whose authorization depends on a stale record. */
+export function staleAccessError(): ApiError {
+  return new ApiError(503, STALE_ACCESS_MESSAGE, { retryAfterSeconds: 5 });
 }
 
 /** A server without data knows nobody: its clients are told to come back, not that they are signed out. */

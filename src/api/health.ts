@@ -18,7 +18,8 @@ export function healthRoutes({ node }: ApiParts, gate: Gate): Hono<SignedIn> {
     switch (readiness.kind) {
       case "ready":
         if (store.kind === "refusing") {
-          throw new ApiError(503, "This server's disk refuses writes: reads go on; its log says why", {
+          const problem = store.isStalled ? "is not responding" : "refuses writes";
+          throw new ApiError(503, `This server's disk ${problem}. Reads continue; see the server log for the cause`, {
             retryAfterSeconds: 5,
           });
         }

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import type { Principal } from "../accounts/mod.ts";
+import { hasAllowlists } from "../records/mod.ts";
 import { type Common, type Field, idName, type Kind } from "../resources/mod.ts";
 
 /** What answers have of a record besides its fields. */
@@ -28,7 +29,8 @@ function fieldsShown<T extends Common>(kind: Kind, where: { readonly isListed: b
 export function shownSchema(kind: Kind, { isListed, more = {} }: { isListed: boolean; more?: z.ZodRawShape }) {
   const fields = Object.entries(kind.fields).map(([name, field]) => [name, typeOf(field)] as const);
   const common = { created_at: z.string(), updated_at: z.string(), in_conflict: z.boolean() };
-  const all = { ...Object.fromEntries(fields), ...kind.computed, ...common };
+  const restricted = hasAllowlists(kind.records[0]) && { applies_to_nobody: z.boolean().optional() };
+  const all = { ...Object.fromEntries(fields), ...kind.computed, ...common, ...restricted };
   const left = leftOut(kind, { isListed });
   const told = Object.fromEntries(Object.entries(all).filter(([name]) => !left.has(name)));
   return z.object({ [idName(kind)]: z.string(), ...told, ...more });

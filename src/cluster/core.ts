@@ -14,6 +14,7 @@ import {
   type NodeMetadata,
   type Status,
 } from "../membership/mod.ts";
+import type { RecordKind } from "../records/mod.ts";
 import { agreedWallMs, type RecordTable, Replication } from "../replication/mod.ts";
 import { ConfiguredPeers, SETUP_AFTER_MS } from "./configured_peers.ts";
 import type { ClusterEnv, Effect, Event, Message } from "./effect.ts";
@@ -97,6 +98,11 @@ export class Core implements MembershipObserver {
   /** Whose records are here; undefined while the server is empty. */
   get clusterId(): string | undefined {
     return this.#replication.peers.clusterId;
+  }
+
+  /** Checks whether a newer version of the record, or of any record of the kind, was received but not stored. */
+  isStale(kind: RecordKind, id?: string): boolean {
+    return this.#replication.stale.has(kind, id);
   }
 
   /** No commit is under way or waits. */
@@ -240,7 +246,8 @@ export class Core implements MembershipObserver {
       case "memory":
         return void this.#freeMemoryMib.set(this.#options.nodeId, event.freeMib);
       case "disk":
-        this.#diskRefuses = event.refuses;
+        this.#diskRefuses = event.health !== "healthy";
+        this.#replication.diskChanged(event.health);
         return this.#env.emit({ kind: "status" });
     }
   }
@@ -284,6 +291,7 @@ export class Core implements MembershipObserver {
         return;
       case "push":
       case "push_ack":
+      case "push_nack":
       case "records":
       case "compare":
         return this.#replication.receive(from, message, channel);

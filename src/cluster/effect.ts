@@ -9,7 +9,12 @@ import {
   type PeerView,
 } from "../membership/mod.ts";
 import type { Write } from "../records/mod.ts";
-import { REPLICATION_MESSAGES, type ReplicationEffect, type WriteOptions } from "../replication/mod.ts";
+import {
+  type DiskHealth,
+  REPLICATION_MESSAGES,
+  type ReplicationEffect,
+  type WriteOptions,
+} from "../replication/mod.ts";
 import { message, type MessagesOf } from "../codec/mod.ts";
 
 /** All that servers say to each other. Everything travels sealed. */
@@ -61,7 +66,7 @@ export type Event =
   /** Remove a member everywhere and for ever. */
   | { readonly kind: "forget"; readonly id: NodeId }
   /** This server's disk began, or ceased, to refuse writes. */
-  | { readonly kind: "disk"; readonly refuses: boolean }
+  | { readonly kind: "disk"; readonly health: DiskHealth }
   /** A new sample of the host's available memory. */
   | { readonly kind: "memory"; readonly freeMib: number }
   /** Ask every live member what it thinks of the others; answers come as `views` effects with this number. */

@@ -46,6 +46,11 @@ export interface Node {
   findByName(kind: RecordKind, field: string, name: string, within?: string): RecordView | undefined;
   /** True when another record owns one of this record's unique names: it lost a clash made in a partition. */
   inConflict(kind: RecordKind, id: string): boolean;
+  /**
+   * Checks whether a newer version of the record was received but could not be stored, because the disk is full or hangs.
+   * Without `id`, checks the whole kind. Access must not be granted on the basis of a stale record.
+   */
+  isStale(kind: RecordKind, id?: string): boolean;
   /** Ids of all records of a kind that are, in order. */
   conflicts(kind: RecordKind): string[];
   /**

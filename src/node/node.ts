@@ -21,7 +21,7 @@ import { setDamagedAside } from "./damaged_rows.ts";
 import type { NodeOptions } from "./node_options.ts";
 import { otherPeers } from "./other_peers.ts";
 import { commitRows, readRemembered, type Remembered } from "./rows.ts";
-import { type StoreState, StoreWatch, tryStore } from "./store_watch.ts";
+import { type StoreState, StoreWatch, touchStore, tryStore } from "./store_watch.ts";
 import { printableStatus } from "./printable_status.ts";
 import { withSharedAddresses } from "./shared_address.ts";
 import { Throttle } from "./throttle.ts";
@@ -89,7 +89,7 @@ export class ClusterNode implements Node {
     this.#statusThrottle = new Throttle(clock, STATUS_INTERVAL_MS, () => this.#tellStatus());
     this.#storeWatch = new StoreWatch({
       clock,
-      trial: () => tryStore(options.store, options.entropy),
+      testWrite: () => tryStore(options.store, options.entropy),
       changed: (state) => this.#storeChanged(state),
     });
     options.store.onTrouble?.(() => this.#storeWatch.failed());
@@ -108,7 +108,7 @@ export class ClusterNode implements Node {
   static async open(options: NodeOptions): Promise<ClusterNode> {
     const { store, log, cluster } = options;
     await upgradeStore(store, log);
-    const remembered = await readRemembered(store);
+    const remembered = await readRemembered(store, log);
     await setDamagedAside({ store, damaged: remembered.damaged, clustered: cluster !== undefined, log });
     return new ClusterNode(options, remembered);
   }
@@ -120,6 +120,8 @@ export class ClusterNode implements Node {
     this.#dispatch({ kind: "started" });
     if (Object.keys(this.#metadata).length > 0) this.announce(this.#metadata);
     this.#sampleMemory();
+    const { store, probeIdleStore } = this.#options;
+    if (probeIdleStore) this.#storeWatch.probeWhileIdle(() => touchStore(store));
   }
 
   /** Announces protocol 3 metadata, keeping the fields that `services` omits. May be called before {@link start}. */
@@ -191,6 +193,10 @@ export class ClusterNode implements Node {
 
   inConflict(kind: RecordKind, id: string): boolean {
     return this.#core.table.losesName(kind, id);
+  }
+
+  isStale(kind: RecordKind, id?: string): boolean {
+    return this.#core.isStale(kind, id);
   }
 
   conflicts(kind: RecordKind): string[] {
@@ -355,7 +361,8 @@ export class ClusterNode implements Node {
   async #commit(rows: readonly StoredRow[]): Promise<void> {
     const { store, cluster } = this.#options;
     try { // A server that others do not know has no members to remember.
-      await store.commit(commitRows(cluster === undefined ? rows.filter(({ table }) => table !== "member") : rows));
+      const mutations = commitRows(cluster === undefined ? rows.filter(({ table }) => table !== "member") : rows);
+      await this.#storeWatch.track(store.commit(mutations));
     } catch (error) {
       const refusal = error instanceof Error ? error.message : String(error);
       this.#warnings.error("Cannot commit to the database", { reason: refusal });
@@ -372,7 +379,8 @@ export class ClusterNode implements Node {
     else {
       log.error("The database refuses writes: reads go on, and it is tried again", { reason: state.reason });
     }
-    this.#dispatch({ kind: "disk", refuses: state.kind === "refusing" });
+    const health = state.kind === "writable" ? "healthy" : state.isStalled ? "stalled" : "failing";
+    this.#dispatch({ kind: "disk", health });
   }
 
   #tellStatus(): void {

@@ -14,6 +14,8 @@ export interface NodeOptions {
   readonly random: Random;
   readonly entropy: Entropy;
   readonly log: Logger;
+  /** Commits a no-op while idle, so that a hanging disk is detected before the next write. */
+  readonly probeIdleStore?: boolean;
   /** Samples the available memory of the host, for Cluster Info. */
   readonly freeMemoryBytes?: () => number;
   /** The server has no place in its cluster any more and must be stopped; the reason is for people. Called once. */

@@ -1,5 +1,6 @@
+import { type Logger, silentLogger } from "../base/mod.ts";
 import { type MemberUpdate, RecordTable, type StoredRow } from "../cluster/mod.ts";
-import { unpackStored } from "../records/mod.ts";
+import { emptiedAllowlistWarning, unpackStored } from "../records/mod.ts";
 import { type Mutation, NODE_ID_KEY, type RecordStore, type Row, type RowKey, StoreError } from "../storage/mod.ts";
 
 const RECORDS: RowKey = ["record"];
@@ -30,13 +31,15 @@ export interface Remembered {
 }
 
 /** Reads everything into memory. @throws {StoreError} if a row that must be there cannot be read; the message names it. */
-export async function readRemembered(store: RecordStore): Promise<Remembered> {
+export async function readRemembered(store: RecordStore, log: Logger = silentLogger): Promise<Remembered> {
   const damaged: DamagedRow[] = [];
   const table = new RecordTable();
   for await (const { key, value } of wholeRows(store, RECORDS, damaged)) {
     attempt(key, value, damaged, () => {
       const { state, packed } = recordOf(key, value);
       table.apply({ kind: state.kind, id: state.id, before: undefined, after: { state, packed } });
+      const warning = emptiedAllowlistWarning(state);
+      if (warning !== undefined) log.warn(...warning);
     });
   }
   const members: MemberUpdate[] = [];

@@ -1,42 +1,64 @@
 import type { CancelTimer, Clock, Entropy } from "../base/mod.ts";
 import type { RecordStore, RowKey } from "../storage/mod.ts";
 
-/** While the store refuses, it is asked again so often, in milliseconds. */
+/** Interval between test writes while the store rejects commits. */
 const RETRY_MS = 5_000;
+/** Durations are counted in ticks, so that a pause of the whole process does not look like a hanging disk. */
+const TICK_MS = 1_000;
+/** Together these detect a hanging disk within 13 s, even on an idle server. */
+const STALL_TICKS = 6;
+const IDLE_TICKS = 7;
 
-/** The row that is written to see whether the disk takes anything, and how many bytes: a record or two. */
-const TRIAL_ROW: RowKey = ["meta", "trial"];
-const TRIAL_BYTES = 32 * 1024;
+const TEST_ROW: RowKey = ["meta", "trial"];
+/** The size of a record or two. */
+const TEST_BYTES = 32 * 1024;
 
-/** Writes something that nobody needs. Two commits: what the first takes on a disk that is almost full, the second gives back. */
+/** Writes and then deletes a test row, to find out whether the disk has free space. */
 export async function tryStore(store: RecordStore, entropy: Entropy): Promise<void> {
-  await store.commit([{ key: TRIAL_ROW, value: entropy(TRIAL_BYTES) }]);
-  await store.commit([{ key: TRIAL_ROW }]);
+  await store.commit([{ key: TEST_ROW, value: entropy(TEST_BYTES) }]);
+  await touchStore(store);
 }
 
-/** Whether the store takes writes. */
+/** Makes the smallest commit that reaches the disk. */
+export function touchStore(store: RecordStore): Promise<void> {
+  return store.commit([{ key: TEST_ROW }]);
+}
+
+/** Whether the store accepts writes. */
 export type StoreState =
   | { readonly kind: "writable" }
-  /** Since `sinceMs`, wall clock, milliseconds since the Unix epoch; the reason is the store's own, for the operator. */
-  | { readonly kind: "refusing"; readonly reason: string; readonly sinceMs: number };
+  | {
+    readonly kind: "refusing";
+    /** The cause, for the operator. */
+    readonly reason: string;
+    /** Wall clock time at which the problem was detected. */
+    readonly sinceMs: number;
+    /** Set when commits hang instead of failing. */
+    readonly isStalled?: true;
+  };
 
 /**
- * Watches whether the store takes writes. A commit that failed is followed by a small trial: the commit may have been at
- * fault, not the disk. While the disk is, trials go on, so that a server which nobody writes to recovers all the same.
+ * Tracks the health of the store. A failed commit is followed by a test write, because the commit itself may have been at
+ * fault. Test writes continue while the disk fails, so that an idle server recovers too.
  */
 export class StoreWatch {
   readonly #clock: Clock;
-  readonly #trial: () => Promise<void>;
+  readonly #testWrite: () => Promise<void>;
   readonly #changed: (state: StoreState) => void;
+  #idleProbe: (() => Promise<void>) | undefined;
   #state: StoreState = { kind: "writable" };
-  #trying = false;
-  #cancel: CancelTimer = () => {};
-  #stopped = false;
+  #isTesting = false;
+  #inFlight = 0;
+  /** Ticks since a commit last completed, or since the store became busy. */
+  #ticks = 0;
+  #cancelTick: CancelTimer | undefined;
+  #cancelRetry: CancelTimer = () => {};
+  #isStopped = false;
 
-  /** @param options `trial` as {@link tryStore}; `changed` hears of each change of state */
-  constructor(options: { clock: Clock; trial: () => Promise<void>; changed: (state: StoreState) => void }) {
+  /** @param options `testWrite` is usually {@link tryStore}; `changed` receives every change of state */
+  constructor(options: { clock: Clock; testWrite: () => Promise<void>; changed: (state: StoreState) => void }) {
     this.#clock = options.clock;
-    this.#trial = options.trial;
+    this.#testWrite = options.testWrite;
     this.#changed = options.changed;
   }
 
@@ -44,43 +66,78 @@ export class StoreWatch {
     return this.#state;
   }
 
-  /** A commit failed. */
-  failed(): void {
-    if (!this.#trying && this.#state.kind === "writable") void this.#try();
+  /** Runs `probe` whenever the store has been idle for several seconds. */
+  probeWhileIdle(probe: () => Promise<void>): void {
+    this.#idleProbe = probe;
+    this.#scheduleTick();
   }
 
-  /** A commit is on disk. */
+  /** Awaits a commit, and reports the store as stalled if it takes too long. */
+  async track(commit: Promise<void>): Promise<void> {
+    if (this.#inFlight++ === 0) this.#ticks = 0;
+    this.#scheduleTick();
+    try {
+      await commit;
+    } finally {
+      this.#inFlight--;
+      this.#ticks = 0;
+    }
+  }
+
+  /** Reports a failed commit. */
+  failed(): void {
+    if (!this.#isFailing) void this.#test();
+  }
+
+  /** Reports a durable commit. */
   succeeded(): void {
     if (this.#state.kind === "refusing") this.#set({ kind: "writable" });
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#cancel();
+    this.#isStopped = true;
+    this.#cancelRetry();
+    this.#cancelTick?.();
   }
 
-  async #try(): Promise<void> {
-    this.#trying = true;
+  get #isFailing(): boolean {
+    return this.#state.kind === "refusing" && !this.#state.isStalled;
+  }
+
+  #scheduleTick(): void {
+    if (!this.#isStopped) this.#cancelTick ??= this.#clock.after(TICK_MS, () => this.#tick());
+  }
+
+  #tick(): void {
+    this.#cancelTick = undefined;
+    this.#ticks++;
+    if (this.#inFlight > 0 || this.#idleProbe !== undefined) this.#scheduleTick();
+    if (this.#inFlight > 0) {
+      if (this.#ticks !== STALL_TICKS) return;
+      const reason = `The disk has not completed a commit for ${STALL_TICKS * TICK_MS / 1_000} s`;
+      this.#set({ kind: "refusing", reason, sinceMs: this.#clock.wallMs(), isStalled: true });
+    } else if (this.#idleProbe !== undefined && this.#ticks >= IDLE_TICKS && !this.#isFailing) {
+      this.track(this.#idleProbe()).then(() => this.succeeded(), () => this.failed());
+    }
+  }
+
+  async #test(): Promise<void> {
+    if (this.#isTesting || this.#isStopped) return;
+    this.#isTesting = true;
     try {
-      await this.#trial();
+      await this.track(this.#testWrite());
       this.succeeded();
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (this.#state.kind === "writable") this.#set({ kind: "refusing", reason, sinceMs: this.#clock.wallMs() });
+      if (!this.#isFailing) this.#set({ kind: "refusing", reason, sinceMs: this.#clock.wallMs() });
+      if (!this.#isStopped) this.#cancelRetry = this.#clock.after(RETRY_MS, () => void this.#test());
     }
-    this.#trying = false;
-    if (this.#state.kind === "refusing" && !this.#stopped) {
-      this.#cancel = this.#clock.after(RETRY_MS, () => this.#retry());
-    }
-  }
-
-  #retry(): void {
-    if (this.#state.kind === "refusing") void this.#try();
+    this.#isTesting = false;
   }
 
   #set(state: StoreState): void {
-    this.#cancel();
+    this.#cancelRetry();
     this.#state = state;
-    if (!this.#stopped) this.#changed(state);
+    if (!this.#isStopped) this.#changed(state);
   }
 }

@@ -9,7 +9,7 @@ function bench() {
   const told: StoreState["kind"][] = [];
   const watch = new StoreWatch({
     clock,
-    trial: () => {
+    testWrite: () => {
       disk.trials++;
       return disk.full ? Promise.reject(new Error("database or disk is full")) : Promise.resolve();
     },

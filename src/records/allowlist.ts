@@ -20,7 +20,7 @@ export function isGrant(entry: string): boolean {
 
 /** Checks whether {@link NOBODY} is the only grant among `entries`. */
 export function isClosed(entries: readonly string[]): boolean {
- return entries.includes(NOBODY) && entries.filter(isGrant).length === 1;
+  return entries.includes(NOBODY) && entries.filter(isGrant).length === 1;
 }
 
 /** Lists the elements that are currently in a set. */
@@ -39,7 +39,12 @@ export function allowlistEntries(elements: Elements): string[] {
 
 /** Records the writer's intent when an edit leaves an allowlist without grants. Otherwise returns `after` itself. */
 export function settleAllowlist(
-  { before, after, read, wanted }: { before: Elements; after: Elements; read: readonly string[]; wanted: readonly string[] },
+  { before, after, read, wanted }: {
+    before: Elements;
+    after: Elements;
+    read: readonly string[];
+    wanted: readonly string[];
+  },
   timestamp: Timestamp,
 ): Elements {
   if (presentElements(after).some(isGrant) || !allowlistEntries(before).some(isGrant)) return after;

@@ -1,12 +1,28 @@
 import assert from "node:assert/strict";
-import { applyWrite, emptiedAllowlistWarning, mergeRecords, NOBODY, type RecordState, uniqueNames, viewRecord } from "./mod.ts";
+import {
+  applyWrite,
+  emptiedAllowlistWarning,
+  mergeRecords,
+  NOBODY,
+  type RecordState,
+  uniqueNames,
+  viewRecord,
+} from "./mod.ts";
 
 const VARIABLE = { kind: "template_variable", id: "v" };
 
 /** Sets the zones on the server whose ID repeats the digit `server`. `read` is what the writer had read. */
 function write(server: string, state: RecordState | undefined, zones: string[], read?: string[]): RecordState {
-  const change = { ...VARIABLE, fields: { name: "db" }, sets: { zones }, base: read && { fields: {}, sets: { zones: read } } };
-  const result = applyWrite(state, { op: state ? "update" : "create", ...change }, { nodeId: server.repeat(32), wallMs: 1 });
+  const change = {
+    ...VARIABLE,
+    fields: { name: "db" },
+    sets: { zones },
+    base: read && { fields: {}, sets: { zones: read } },
+  };
+  const result = applyWrite(state, { op: state ? "update" : "create", ...change }, {
+    nodeId: server.repeat(32),
+    wallMs: 1,
+  });
   assert.ok(result.kind === "applied");
   return result.state;
 }

@@ -42,7 +42,12 @@ const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindD
   ["group", { number: 2, sets: [], uniqueNames: { name: {} } }],
   ["template", { number: 3, sets: ["groups", "zones"], allowlists: ["groups", "zones"], uniqueNames: { name: {} } }],
   // One name may have a value for each zone, and one for all the others.
-  ["template_variable", { number: 4, sets: ["zones"], allowlists: ["zones"], uniqueNames: { name: { withinEach: "zones" } } }],
+  ["template_variable", {
+    number: 4,
+    sets: ["zones"],
+    allowlists: ["zones"],
+    uniqueNames: { name: { withinEach: "zones" } },
+  }],
   // A kind of its own, not a field: what is in a shared kind is on every server before anybody reads it.
   ["local_variable", { sets: ["zones"], allowlists: ["zones"], uniqueNames: { name: {} } }],
   ["session", { number: 5, sets: [], uniqueNames: { token_hash: {} } }],
@@ -76,7 +81,7 @@ export function isAllowlist(kind: RecordKind, set: string): boolean {
 
 /** Checks whether records of this kind can be restricted to groups or zones. */
 export function hasAllowlists(kind: RecordKind): boolean {
- return KINDS.get(kind)?.allowlists !== undefined;
+  return KINDS.get(kind)?.allowlists !== undefined;
 }
 
 /** Checks whether concurrent edits left one of the record's allowlists without any grant. */
@@ -161,9 +166,13 @@ function textIn(state: RecordState, field: string): { text: string; timestamp: T
 }
 
 /** Returns a log entry that names the record if removals by different servers emptied one of its allowlists. */
-export function emptiedAllowlistWarning(state: RecordState): [message: string, fields: Record<string, unknown>] | undefined {
+export function emptiedAllowlistWarning(
+  state: RecordState,
+): [message: string, fields: Record<string, unknown>] | undefined {
   const { kind, id, sets } = state;
-  const field = KINDS.get(kind)?.allowlists?.find((name) => sets.has(name) && isClosed(allowlistEntries(sets.get(name)!)));
+  const field = KINDS.get(kind)?.allowlists?.find((name) =>
+    sets.has(name) && isClosed(allowlistEntries(sets.get(name)!))
+  );
   if (field === undefined) return undefined;
   return ["A record applies to nobody, because different servers removed all entries of its restriction", {
     recordKind: kind,

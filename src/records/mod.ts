@@ -7,8 +7,8 @@ export { NOBODY } from "./allowlist.ts";
 export { ADMIN_ROLE_ID, idsFrom, madeAtMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";
 export {
   appliesToNobody,
-  hasAllowlists,
   emptiedAllowlistWarning,
+  hasAllowlists,
   isLocalKind,
   type KindDefinition,
   kindDefinition,

@@ -10,7 +10,15 @@ export interface Job {
   stored(): void;
   /** The disk refused them: nothing has changed. */
   failed(reason: string): void;
+  /**
+   * Called when the disk hangs. A job that `isInFlight` still gets `stored` or `failed` later; a queued job is dropped.
+   * Without this method a queued job gets `failed`.
+   */
+  stalled?(state: { isInFlight: boolean }): void;
 }
+
+/** Why writes are rejected while the disk hangs. */
+export const DISK_STALLED = "This server's disk is not responding";
 
 /** What a disk refused that nobody waits for is tried again after so long, in milliseconds. */
 const RETRY_MS = 5_000;
@@ -33,6 +41,7 @@ export class Commits {
   /** So many of the waiting jobs are tried one by one: together they failed, and one may be at fault for all. */
   #suspects = 0;
   #refuses = false;
+  #isStalled = false;
 
   constructor(private readonly env: ReplicationEnv, private readonly table: RecordTable) {}
 
@@ -43,12 +52,28 @@ export class Commits {
 
   /** The disk refused the last commit, a moment ago. */
   get isRefused(): boolean {
-    return this.#refuses;
+    return this.#refuses || this.#isStalled;
   }
 
-  /** Takes a job for the next commit; false when too many wait. */
+  get isStalled(): boolean {
+    return this.#isStalled;
+  }
+
+  /** Releases everything that waits for a hanging disk, and rejects new jobs until it responds again. */
+  setStalled(isStalled: boolean): void {
+    this.#isStalled = isStalled;
+    if (!isStalled) return;
+    this.#suspects = 0;
+    for (const job of this.#underWay?.jobs ?? []) job.stalled?.({ isInFlight: true });
+    for (const job of this.#waiting.splice(0)) {
+      if (job.stalled) job.stalled({ isInFlight: false });
+      else job.failed(DISK_STALLED);
+    }
+  }
+
+  /** Queues a job for the next commit. Returns false if the queue is full or the disk hangs. */
   add(job: Job): boolean {
-    if (this.#waiting.length >= JOBS_MAX) return false;
+    if (this.#isStalled || this.#waiting.length >= JOBS_MAX) return false;
     this.#waiting.push(job);
     return true;
   }

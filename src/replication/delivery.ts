@@ -1,6 +1,7 @@
 import { FormatError } from "../codec/mod.ts";
 import type { NodeId } from "../membership/mod.ts";
 import {
+  emptiedAllowlistWarning,
   isLocalKind,
   mergeRecords,
   packRecord,
@@ -12,7 +13,7 @@ import {
 import type { Job } from "./commits.ts";
 import type { Draft } from "./draft.ts";
 import type { ReplicationEnv } from "./effect.ts";
-import type { RecordKey } from "./record_table.ts";
+import type { RecordKey, Records } from "./record_table.ts";
 
 /** A record as another server sent it. */
 interface Copy {
@@ -34,6 +35,7 @@ export class Delivery implements Job {
   #news: RecordKey[] = [];
   #merged: RecordKey[] = [];
   #lost: RecordState[] = [];
+  #hasEnded = false;
 
   /**
    * @param records packed; what is malformed, or has no business here, is dropped and logged
@@ -65,6 +67,8 @@ export class Delivery implements Job {
       // What lacks nothing of ours is what both amount to, and is packed already.
       const isTheirs = current === undefined || mergeRecords(state, current) === state;
       draft.put(merged, isTheirs ? packed : packRecord(merged));
+      const warning = emptiedAllowlistWarning(merged);
+      if (warning !== undefined) this.env.log("warn", ...warning);
       this.#news.push([kind, id]);
       if (!isTheirs) this.#merged.push([kind, id]);
     }
@@ -79,12 +83,29 @@ export class Delivery implements Job {
         name,
       });
     }
-    this.options.ended({ news: this.#news, merged: this.#merged });
+    this.#end({ news: this.#news, merged: this.#merged });
   }
 
   failed(reason: string): void {
     this.env.log("warn", "Cannot store records of another server", { from: this.from, reason });
-    this.options.ended(undefined);
+    this.#end(undefined);
+  }
+
+  stalled(): void {
+    this.#end(undefined);
+  }
+
+  /** Lists the delivered records that would change `stored`. */
+  newerThan(stored: Records): RecordKey[] {
+    return this.#copies.flatMap(({ state }) => {
+      const current = stored.state(state.kind, state.id);
+      return current !== undefined && mergeRecords(current, state) === current ? [] : [[state.kind, state.id] as const];
+    });
+  }
+
+  #end(delivered: Delivered | undefined): void {
+    if (!this.#hasEnded) this.options.ended(delivered);
+    this.#hasEnded = true;
   }
 
   #read(packed: Uint8Array): Copy | undefined {

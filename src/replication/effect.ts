@@ -30,6 +30,9 @@ export interface WriteOptions {
   readonly waitMs?: number;
 }
 
+/** State of the local disk: `failing` rejects commits, `stalled` does not complete them. */
+export type DiskHealth = "healthy" | "failing" | "stalled";
+
 /** A committed change, local or from another server. */
 export interface RecordChange {
   readonly kind: RecordKind;

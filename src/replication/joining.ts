@@ -112,7 +112,7 @@ export class Joining {
         this.env.log("warn", "Cannot store the id of the cluster: trying on", { reason });
       },
     };
-    this.commits.add(job);
+    if (!this.commits.add(job)) this.#isAdopting = false;
   }
 
   #end(why: string): void {

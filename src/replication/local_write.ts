@@ -8,7 +8,7 @@ import {
   type Version,
   type Write,
 } from "../records/mod.ts";
-import type { Job } from "./commits.ts";
+import { DISK_STALLED, type Job } from "./commits.ts";
 import { Draft } from "./draft.ts";
 import type { ReplicationEnv, StoredRow, WriteOutcome } from "./effect.ts";
 import type { RecordKey, Records } from "./record_table.ts";
@@ -55,6 +55,13 @@ export class LocalWrite implements Job {
 
   failed(reason: string): void {
     this.ended({ kind: "refused", outcome: { kind: "storage_failed", reason } });
+  }
+
+  stalled({ isInFlight }: { isInFlight: boolean }): void {
+    const reason = isInFlight
+      ? `${DISK_STALLED}, so the outcome is unknown: the change may still be saved. Check before repeating it`
+      : `${DISK_STALLED}, so the change was not saved. Use another server`;
+    this.ended({ kind: "refused", outcome: { kind: "unavailable", reason, ...(isInFlight && { mayBeSaved: true }) } });
   }
 
   /** Why the write cannot be made; undefined when it is in `own`. */

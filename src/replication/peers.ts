@@ -45,6 +45,11 @@ export class Peers {
     return !this.hasDatagrams || this.membership.contact(id).path !== "stream";
   }
 
+  /** Checks whether records can be exchanged with the member directly. */
+  isReachable(id: NodeId): boolean {
+    return this.live.includes(id) && this.membership.contact(id).path !== "relayed";
+  }
+
   /** Milliseconds after which an answer of `id` is overdue. */
   timeoutMs(id: NodeId): number {
     return this.membership.contact(id).roundTrip.timeoutMs;

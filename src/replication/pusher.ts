@@ -79,6 +79,14 @@ export class Pusher {
     outbox.sent = undefined;
   }
 
+  /** Handles a push that `from` could not store. Comparison delivers its records once the disk has recovered. */
+  rejected(from: NodeId, sequence: number): void {
+    const outbox = this.#outboxes.get(from);
+    if (outbox?.sent?.sequence !== sequence) return;
+    this.env.cancel("push", from);
+    outbox.sent = undefined;
+  }
+
   /** The timer `push`: `id` has not answered. */
   overdue(id: NodeId): void {
     const outbox = this.#outboxes.get(id);

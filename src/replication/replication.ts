@@ -12,7 +12,7 @@ import { Comparisons } from "./comparisons.ts";
 import { Copies } from "./copies.ts";
 import { type Delivered, Delivery } from "./delivery.ts";
 import type { Digest } from "./digest_index.ts";
-import type { ReplicationEnv, StoredRow, WriteOptions } from "./effect.ts";
+import type { DiskHealth, ReplicationEnv, StoredRow, WriteOptions } from "./effect.ts";
 import { Joining } from "./joining.ts";
 import { LocalWrite } from "./local_write.ts";
 import type { CompareMessage, ReplicationMessage } from "./message.ts";
@@ -20,6 +20,7 @@ import { Peers } from "./peers.ts";
 import { Pusher } from "./pusher.ts";
 import type { RecordKey, RecordTable } from "./record_table.ts";
 import { Sessions } from "./sessions.ts";
+import { StaleRecords } from "./stale_records.ts";
 import { SyncWatch } from "./sync_watch.ts";
 
 /** Records of one delivery: what one commit takes. */
@@ -46,6 +47,7 @@ export class Replication {
   readonly peers: Peers;
   readonly commits: Commits;
   readonly syncs = new SyncWatch();
+  readonly stale = new StaleRecords();
   readonly #comparisons: Comparisons;
   readonly #copies: Copies;
   readonly #pusher: Pusher;
@@ -54,6 +56,7 @@ export class Replication {
   /** This server has just started: what it missed is not on its way. */
   #isBehind = true;
   #isStopping = false;
+  #disk: DiskHealth = "healthy";
 
   constructor(
     private readonly env: ReplicationEnv,
@@ -122,6 +125,7 @@ export class Replication {
       this.#copies.stored(token, outcome, options, this.peers.live.length + 1);
       this.#pusher.push(result.keys, token);
     });
+    if (this.commits.isStalled) return write.stalled({ isInFlight: false });
     if (!this.commits.add(write)) refuse("Too many writes are pending: try again soon");
   }
 
@@ -131,18 +135,19 @@ export class Replication {
     switch (message.kind) {
       case "push_ack":
         return this.#pusher.acked(from, message.sequence);
+      case "push_nack":
+        return this.#pusher.rejected(from, message.sequence);
       case "push":
         if (message.clusterId !== this.peers.clusterId) return;
         return this.#deliver(from, message.records, (delivered) => {
-          if (delivered === undefined) return; // Not acknowledged: it comes again.
-          this.peers.send(from, channel, { kind: "push_ack", sequence: message.sequence });
-          this.#pusher.passOn(delivered.news, from);
+          this.peers.send(from, channel, { kind: delivered ? "push_ack" : "push_nack", sequence: message.sequence });
+          if (delivered) this.#pusher.passOn(delivered.news, from);
         });
       case "records":
         if (!this.peers.holds(from)) return;
         this.#comparisons.heard(from);
         return this.#deliver(from, message.records, (delivered) => {
-          if (delivered === undefined) return this.#comparisons.abandon(from);
+          if (delivered === undefined) return;
           this.#comparisons.sendBack(from, delivered.merged);
           // Who held the same as we did lacks this, too.
           const alike = this.joining.isJoining ? [] : this.syncs.alike(this.env.now.monotonicMs);
@@ -179,6 +184,29 @@ export class Replication {
   #heldAllOf(partner: NodeId): void {
     this.#isBehind = false;
     this.joining.heldAllOf(partner);
+    this.#clearStale(partner);
+  }
+
+  /**
+   * Clears stale IDs after a sync with `partner`, or when no peer is left to sync with. A version that only an
+   * unreachable server holds is then treated like any other write behind a partition.
+   */
+  #clearStale(partner?: NodeId): void {
+    if (this.#disk !== "healthy" || this.commits.isRefused) return;
+    this.stale.clear((sender) =>
+      partner === undefined ? this.peers.live.length === 0 : sender === partner || !this.peers.isReachable(sender)
+    );
+  }
+
+  /** Handles a change in the health of the local disk. */
+  diskChanged(health: DiskHealth): void {
+    this.#disk = health;
+    this.commits.setStalled(health === "stalled");
+    if (health !== "healthy") return;
+    this.commits.resume();
+    this.syncs.resetBackoff();
+    this.#isBehind = true;
+    this.#clearStale();
   }
 
   /** What a status says of the records here. */
@@ -208,6 +236,7 @@ export class Replication {
       this.#pusher.forget(member.id);
       this.#comparisons.abandon(member.id);
       this.syncs.forget(member.id);
+      this.#clearStale();
     } else if (!this.#isStopping) this.joining.look(member);
   }
 
@@ -230,6 +259,7 @@ export class Replication {
         return true;
       case "commit":
         this.commits.resume();
+        this.#clearStale();
         return true;
       case "sessions":
         this.#sessions.look();
@@ -251,20 +281,23 @@ export class Replication {
     const parts = Math.max(1, Math.ceil(records.length / DELIVERED_MAX));
     let left = parts, isWhole = true;
     const news: RecordKey[] = [], merged: RecordKey[] = [];
-    const options = {
-      nodeId: this.options.nodeId,
-      isForgotten: ({ kind, id }: { kind: RecordKind; id: string }) =>
-        kind === "session" && id < this.#sessions.firstId(),
-      ended: (delivered: Delivered | undefined) => {
-        isWhole &&= delivered !== undefined;
-        news.push(...delivered?.news ?? []);
-        merged.push(...delivered?.merged ?? []);
-        if (--left === 0) ended(isWhole ? { news, merged } : undefined);
-      },
-    };
     for (let part = 0; part < parts; part++) {
-      const some = records.slice(part * DELIVERED_MAX, (part + 1) * DELIVERED_MAX);
-      if (!this.commits.add(new Delivery(this.env, from, some, options))) options.ended(undefined);
+      const batch = records.slice(part * DELIVERED_MAX, (part + 1) * DELIVERED_MAX);
+      const delivery: Delivery = new Delivery(this.env, from, batch, {
+        nodeId: this.options.nodeId,
+        isForgotten: ({ kind, id }) => kind === "session" && id < this.#sessions.firstId(),
+        ended: (delivered) => {
+          if (delivered === undefined) {
+            isWhole = false;
+            this.stale.add(from, delivery.newerThan(this.table));
+            this.#comparisons.abandon(from);
+          }
+          news.push(...delivered?.news ?? []);
+          merged.push(...delivered?.merged ?? []);
+          if (--left === 0) ended(isWhole ? { news, merged } : undefined);
+        },
+      });
+      if (!this.commits.add(delivery)) delivery.stalled();
     }
   }
 

@@ -37,6 +37,11 @@ export class SyncWatch {
     );
   }
 
+  /** Lets the next difference with any member start a comparison without backoff. */
+  resetBackoff(): void {
+    for (const state of this.#states.values()) Object.assign(state, { nextMs: -Infinity, gapMs: GAP_MS_MIN });
+  }
+
   forget(id: NodeId): void {
     this.#states.delete(id);
   }

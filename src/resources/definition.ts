@@ -79,6 +79,8 @@ export interface Common {
   readonly updated_at: string;
   /** Another record owns this one's name, since a partition: mended by renaming or deleting. */
   readonly in_conflict: boolean;
+  /** Set when concurrent edits removed all of its groups or zones. */
+  readonly applies_to_nobody?: true;
   /** For `ETag`. */
   readonly version: string;
 }

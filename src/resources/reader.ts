@@ -1,7 +1,7 @@
 import { timeText } from "../base/mod.ts";
 import type { Principal } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
-import { kindDefinition, type RecordView, type Value } from "../records/mod.ts";
+import { appliesToNobody, hasAllowlists, kindDefinition, type RecordView, type Value } from "../records/mod.ts";
 import type { Common, Field, Kind, Rules, Values } from "./definition.ts";
 
 /** A record as it is read here: fields, what is computed, and what all have. */
@@ -14,6 +14,7 @@ export class Reader {
   readonly #node: Node;
   readonly #fields: ReadonlyArray<[string, Field]>;
   readonly #private: Values;
+  readonly #isRestricted: boolean;
   /** By the view that they were read from: a changed record has another one. */
   readonly #items = new WeakMap<RecordView, Item>();
   /** Fields that are sets of the record. */
@@ -25,6 +26,7 @@ export class Reader {
     this.#node = node;
     this.#fields = Object.entries(kind.fields);
     this.sets = new Set(kindDefinition(kind.records[0])?.sets);
+    this.#isRestricted = hasAllowlists(kind.records[0]);
     this.#private = Object.fromEntries(
       this.#fields.filter(([, field]) => field.isPrivate).map(([name, field]) => [name, field.default]),
     );
@@ -50,6 +52,7 @@ export class Reader {
     return {
       ...fields,
       ...this.#rules.computed?.(record, fields),
+      ...(appliesToNobody(record) && { applies_to_nobody: true }),
       id: record.id,
       created_at: timeText(record.createdAtMs),
       updated_at: timeText(record.updatedAtMs),
@@ -76,6 +79,7 @@ export class Reader {
   }
 
   #isFor(principal: Principal, item: Item, record: RecordView): boolean {
+    if (this.#isRestricted && this.#node.isStale(record.kind, record.id)) return false;
     return this.#rules.isFor?.(principal, item, record) ?? this.#kind.listedFor === "everybody";
   }
 }

@@ -1,4 +1,11 @@
-import { Permission, permissionName, type PermissionNumber, type Principal } from "../accounts/mod.ts";
+import {
+  isPrincipalStale,
+  Permission,
+  permissionName,
+  type PermissionNumber,
+  type Principal,
+  STALE_ACCESS_MESSAGE,
+} from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { isSharedWith, PORT_VISIBILITIES, type PortVisibility } from "./shares.ts";
 import type { Space } from "./space.ts";
@@ -26,9 +33,11 @@ type Relation = "owner" | "shared" | "manager" | "visitor";
 export type Authorization =
   | { readonly kind: "allowed"; readonly as: Relation }
   | { readonly kind: "not_found" }
-  | { readonly kind: "forbidden"; readonly reason: string };
+  | { readonly kind: "forbidden"; readonly reason: string }
+  /** The decision depends on a record that this server failed to store. HTTP 503. */
+  | { readonly kind: "unavailable"; readonly reason: string };
 
-type Records = Pick<Node, "get">;
+type Records = Pick<Node, "get" | "isStale">;
 type TemplateFields = Readonly<Record<string, unknown>>;
 
 interface Rule {
@@ -92,6 +101,9 @@ export function authorize(
   space: Space,
   action: SpaceAction,
 ): Authorization {
+  const isStale = records.isStale("space", space.space_id) || records.isStale("template", space.template_id) ||
+    (principal !== undefined && isPrincipalStale(records, principal));
+  if (isStale) return { kind: "unavailable", reason: STALE_ACCESS_MESSAGE };
   if (typeof action !== "string") return authorizeWebPort(records, principal, space, action.webPort);
   const relations = principal === undefined ? [] : relationsOf(principal, space);
   if (principal === undefined || relations.length === 0) return { kind: "not_found" };

@@ -1,5 +1,6 @@
 import type { Child } from "hono/jsx";
 import { permissionName, type Principal } from "../accounts/mod.ts";
+import { NOBODY } from "../records/mod.ts";
 import { type Collection, type Common, type Field, valueOf } from "../resources/mod.ts";
 import { lostNames } from "./conflicts.ts";
 import type { Column } from "./listing.ts";
@@ -50,6 +51,11 @@ export function NameCell<Item extends Common>(
   return (
     <>
       {mayEdit ? <a href={path}>{name}</a> : name}
+      {item.applies_to_nobody && (
+        <div class="small">
+          <span class="state warn">Applies to nobody</span>
+        </div>
+      )}
       <ConflictMark inConflict={item.in_conflict} renamePath={mayEdit && lost ? `${path}#${lost}` : undefined} />
     </>
   );
@@ -94,5 +100,5 @@ export function namesOf({ resources }: Site, of: Field["of"], ids: unknown): str
   if (of === "permission") return Array.isArray(ids) ? ids.map((number) => permissionName(Number(number))) : [];
   if (of === undefined) return wordsOf(ids);
   const { [`${of}s` as const]: collection } = resources;
-  return wordsOf(ids).map((id) => collection.nameOf(id) ?? `deleted ${of}`);
+  return wordsOf(ids).map((id) => id === NOBODY ? id : collection.nameOf(id) ?? `deleted ${of}`);
 }

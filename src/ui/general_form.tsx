@@ -1,5 +1,6 @@
 import type { Child, FC } from "hono/jsx";
 import { PERMISSIONS } from "../accounts/mod.ts";
+import { NOBODY } from "../records/mod.ts";
 import { type Choice, type Field, fieldsFor, type FormPart, type Kind, valueOf } from "../resources/mod.ts";
 import type { FormBody, Input } from "./form_body.ts";
 import type { FormView } from "./own_pages.ts";
@@ -172,6 +173,6 @@ export function choicesOf(existing: readonly Choice[], chosen: unknown): Array<{
       value: id,
       label: in_conflict ? `${name} (in conflict)` : name,
     })),
-    ...gone.map((id) => ({ value: id, label: `Deleted (${id})` })),
+    ...gone.map((id) => ({ value: id, label: id === NOBODY ? id : `Deleted (${id})` })),
   ];
 }

@@ -1,6 +1,7 @@
 import type { Context, MiddlewareHandler } from "hono";
 import type { PermissionNumber, Principal } from "../accounts/mod.ts";
 import { callerOf, sessionCookie, setSessionCookie } from "../web/mod.ts";
+import { staleAccessPage } from "./pages/failure.tsx";
 import { forbiddenPage } from "./pages/forbidden.tsx";
 import { signInAgainPage } from "./pages/sign_in.tsx";
 import { sentForm } from "./sent_form.ts";
@@ -20,6 +21,9 @@ export function signedIn(site: Site): MiddlewareHandler<SignedIn> {
   return async (c, next) => {
     const principal = principalOf(c, site);
     if (principal === undefined) {
+      if (site.accounts.signIn.isUnverifiable({ sessionToken: sessionCookie(c) })) {
+        return await staleAccessPage(c, site);
+      }
       const sent = await sentForm(c);
       if (sent !== undefined) return await signInAgainPage(c, site, sent);
       const address = c.req.method === "GET" ? c.req.url : c.req.header("Referer");

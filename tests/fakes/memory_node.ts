@@ -28,6 +28,8 @@ export class MemoryNode implements Node {
   /** What writes say of their copies. */
   copies = { copies: 1, members: 1 };
   clockIsSure = true;
+  /** Kinds of the records that count as stale, by ID. */
+  readonly stale = new Map<string, string>();
   readonly #clock: Clock;
   readonly #views = new WeakMap<RecordState, RecordView>();
   readonly #names = new NameIndex((kind, id) => this.states.get(`${kind}\0${id}`));
@@ -48,6 +50,10 @@ export class MemoryNode implements Node {
       store: { kind: "writable" },
       damagedRows: 0,
     };
+  }
+
+  isStale(kind: string, id?: string): boolean {
+    return id === undefined ? [...this.stale.values()].includes(kind) : this.stale.get(id) === kind;
   }
 
   get(kind: string, id: string): RecordView | undefined {

@@ -6,12 +6,15 @@ import type { SlowStore } from "./slow_store.ts";
 
 /** What a new server is told. */
 export interface ServerOptions {
+  /** Advertises an unreachable address. Responses to its own packets and connections still arrive. */
+  readonly isBehindNat?: boolean;
   /** Addresses of its configured peers. */
   readonly peers: readonly string[];
 }
 
 /** One server of the simulation, with what outlives its process. */
 export interface SimulatedServer {
+  readonly isBehindNat: boolean;
   /** Its number in the simulation, from 0. */
   readonly index: number;
   readonly name: string;

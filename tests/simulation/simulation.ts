@@ -79,7 +79,7 @@ export class Simulation {
   }
 
   /** Adds a server, not started yet. */
-  add({ peers }: ServerOptions): SimulatedServer {
+  add({ peers, isBehindNat = false }: ServerOptions): SimulatedServer {
     const index = this.servers.length;
     const secretKey = this.#bytes(32);
     const server: SimulatedServer = {
@@ -89,6 +89,7 @@ export class Simulation {
       nodeId: recordId(this.clock.wallMs(), this.#bytes(RECORD_ID_ENTROPY_BYTES)),
       keys: new ServerKeys({ secretKey, cluster: KEYS }),
       peers,
+      isBehindNat,
       moves: 0,
       bootId: this.#bootId(),
       node: undefined,
@@ -321,9 +322,9 @@ export class Simulation {
 }
 
 /** What a server says of itself, beside what its start decides. */
-export function metadataOf({ name, address, keys }: SimulatedServer) {
+export function metadataOf({ name, address, keys, isBehindNat }: SimulatedServer) {
   return {
-    address,
+    address: isBehindNat ? address.replace(/^10/, "172") : address,
     zone: name,
     hostname: name,
     version: "0.0.0",

@@ -1,5 +1,6 @@
 import type { Context } from "hono";
 import type { Child } from "hono/jsx";
+import { STALE_ACCESS_MESSAGE } from "../../accounts/mod.ts";
 import { KeptForm, KeptTexts } from "../parts/kept_form.tsx";
 import { gatePage } from "../parts/layout.tsx";
 import { sentForm } from "../sent_form.ts";
@@ -10,6 +11,17 @@ export async function failurePage(c: Context, site: Site): Promise<Response> {
   const text = "The server could not show this page. The reason is in its log. Trying again may help.";
   const kept = <KeptForm sent={await sentForm(c)} />;
   return await refusedPage(c, site, { title: "Something went wrong", status: 500, text, kept });
+}
+
+/** Renders the 503 page for a user whose access cannot be verified after a disk failure. */
+export async function staleAccessPage(c: Context, site: Site): Promise<Response> {
+  const kept = <KeptForm sent={await sentForm(c)} />;
+  return await refusedPage(c, site, {
+    title: "Server unavailable",
+    status: 503,
+    text: `${STALE_ACCESS_MESSAGE}.`,
+    kept,
+  });
 }
 
 /** The answer to a form that another site's page sent. */
@@ -33,7 +45,7 @@ export function tooLargePage(c: Context, site: Site, reason: string): Response |
 function refusedPage(
   c: Context,
   site: Site,
-  { title, status, text, kept }: { title: string; status: 403 | 413 | 500; text: Child; kept?: Child },
+  { title, status, text, kept }: { title: string; status: 403 | 413 | 500 | 503; text: Child; kept?: Child },
 ): Response | Promise<Response> {
   const content = (
     <>

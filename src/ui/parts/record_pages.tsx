@@ -76,6 +76,15 @@ export async function editPage<Item extends Common>(
     <>
       <PageTitle title={name} up={{ label: capitalised(kind.many), path }} />
       {item.in_conflict ? <Conflict pages={pages} item={item} /> : null}
+      {item.applies_to_nobody && (
+        <div class="notice warn" role="note">
+          <p>
+            This {kind.one}{" "}
+            applies to nobody, because edits on different servers removed all of its groups or zones. Choose new ones,
+            or remove “(nobody)” to lift the restriction.
+          </p>
+        </div>
+      )}
       {own.notice?.(item) ?? null}
       <Summary pages={pages} complaint={complaint} />
       <form method="post" class="card" action={`${address}/edit`} enctype={enctypeOf(pages)}>
