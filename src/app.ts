@@ -3,6 +3,7 @@ import product from "../deno.json" with { type: "json" };
 import { ClusterKey, createAccounts, createSealer } from "./accounts/mod.ts";
 import { type Admin, adminRoutes, localAdmin, serveAdminSocket, SOCKET_FILE } from "./admin/mod.ts";
 import { apiRoutes } from "./api/mod.ts";
+import { serveAuditLog } from "./audit/mod.ts";
 import {
   configureLog,
   decodeText,
@@ -130,7 +131,8 @@ export async function startServer(
   spaces.start();
   parts.defer(() => spaces.close());
 
-  const common = { node, accounts, resources, spaces, version: VERSION, zone, url, clock };
+  serveAuditLog(links, accounts.audit);
+  const common = { node, links, accounts, resources, spaces, version: VERSION, zone, url, clock };
   const api = apiRoutes({ ...common, log: logger("api") });
   parts.defer(() => api.close());
   const ui = uiRoutes({ ...common, log: logger("ui") });

@@ -1,54 +1,53 @@
 import { type Context, Hono } from "hono";
-import { AUDIT_ROWS_MAX, type AuditItem, type AuditQuery, Permission } from "../accounts/mod.ts";
-import { eachInTurns, momentIn } from "../base/mod.ts";
+import { AUDIT_ROWS_MAX, type AuditQuery, Permission } from "../accounts/mod.ts";
+import { type AuditScope, AuditView } from "../audit/mod.ts";
+import { momentIn } from "../base/mod.ts";
 import { answer } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
+import { auditExport } from "./audit_export.ts";
 import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
-/** Entries in one answer, unless asked for fewer or more. */
+/** The default page size. */
 const ITEMS_DEFAULT = 100;
 const ITEMS_MAX = 1_000;
 /** Longer than any name or sentence that an entry holds. */
 const QUERY_CHARACTERS_MAX = 512;
 
-/** Maps CSV columns to entry fields: upstream's columns first, then those that version 0.1 exported. */
-const COLUMNS = {
-  time: "when",
-  zone: "zone",
-  actor: "actor",
-  actor_type: "actor_type",
-  event: "event",
-  details: "details",
-  when: "when",
-  properties: "properties",
-} as const;
+const CONTENT_TYPES = { json: "application/json", csv: "text/csv; charset=utf-8" } as const;
 
-/** Routes under `/api/audit-logs`: what was done through this server. */
-export function auditLogRoutes({ accounts }: ApiParts, gate: Gate): Hono<SignedIn> {
+/** Creates the routes under `/api/audit-logs`. */
+export function auditLogRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
+  const view = new AuditView(parts);
   routes.get("/", gate.permit(Permission.ViewAuditLogs), async (c) => {
     const start = wholeNumber(c, "start", { otherwise: 0, max: AUDIT_ROWS_MAX });
     const itemsMax = wholeNumber(c, "max-items", { otherwise: ITEMS_DEFAULT, max: ITEMS_MAX });
-    return answer(c, await accounts.audit.find(queryOf(c), { start, itemsMax }));
+    return answer(c, await view.find(queryOf(c), { scope: scopeOf(c), start, itemsMax }));
   });
   routes.get("/export", gate.permit(Permission.DownloadAuditLogs), async (c) => {
-    const { items } = await accounts.audit.find(queryOf(c), { start: 0, itemsMax: AUDIT_ROWS_MAX });
-    const isJson = c.req.query("format") === "json";
-    const lines: string[] = [];
-    await eachInTurns(items, (item) => lines.push(isJson ? JSON.stringify(item) : csvLine(item)));
-    if (isJson) {
-      return c.body(`[${lines.join(",")}]`, 200, {
-        "Content-Type": "application/json",
-        "Content-Disposition": 'attachment; filename="audit-logs.json"',
-      });
-    }
-    return c.body([Object.keys(COLUMNS).join(","), ...lines, ""].join("\r\n"), 200, {
-      "Content-Type": "text/csv; charset=utf-8",
-      "Content-Disposition": 'attachment; filename="audit-logs.csv"',
-    });
+    const [query, scope] = [queryOf(c), scopeOf(c)];
+    const format = c.req.query("format") === "json" ? "json" : "csv";
+    const headers = {
+      "Content-Type": CONTENT_TYPES[format],
+      "Content-Disposition": `attachment; filename="audit-logs.${format}"`,
+    };
+    // Nothing would read or cancel the body, so its channels would stay open.
+    if (c.req.method === "HEAD") return c.body(null, 200, headers);
+    return c.body(
+      auditExport(await view.stream(query, { scope }), { format, scope, clock: parts.clock }),
+      200,
+      headers,
+    );
   });
   return routes;
+}
+
+function scopeOf(c: Context): AuditScope {
+  const scope = c.req.query("scope") || "server";
+  if (scope === "server" || scope === "cluster") return scope;
+  const rule = 'must be "server" or "cluster"';
+  throw new ApiError(400, `Cannot read the audit log: scope ${rule}`, { fields: { scope: rule } });
 }
 
 function queryOf(c: Context): AuditQuery {
@@ -64,9 +63,9 @@ function queryOf(c: Context): AuditQuery {
 }
 
 function time(c: Context, name: "from" | "to"): number | undefined {
-  const text = (c.req.query(name) ?? "").replace(/ (?=\d\d:?\d\d$)(?<=:.*)/, "+"); // "+02:00" is a blank in an address.
+  const text = (c.req.query(name) ?? "").replace(/ (?=\d\d:?\d\d$)(?<=:.*)/, "+"); // An unescaped "+" in a URL decodes as a space.
   if (text === "") return undefined;
-  const isLastDay = name === "to" && /^\d{4}-\d\d-\d\d$/.test(text); // It counts whole, as in the page.
+  const isLastDay = name === "to" && /^\d{4}-\d\d-\d\d$/.test(text); // The end date is inclusive.
   const ms = momentIn(isLastDay ? `${text}T23:59:59.999Z` : text);
   if (ms !== undefined) return ms;
   throw new ApiError(400, `Cannot read the audit log: ${name} must be a time`, {
@@ -81,13 +80,4 @@ function wholeNumber(c: Context, name: string, { otherwise, max }: { otherwise: 
   throw new ApiError(400, `Cannot read the audit log: ${name} must be a whole number`, {
     fields: { [name]: "must be a whole number" },
   });
-}
-
-/** RFC 4180. What a spreadsheet would take for a formula gets an apostrophe in front: names come from anybody. */
-function csvLine(item: AuditItem): string {
-  return Object.values(COLUMNS).map((name) => {
-    const text = name === "properties" ? JSON.stringify(item.properties) : item[name];
-    const safe = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
-    return `"${safe.replaceAll('"', '""')}"`;
-  }).join(",");
 }

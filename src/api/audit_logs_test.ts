@@ -30,7 +30,7 @@ Deno.test("the audit log is listed by page and filter, in the original's names",
     "a day ends with its last second",
   );
   assert.equal((await get("?actor=nobody")).count, 0);
-  for (const query of ["from=yesterday", "to=2026-02-30", "from=05.01.2026", "start=-1", "max-items=x"]) {
+  for (const query of ["from=yesterday", "to=2026-02-30", "from=05.01.2026", "start=-1", "max-items=x", "scope=all"]) {
     const { status, body } = await bench.send("GET", `/api/audit-logs?${query}`, { as });
     assert.deepEqual([status, Object.keys(body.fields)], [400, [query.split("=")[0]]]);
   }

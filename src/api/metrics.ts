@@ -4,6 +4,7 @@ import { Permission } from "../accounts/mod.ts";
 import { isGone, type MemberStatus } from "../node/mod.ts";
 import { RECORD_KINDS } from "../records/mod.ts";
 import type { Gate } from "./gate.ts";
+import { addLinkMetrics } from "./link_metrics.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
 /** Methods that are counted by name; strangers may invent others, each of which would be a series for ever. */
@@ -32,6 +33,7 @@ export function createMetrics(parts: ApiParts): Metrics {
   addStoreGauges(registry, parts);
   addRecordGauges(registry, parts);
   addMemberGauges(registry, parts);
+  if (parts.links) addLinkMetrics(registry, parts.links);
   return {
     registry,
     count: async (c, next) => {

@@ -38,9 +38,11 @@ const used = {
   used_tunnels: number,
 };
 const limits = { max_spaces: number, compute_units: number, storage_units: number, max_tunnels: number };
-const audit = ["q", "actor", "actor_type", "event", "from", "to"];
+const audit = ["q", "actor", "actor_type", "event", "from", "to", "scope"];
 const auditItem = z.object({
   audit_log_id: number,
+  node_id: text,
+  server: text,
   zone: text,
   actor: text,
   actor_type: text,
@@ -251,11 +253,19 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
   "GET /api/sessions": { about: "Where one is signed in", query: ["user_id"], answer: z.array(session) },
   "DELETE /api/sessions/{id}": { about: "Ends a session" },
   "GET /api/audit-logs": {
-    about: "Who did what",
+    about: "Search the audit log of this server, or with scope=cluster of all servers",
     query: ["start", "max-items", ...audit],
-    answer: z.object({ count: number, items: z.array(auditItem) }),
+    answer: z.object({
+      count: number,
+      items: z.array(auditItem),
+      missing_servers: z.array(z.object({ node_id: text, server: text, reason: text })),
+    }),
   },
-  "GET /api/audit-logs/export": { about: "The same as a file", query: ["format", ...audit], media: "text/csv" },
+  "GET /api/audit-logs/export": {
+    about: "Export the audit log as CSV or JSON",
+    query: ["format", ...audit],
+    media: "text/csv",
+  },
   "GET /api/search": { about: "Records by text", query: ["q"], answer: z.object({ query: text, ...hits }) },
   "GET /api/events": { about: "Changes as they are made", media: "text/event-stream" },
 };

@@ -1,5 +1,6 @@
 import type { Accounts, Principal } from "../accounts/mod.ts";
 import type { Clock, Logger } from "../base/mod.ts";
+import type { Links } from "../links/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import type { Spaces } from "../spaces/mod.ts";
@@ -7,6 +8,8 @@ import type { Spaces } from "../spaces/mod.ts";
 /** What the routes are built of. */
 export interface ApiParts {
   readonly node: Node;
+  /** Absent if the routes are served without a network. */
+  readonly links?: Links;
   readonly accounts: Accounts;
   readonly resources: Resources;
   readonly spaces: Spaces;

@@ -14,6 +14,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   node: ["base", "codec", "config", "records", "storage", "cluster", "wire", "transport"],
   links: ["base", "channels", "cluster", "wire", "transport", "node"],
   accounts: ["base", "records", "node"],
+  audit: ["base", "channels", "node", "links", "accounts"],
   templates: ["base"],
   resources: ["base", "records", "accounts", "templates", "node"],
   drivers: ["base", "templates"],
@@ -21,8 +22,8 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   connect: ["base", "records", "node", "accounts", "resources", "channels", "agent", "drivers", "spaces", "links"],
   admin: ["base", "records", "accounts", "resources", "node"],
   web: ["base"],
-  api: ["base", "records", "accounts", "resources", "drivers", "spaces", "node", "web", "links"],
-  ui: ["base", "records", "accounts", "templates", "resources", "spaces", "node", "web"],
+  api: ["base", "records", "accounts", "resources", "drivers", "spaces", "node", "web", "links", "audit"],
+  ui: ["base", "records", "accounts", "templates", "resources", "spaces", "node", "web", "links", "audit"],
   cli: ["base", "config", "resources", "admin", "app"],
 };
 

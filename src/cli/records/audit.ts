@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { printJson } from "../print_json.ts";
@@ -14,36 +15,54 @@ interface AuditOptions {
   readonly from?: string;
   readonly to?: string;
   readonly limit: string;
+  readonly allServers?: true;
   readonly json?: true;
 }
 
-/** `knot audit`: who did what through the connected server. */
+interface AuditPage {
+  readonly items: readonly Fields[];
+  /** Absent on knot 0.2. */
+  readonly missing_servers?: readonly { server: string; reason: string }[];
+}
+
+/** Creates `knot audit`. */
 export function auditCommand(io: Io): Command {
   return new Command("audit")
-    .description("show who did what through the connected server, the newest first")
-    .option("--text <TEXT>", "only entries that hold this text")
-    .option("--actor <USERNAME>", "only what this user did")
+    .description("show the audit log of the connected server, newest first")
+    .option("--all-servers", "merge the logs of all reachable servers")
+    .option("--text <TEXT>", "only entries that contain this text")
+    .option("--actor <USERNAME>", "only this user's actions")
     .option("--event <EVENT>", 'only this event, such as "Group Update"')
     .option("--from <TIME>", "not before this time, such as 2027-01-31 or 2027-01-31T12:00:00Z")
     .option("--to <TIME>", "not after this time")
-    .option("--limit <NUMBER>", "most entries to show, up to 1000", "100")
+    .option("--limit <NUMBER>", "maximum number of entries, up to 1000", "100")
     .option("--json", "as a JSON array")
     .addHelpText(
       "after",
-      '\nExamples:\n  knot audit --actor ann\n  knot audit --event "Login Failed" --from 2027-01-31 --json',
+      '\nExamples:\n  knot audit --all-servers --actor ann\n  knot audit --event "Login Failed" --from 2027-01-31 --json',
     )
-    .action(async ({ text = "", actor = "", event = "", from = "", to = "", limit, json }: AuditOptions) => {
-      if (!/^\d+$/.test(limit)) {
-        throw new CommandFailure(
-          `Cannot show the audit log: --limit must be a whole number, not "${limit}"`,
-          "usage",
-        );
-      }
-      const query = new URLSearchParams({ q: text, actor, event, from, to, "max-items": limit });
-      const { items } = await remoteOf(io)
-        .read<{ items: readonly Fields[] }>({ path: `/api/audit-logs?${query}`, tried: "Cannot show the audit log" });
-      if (json) return printJson(io, items);
-      const rows = items.map((item) => COLUMNS.map((name) => timeCell(String(item[name] ?? ""))));
-      io.stdout(tableOf([COLUMNS.map((name) => name.toUpperCase()), ...rows], { columns: io.columns }));
-    });
+    .action(
+      async ({ text = "", actor = "", event = "", from = "", to = "", limit, allServers, json }: AuditOptions) => {
+        if (!/^\d+$/.test(limit)) {
+          throw new CommandFailure(
+            `Cannot show the audit log: --limit must be a whole number, not "${limit}"`,
+            "usage",
+          );
+        }
+        const query = new URLSearchParams({ q: text, actor, event, from, to, "max-items": limit });
+        if (allServers) query.set("scope", "cluster");
+        const { items, missing_servers } = await remoteOf(io)
+          .read<AuditPage>({ path: `/api/audit-logs?${query}`, tried: "Cannot show the audit log" });
+        if (allServers && !missing_servers) {
+          io.stderr("Warning: the server is older than knot 0.3 and returns only its own entries\n");
+        }
+        for (const { server, reason } of missing_servers ?? []) {
+          io.stderr(`${printable(`Warning: entries from ${server} are missing: ${reason}`)}\n`);
+        }
+        if (json) return printJson(io, items);
+        const columns = allServers ? [...COLUMNS, "server"] : COLUMNS;
+        const rows = items.map((item) => columns.map((name) => timeCell(String(item[name] ?? ""))));
+        io.stdout(tableOf([columns.map((name) => name.toUpperCase()), ...rows], { columns: io.columns }));
+      },
+    );
 }

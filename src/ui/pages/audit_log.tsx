@@ -1,6 +1,7 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
-import { type AuditItem, Permission } from "../../accounts/mod.ts";
+import { Permission } from "../../accounts/mod.ts";
+import { type AuditEntry, AuditView, type MissingServer } from "../../audit/mod.ts";
 import { momentIn } from "../../base/mod.ts";
 import { browserName } from "../browser_name.ts";
 import { pageIn, searchIn } from "../listing.ts";
@@ -9,11 +10,10 @@ import { Moment } from "../parts/moment.tsx";
 import { Pager, Table } from "../parts/table.tsx";
 import type { SignedIn, Site } from "../site.ts";
 
-/** Entries on one page: what is older is a link away. */
 const PAGE_ITEMS = 50;
 const DAY_MS = 86_400_000;
 
-/** What the visitor looks for, as it stands in the address. */
+/** The filter, as given in the query string. */
 interface Filter {
   readonly q: string;
   readonly actor: string;
@@ -21,33 +21,38 @@ interface Filter {
   /** Days like 2026-01-31, both inclusive, in UTC. */
   readonly from: string;
   readonly to: string;
+  /** Empty for all servers. */
+  readonly scope: "server" | "";
   /** From 1. */
   readonly page: number;
 }
 
-/** The page `/audit-log`: what was done through this server, the newest first. */
+/** Renders `/audit-log`, by default with the merged entries of all servers. */
 export async function auditLogPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const filter = filterOf(c);
-  const { count, items } = await site.accounts.audit.find({
+  const isCluster = site.node.status().members.length > 1;
+  const isMerged = isCluster && filter.scope === "";
+  const { count, items, missing_servers } = await new AuditView(site).find({
     text: filter.q,
     actor: filter.actor,
     event: filter.event,
     fromMs: dayMs(filter.from),
     toMs: endOfDayMs(filter.to),
-  }, { start: (filter.page - 1) * PAGE_ITEMS, itemsMax: PAGE_ITEMS });
+  }, { scope: isMerged ? "cluster" : "server", start: (filter.page - 1) * PAGE_ITEMS, itemsMax: PAGE_ITEMS });
   const { principal } = c.var;
   const title = "Audit Log";
   const content = (
     <>
       <PageTitle
         title={title}
-        lead={`What was done through this server, in zone ${site.zone}. Each server keeps its own.`}
+        lead={`Actions recorded by ${isMerged ? "all servers of the cluster" : "this server"}, newest first.`}
       >
         {principal.can(Permission.DownloadAuditLogs)
-          ? <a class="button" href={`/api/audit-logs/export?${exportQuery(filter)}`}>Download</a>
+          ? <a class="button" href={`/api/audit-logs/export?${exportQuery(filter, { isMerged })}`}>Download</a>
           : null}
       </PageTitle>
-      <FilterForm filter={filter} />
+      <MissingServers servers={missing_servers} />
+      <FilterForm filter={filter} isCluster={isCluster} />
       <div class="row">
         <p class="quiet" role="status">{`${count.toLocaleString("en")} ${count === 1 ? "entry" : "entries"}`}</p>
         {query({ ...filter, page: 1 }) === "" ? null : <a href="/audit-log">Show all</a>}
@@ -58,7 +63,7 @@ export async function auditLogPage(c: Context<SignedIn>, site: Site): Promise<Re
             <h2>Nothing matches</h2>
           </div>
         )
-        : <Entries items={items} nowMs={site.clock.wallMs()} />}
+        : <Entries items={items} isMerged={isMerged} nowMs={site.clock.wallMs()} />}
       <Pager
         page={filter.page}
         pages={Math.max(1, Math.ceil(count / PAGE_ITEMS))}
@@ -71,13 +76,36 @@ export async function auditLogPage(c: Context<SignedIn>, site: Site): Promise<Re
   return await page(c, site, { title, active: "/audit-log", scripts: ["moments.js"] }, content);
 }
 
-const FilterForm: FC<{ filter: Filter }> = ({ filter }) => (
+const MissingServers: FC<{ servers: readonly MissingServer[] }> = ({ servers }) =>
+  servers.length === 0 ? null : (
+    <div class="notice warn" role="status">
+      <div>
+        <strong>Entries from these servers are missing:</strong>
+        <ul>
+          {servers.map(({ server, reason }) => <li>{reason.includes(server) ? reason : `${server}: ${reason}`}</li>)}
+        </ul>
+      </div>
+    </div>
+  );
+
+const FilterForm: FC<{ filter: Filter; isCluster: boolean }> = ({ filter, isCluster }) => (
   <form method="get" action="/audit-log" class="fields tight" role="search">
     <Field name="q" label="Search" value={filter.q} type="search" />
     <Field name="actor" label="Actor" value={filter.actor} />
     <Field name="event" label="Event" value={filter.event} />
     <Field name="from" label="From" value={filter.from} type="date" />
     <Field name="to" label="To" value={filter.to} type="date" />
+    {isCluster
+      ? (
+        <div class="field">
+          <label for="scope">Servers</label>
+          <select id="scope" name="scope">
+            <option value="">All servers</option>
+            <option value="server" selected={filter.scope === "server"}>This server</option>
+          </select>
+        </div>
+      )
+      : null}
     <button class="button" type="submit">Filter</button>
   </form>
 );
@@ -91,13 +119,16 @@ const Field: FC<{ name: string; label: string; value: string; type?: "text" | "d
   </div>
 );
 
-const Entries: FC<{ items: readonly AuditItem[]; nowMs: number }> = ({ items, nowMs }) => (
+const Entries: FC<{ items: readonly AuditEntry[]; isMerged: boolean; nowMs: number }> = (
+  { items, isMerged, nowMs },
+) => (
   <div class="sheet">
     <Table
       label="Audit log"
       rows={items}
       columns={[
         { label: "When", cell: ({ when }) => <Moment atMs={Date.parse(when)} nowMs={nowMs} /> },
+        ...isMerged ? [{ label: "Server", value: ({ server }: AuditEntry) => server }] : [],
         { label: "Actor", value: ({ actor }) => actor === "" ? "–" : actor },
         { label: "Event", value: ({ event }) => event },
         { label: "Details", value: ({ details }) => details, breakable: true },
@@ -107,8 +138,8 @@ const Entries: FC<{ items: readonly AuditItem[]; nowMs: number }> = ({ items, no
   </div>
 );
 
-/** Ids say nothing to people. */
-function moreText({ properties }: AuditItem): string {
+/** Formats an entry's properties, omitting the record ID. */
+function moreText({ properties }: AuditEntry): string {
   return Object.entries(properties).filter(([name, text]) => name !== "id" && text !== "")
     .map(([name, text]) => name === "user_agent" ? browserName(text) : `${name.replaceAll("_", " ")}: ${text}`)
     .join(" · ");
@@ -123,6 +154,7 @@ function filterOf(c: Context): Filter {
     event: text("event"),
     from: day("from"),
     to: day("to"),
+    scope: text("scope") === "server" ? "server" : "",
     page: pageIn(c.req.query("page")),
   };
 }
@@ -133,13 +165,15 @@ function query({ page, ...filter }: Filter): string {
   return parameters.toString();
 }
 
-function exportQuery({ q, actor, event, from, to }: Filter): string {
+function exportQuery({ q, actor, event, from, to }: Filter, { isMerged }: { isMerged: boolean }): string {
   const times = { from, to: to === "" ? "" : new Date(endOfDayMs(to)!).toISOString() };
-  return new URLSearchParams(Object.entries({ q, actor, event, ...times }).filter(([, text]) => text !== ""))
+  return new URLSearchParams(
+    Object.entries({ q, actor, event, ...times, scope: isMerged ? "cluster" : "" }).filter(([, text]) => text !== ""),
+  )
     .toString();
 }
 
-/** Beginning of a day in UTC; undefined where the text is no day. */
+/** Returns the start of a day in UTC, or undefined for an invalid date. */
 function dayMs(day: string): number | undefined {
   return /^\d{4}-\d{2}-\d{2}$/.test(day) ? momentIn(day) : undefined;
 }

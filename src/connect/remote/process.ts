@@ -1,0 +1,66 @@
+/** Both ends of a process over a channel. Standard streams are binary messages, tagged with their file descriptor. */
+
+import { type ByteStream, closeStream, messagesOf, sendBytes, sendJson } from "../../channels/mod.ts";
+import type { OutputChunk, Process, TerminalSize } from "../../drivers/mod.ts";
+
+const TAGS = { stdout: 1, stderr: 2 } as const;
+/** Input is split, because the host holds each message in memory while the process reads it. */
+const INPUT_BYTES_MAX = 256 * 1024;
+
+type ClientMessage = { readonly kind: "resize"; readonly size: TerminalSize } | { readonly kind: "close_input" };
+type HostMessage = { readonly exitCode?: number };
+
+/** Serves a process until it exits or the channel is reset. */
+export async function serveProcess(stream: ByteStream, process: Process): Promise<void> {
+  void stream.closed.then(() => process.close());
+  forwardInput(stream, process).catch((error) => stream.reset(error));
+  for await (const chunk of process.output) await sendBytes(stream, chunk.bytes, TAGS[chunk.stream]);
+  await sendJson<HostMessage>(stream, { exitCode: await process.exitCode() });
+  await closeStream(stream);
+}
+
+async function forwardInput(stream: ByteStream, process: Process): Promise<void> {
+  for await (const message of messagesOf<ClientMessage>(stream)) {
+    try {
+      if (message.kind === "bytes") await process.write(message.bytes);
+      else if (message.value.kind === "resize") await process.resize(message.value.size);
+      else await process.closeInput();
+    } catch {
+      // A process that no longer takes input still has output and an exit code to deliver.
+    }
+  }
+}
+
+/** Creates the client of {@link serveProcess}. Input to a process that has ended is discarded. */
+export function remoteProcess(stream: ByteStream): Process {
+  let exitCode: number | undefined;
+  const send = (message: ClientMessage): Promise<void> => sendJson(stream, message).catch(() => {});
+
+  async function* output(): AsyncGenerator<OutputChunk> {
+    try {
+      for await (const message of messagesOf<HostMessage>(stream)) {
+        if (message.kind === "json") exitCode = message.value.exitCode;
+        else yield { stream: message.tag === TAGS.stderr ? "stderr" : "stdout", bytes: message.bytes };
+      }
+    } catch {
+      // A lost connection ends the output without an exit code.
+    } finally {
+      stream.reset();
+    }
+  }
+
+  return {
+    output: output(),
+    async write(bytes) {
+      const parts = [];
+      for (let offset = 0; offset < bytes.length; offset += INPUT_BYTES_MAX) {
+        parts.push(sendBytes(stream, bytes.subarray(offset, offset + INPUT_BYTES_MAX)));
+      }
+      await Promise.allSettled(parts);
+    },
+    closeInput: () => send({ kind: "close_input" }),
+    resize: (size) => send({ kind: "resize", size }),
+    exitCode: () => Promise.resolve(exitCode),
+    close: () => stream.reset(),
+  };
+}
