@@ -29,7 +29,8 @@ export function eventOf(
   principal: Principal,
   { event, details, properties = {} }: Pick<AuditEvent, "event" | "details" | "properties">,
 ): AuditEvent {
-  const via = { session: "session", token: "API token", operator: "console" }[principal.credential.kind];
+  const via =
+    { session: "session", token: "API token", ssh_key: "SSH key", operator: "console" }[principal.credential.kind];
   return {
     actor: principal.username,
     actorType: principal.credential.kind === "operator" ? "System" : "User",

@@ -16,7 +16,10 @@ const DEVELOPER = {
   name: "Developer",
   permissions: [
     Permission.UseSpaces,
+    Permission.ShareSpaces,
     Permission.UseWebTerminal,
+    Permission.UseSSH,
+    Permission.UseCodeServer,
     Permission.ViewLogs,
     Permission.RunCommands,
     Permission.CopyFiles,

@@ -12,6 +12,10 @@ export interface KnotConfig {
     readonly wildcardDomain: string;
     /** Sources of code-server for images without it; '' disables a source. */
     readonly codeServer: { readonly dir: string; readonly mirror: string };
+    /** Sources of the agent's runtime for spaces on another OS or CPU; '' disables a source. */
+    readonly agent: { readonly runtimeDir: string; readonly runtimeMirror: string };
+    /** '' disables the SSH listener. */
+    readonly ssh: { readonly listen: string };
     readonly zone: string;
     readonly hostname: string;
     /** '' or 32 characters: seals the reversible secrets. */

@@ -18,6 +18,8 @@ Deno.test("loadConfig() without any source is one server on port 3000 with its d
       url: "http://127.0.0.1:3000",
       wildcardDomain: "",
       codeServer: { dir: "", mirror: "https://mirror.example.org/conda-forge" },
+      agent: { runtimeDir: "", runtimeMirror: "https://mirror.example.org" },
+      ssh: { listen: "" },
       zone: "box",
       hostname: "box",
       encrypt: "",

@@ -2,3 +2,7 @@
 export * from "./connection.ts";
 export { connectOverLinks } from "./remote/client.ts";
 export { serveSpaceConnections } from "./remote/host.ts";
+export { Agents } from "./agent/agents.ts";
+export type { AgentRuntimeConfig } from "./agent/package.ts";
+export { runScript } from "./agent/script.ts";
+export { architectureOf, directoryTool, ensureTool, type Tool } from "./agent/tools.ts";

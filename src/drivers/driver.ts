@@ -46,11 +46,19 @@ export interface Driver {
   logs(instance: InstanceRef, options?: LogOptions): AsyncIterable<LogLine>;
   usage(instance: InstanceRef): Promise<Usage>;
   /** Extracts a tar archive into the instance's `/.knot`. Absent if the space's user can write there. */
-  installTool?(instance: InstanceRef, archive: ReadableStream<Uint8Array>): Promise<void>;
+  installTool?(instance: InstanceRef, tool: ToolArchive): Promise<void>;
   readonly files: DriverFiles;
   readonly volumes: DriverVolumes;
   /** Present if the runtime is shared. */
   readonly claims?: ClaimStore;
+}
+
+/** Files to install under `/.knot`. */
+export interface ToolArchive {
+  /** Relative path of a directory that exists once the installation is complete. */
+  readonly marker: string;
+  /** Creates a tar archive whose entries are under the directory `prefix`. */
+  readonly pack: (prefix: string) => ReadableStream<Uint8Array>;
 }
 
 /** Differences between runtimes that callers must respect. */

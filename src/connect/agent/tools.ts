@@ -1,0 +1,123 @@
+/** Installs directories from the host server into spaces, so that images need no preparation. */
+import { createHash } from "node:crypto";
+import { posix } from "node:path";
+import { createTarPacker } from "modern-tar";
+import { ConnectError, type LocalSpace } from "../connection.ts";
+import { runScript } from "./script.ts";
+
+/** Short enough for `/.knot/ID/ld.so` to replace the loader's path in an executable. */
+const ID_LENGTH = 12;
+/** The last entry of every archive, so that an interrupted installation is repeated. */
+const MARKER = ".complete";
+/** 500 MB through a scheduler's exec API. */
+const INSTALL_TIMEOUT_MS = 15 * 60_000;
+
+/** An immutable directory to install in spaces. */
+export interface Tool {
+  /** Changes with the contents, because containers outlive server upgrades. */
+  readonly id: string;
+  /** Directories precede their contents. */
+  readonly entries: readonly ToolEntry[];
+}
+
+/** A directory, link or file, by its path within a tool. */
+export type ToolEntry =
+  | { readonly type: "directory"; readonly name: string }
+  | { readonly type: "symlink"; readonly name: string; readonly linkname: string }
+  | ToolFile;
+
+/** A file of a tool. `version` identifies its contents. */
+export interface ToolFile {
+  readonly type: "file";
+  readonly name: string;
+  readonly size: number;
+  readonly version: string;
+  /** Streams the contents for an installation in `directory`. */
+  read(directory: string): AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+}
+
+/** Creates a tool from its entries. */
+export function createTool(entries: readonly ToolEntry[]): Tool {
+  return { id: createHash("sha256").update(JSON.stringify(entries)).digest("hex").slice(0, ID_LENGTH), entries };
+}
+
+/** Describes a file of the host, following symbolic links. */
+export async function hostFile(name: string, path: string): Promise<ToolFile> {
+  const { size, mtime } = await Deno.stat(path);
+  async function* read(): AsyncGenerator<Uint8Array> {
+    yield* (await Deno.open(path)).readable;
+  }
+  return { type: "file", name, size, version: String(mtime?.getTime()), read };
+}
+
+/** Describes a file whose contents are in memory. */
+export function memoryFile(name: string, bytes: Uint8Array): ToolFile {
+  const version = createHash("sha256").update(bytes).digest("hex");
+  return { type: "file", name, size: bytes.length, version, read: () => [bytes] };
+}
+
+/** Creates a tool from a directory of the host. Walks the whole tree, so callers should keep the result. */
+export async function directoryTool(root: string): Promise<Tool> {
+  async function* walk(prefix: string): AsyncGenerator<ToolEntry> {
+    const children = await Array.fromAsync(Deno.readDir(`${root}/${prefix}`));
+    for (const child of children.sort((a, b) => a.name < b.name ? -1 : 1)) {
+      const name = prefix + child.name;
+      if (child.isSymlink) yield { type: "symlink", name, linkname: await Deno.readLink(`${root}/${name}`) };
+      else if (child.isFile) yield await hostFile(name, `${root}/${name}`);
+      else if (child.isDirectory) {
+        yield { type: "directory", name };
+        yield* walk(`${name}/`);
+      }
+    }
+  }
+  return createTool(await Array.fromAsync(walk("")));
+}
+
+/** Installs a tool unless the space has it, and returns its directory there. @throws {ConnectError | DriverError} */
+export async function ensureTool(space: LocalSpace, tool: Tool): Promise<string> {
+  const directory = `/.knot/${tool.id}`;
+  if ((await runScript(space, `test -e ${directory}/${MARKER}`)).exitCode === 0) return directory;
+  const pack = (prefix: string) => packTool(tool, { prefix, directory });
+  if (space.driver.installTool) {
+    await space.driver.installTool(space.instance, { marker: `${tool.id}/${MARKER}`, pack });
+    return directory;
+  }
+  const { exitCode, output } = await runScript(space, "tar -x -o -f - -C /.knot", {
+    input: pack("."),
+    timeoutMs: INSTALL_TIMEOUT_MS,
+  });
+  if (exitCode === 0) return directory;
+  throw new ConnectError(
+    "unavailable",
+    `Cannot install knot's tools in space "${space.space.name}": ${output || "tar failed"}`,
+  );
+}
+
+/** Returns the CPU architecture of a space as `uname -m` prints it, or the server's if the image lacks uname. */
+export async function architectureOf(space: LocalSpace): Promise<string> {
+  const { output } = await runScript(space, "uname -m");
+  return /^\w{1,32}$/.test(output) ? output : Deno.build.arch;
+}
+
+function packTool(
+  { id, entries }: Tool,
+  { prefix, directory }: { prefix: string; directory: string },
+): ReadableStream<Uint8Array> {
+  const { readable, controller } = createTarPacker();
+  const all: ToolEntry[] = [{ type: "directory", name: "" }, ...entries, { type: "directory", name: MARKER }];
+  const pack = async () => {
+    for (const entry of all) {
+      const body = controller.add({
+        size: 0,
+        ...entry,
+        name: posix.join(prefix, id, entry.name),
+        mode: 0o755,
+        mtime: new Date(1000),
+      });
+      await ReadableStream.from(entry.type === "file" ? entry.read(directory) : []).pipeTo(body);
+    }
+    controller.finalize();
+  };
+  pack().catch((error) => controller.error(error));
+  return readable;
+}
