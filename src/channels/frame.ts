@@ -65,10 +65,11 @@ export function frameBytes(frame: Frame): number {
   return HEADER_BYTES + (frame.payload?.length ?? 0);
 }
 
-/** Encodes frames into one buffer. */
-export function encodeFrames(frames: readonly Frame[]): Uint8Array {
-  const bytes = new Uint8Array(frames.reduce((sum, frame) => sum + frameBytes(frame), 0));
-  const view = new DataView(bytes.buffer);
+/** Encodes frames into one buffer, which is `scratch` if they fit. */
+export function encodeFrames(frames: readonly Frame[], scratch?: Uint8Array): Uint8Array {
+  const length = frames.reduce((sum, frame) => sum + frameBytes(frame), 0);
+  const bytes = scratch && length <= scratch.length ? scratch.subarray(0, length) : new Uint8Array(length);
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
   let offset = 0;
   for (const frame of frames) {
     view.setUint8(offset, frame.type);

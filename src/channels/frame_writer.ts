@@ -15,11 +15,13 @@ export class FrameWriter {
   readonly #stream: ByteStream;
   readonly #onError: (error: unknown) => void;
   readonly #ready = new Set<Channel>();
+  readonly #scratch: Uint8Array | undefined;
   #control: Frame[] = [];
   #controlBytes = 0;
   #flushing: Promise<void> | undefined;
 
-  constructor(stream: ByteStream, onError: (error: unknown) => void) {
+  constructor(stream: ByteStream, onError: (error: unknown) => void, { reuseWriteBuffer = false }) {
+    this.#scratch = reuseWriteBuffer ? new Uint8Array(2 * BATCH_BYTES) : undefined;
     this.#stream = stream;
     this.#onError = onError;
   }
@@ -50,7 +52,7 @@ export class FrameWriter {
     await Promise.resolve();
     try {
       for (let batch = this.#nextBatch(); batch.length > 0; batch = this.#nextBatch()) {
-        await this.#stream.write(encodeFrames(batch));
+        await this.#stream.write(encodeFrames(batch, this.#scratch));
       }
     } catch (error) {
       this.#onError(error);

@@ -40,6 +40,8 @@ export interface MultiplexerOptions {
   readonly maxChannels?: number;
   /** Pings at this interval, and closes the multiplexer after four intervals of silence. Off by default. */
   readonly keepaliveMs?: number;
+  /** Saves an allocation per write. Only safe if the stream no longer refers to a chunk once its `write` resolves. */
+  readonly reuseWriteBuffer?: boolean;
 }
 
 /**
@@ -72,7 +74,7 @@ export class Multiplexer {
     this.#stream = stream;
     this.#options = options;
     this.#nextId = options.role === "client" ? 1 : 2;
-    this.#writer = new FrameWriter(stream, (error) => this.close(error));
+    this.#writer = new FrameWriter(stream, (error) => this.close(error), options);
     this.#host = {
       windows: { availableBytes: WINDOW_POOL_BYTES, roundTripMs: undefined },
       send: (frame) => this.#writer.send(frame),

@@ -22,15 +22,15 @@ export class ExactReader {
   }
 
   /**
-   * Reads exactly `length` bytes.
+   * Reads exactly `length` bytes. A piece that spans chunks is assembled in `scratch`, if given.
    *
    * @throws {StreamError} `disconnected` if the stream ends first.
    */
-  async read(length: number): Promise<Uint8Array> {
+  async read(length: number, scratch?: Uint8Array): Promise<Uint8Array> {
     if (this.#rest.length >= length) return this.#take(length);
     const first = await this.readUpTo(length);
     if (first.length === length) return first;
-    const piece = new Uint8Array(length);
+    const piece = scratch?.subarray(0, length) ?? new Uint8Array(length);
     piece.set(first);
     for (let filled = first.length; filled < length;) {
       const part = await this.readUpTo(length - filled);

@@ -1,6 +1,6 @@
 /** The handshake and record layer of a link. They run over any byte stream, so a relay sees only ciphertext. */
 
-import type { Clock } from "../base/mod.ts";
+import { type Clock, freshBytes } from "../base/mod.ts";
 import { type ByteStream, ExactReader, StreamError } from "../channels/mod.ts";
 import {
   ANSWER_BYTES,
@@ -70,6 +70,7 @@ class EncryptedStream implements ByteStream {
   readonly #reader: ExactReader;
   readonly #keys: NoiseTransport;
   readonly #clock: Clock;
+  readonly #scratch = new Uint8Array(NOISE_MESSAGE_BYTES_MAX);
   #rekeyedMs: number;
 
   constructor(raw: ByteStream, reader: ExactReader, keys: NoiseTransport, clock: Clock) {
@@ -85,7 +86,7 @@ class EncryptedStream implements ByteStream {
   async read(): Promise<Uint8Array> {
     for (;;) {
       const length = await this.#reader.read(LENGTH_BYTES);
-      const plaintext = this.#keys.receive.open(await this.#reader.read(length[0] << 8 | length[1]));
+      const plaintext = this.#keys.receive.open(await this.#reader.read(length[0] << 8 | length[1], this.#scratch));
       if (plaintext === undefined) throw new StreamError("protocol", "A record on the link failed authentication");
       if (plaintext.length > 0) return plaintext;
       this.#keys.receive.rekey();
@@ -95,7 +96,7 @@ class EncryptedStream implements ByteStream {
   async write(chunk: Uint8Array): Promise<void> {
     const rekeys = this.#clock.monotonicMs() - this.#rekeyedMs >= REKEY_INTERVAL_MS;
     const count = Math.ceil(chunk.length / PLAINTEXT_BYTES_MAX) + (rekeys ? 1 : 0);
-    const records = new Uint8Array(chunk.length + count * (LENGTH_BYTES + TAG_BYTES));
+    const records = freshBytes(chunk.length + count * (LENGTH_BYTES + TAG_BYTES));
     for (let index = 0, offset = 0; index < count; index++) {
       const plaintext = chunk.subarray(index * PLAINTEXT_BYTES_MAX, (index + 1) * PLAINTEXT_BYTES_MAX);
       const length = plaintext.length + TAG_BYTES;

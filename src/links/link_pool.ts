@@ -62,6 +62,7 @@ export class LinkPool {
       role,
       keepaliveMs: KEEPALIVE_MS,
       maxChannels: CHANNELS_MAX,
+      reuseWriteBuffer: true,
       onChannel: (incoming) => {
         link.lastUsedMs = clock.monotonicMs();
         return onChannel(incoming, peer.nodeId);

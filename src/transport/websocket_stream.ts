@@ -5,6 +5,8 @@ import { WriteQueue } from "./write_queue.ts";
 
 /** One websocket message, far below the 16 MiB that the runtime takes: the peer has each in memory whole. */
 const MESSAGE_BYTES_MAX = 1024 * 1024;
+/** Above this many bytes buffered in the runtime, writes wait in the queue. */
+const SOCKET_BUFFER_BYTES = 256 * 1024;
 
 /** How often a socket that is still sending is looked at, in ms: there is no event for it. Doubles while it stalls. */
 const POLL_FIRST_MS = 1;
@@ -29,8 +31,7 @@ export interface WebsocketStreamOptions {
 }
 
 /**
- * A stream over one websocket. The bytes written in one turn of the event loop leave as one message, and the next when
- * the runtime has passed that on.
+ * A stream over one websocket. The bytes written in one turn of the event loop leave as one message.
  *
  * Deno's client leaves Nagle's algorithm on: its second small message waits for the acknowledgement of the first, which
  * the other end's system holds back for 40 ms in the hope of data to send along (measured: 44 ms for write, write,
@@ -158,7 +159,8 @@ export class WebsocketStream implements Stream {
   #flush(): void {
     if (this.#state === "gone" || this.#socket.readyState === WebSocket.CONNECTING) return;
     if (this.#socket.readyState !== WebSocket.OPEN) return;
-    if (this.#socket.bufferedAmount > 0) return this.#poll();
+    // Waiting for an empty socket would add a polling interval to most writes. Only closing needs that.
+    if (this.#socket.bufferedAmount > (this.#state === "open" ? SOCKET_BUFFER_BYTES : 0)) return this.#poll();
     this.#pollMs = POLL_FIRST_MS;
     const chunk = this.#queue.take(MESSAGE_BYTES_MAX) ?? (this.#owesAnswer ? new Uint8Array(0) : undefined);
     this.#owesAnswer = false;
