@@ -14,6 +14,8 @@ export interface Contact {
   lastContactMs: number | undefined;
   /** How its last answers came: by datagram, only over the stream, or only through others. */
   path: Path | undefined;
+  /** Whether a stream to the member has delivered a message and is still open. */
+  hasStream: boolean;
   /** What its wall clock said when our monotonic clock began, in milliseconds: it stays when our own wall clock is set. */
   clockStartMs: number | undefined;
   /** Its wall clock minus ours, in milliseconds. */
@@ -41,6 +43,7 @@ export class Contacts {
       roundTrip: new RoundTrip(),
       lastContactMs: undefined,
       path: undefined,
+      hasStream: false,
       clockStartMs: undefined,
       get clockOffsetMs() {
         return this.clockStartMs && this.clockStartMs + env.now.monotonicMs - env.now.wallMs;

@@ -74,10 +74,14 @@ export class Membership {
       failed: (target) => this.#beliefs.probeFailed(target),
       ping: (to, sequence, channel) => this.#ping(to, sequence, channel),
       roundTrip: (id) => this.contact(id).roundTrip,
+      path: (id) => this.contact(id).path,
     });
-    this.#relay = new Relay(env, config, (to) => {
+    this.#relay = new Relay(env, config, (to, { isRetry }) => {
       const sequence = this.#prober.sequence();
       this.#ping(to, sequence, "packet");
+      // A target behind NAT is reachable only over the stream that it opened.
+      const { path, hasStream } = this.contact(to.id);
+      if (limits.hasDatagrams && hasStream && (isRetry || path !== "packets")) this.#ping(to, sequence, "stream");
       return sequence;
     });
     this.survey = new Survey(self, env, this.members, () => this.views());
@@ -112,6 +116,12 @@ export class Membership {
   introduce({ id, metadata }: Member, channel: Channel): void {
     if (metadata === undefined) return;
     this.#send({ id, address: metadata.address }, channel, { kind: "gossip", updates: [asUpdate(this.own)] });
+  }
+
+  /** Pings the member over a stream, which opens one if necessary. */
+  openStream(id: NodeId): void {
+    const address = this.members.get(id)?.metadata?.address;
+    if (address !== undefined) this.#ping({ id, address }, this.#prober.sequence(), "stream");
   }
 
   /** Tells the others that this server leaves, for now or for good. From here on it neither probes nor refutes. */
@@ -153,12 +163,13 @@ export class Membership {
         return this.#heard(from, message.status, replyTo, channel);
       case "ack":
         this.#beliefs.hear(message.updates, from);
+        this.#offerStream(from, message.updates);
         if (!this.#relay.acked(message.sequence, from)) this.#prober.acked(message.sequence, from);
         return this.#heard(from, message.status, replyTo, channel);
       case "ping_req":
         this.#beliefs.hear(message.updates, from);
         if (this.#corrections.hasSaidGoodbye(message.target, replyTo)) return;
-        return this.#relay.help(message, replyTo, this.contact(message.target).roundTrip);
+        return this.#relay.help(message, { to: replyTo, channel }, this.contact(message.target).roundTrip);
       case "relayed_ack":
         return this.#prober.acked(message.sequence, message.target);
       case "nack":
@@ -246,6 +257,12 @@ export class Membership {
     if (this.#beliefs.unchangedMs < QUIET_MS || !this.#beliefs.gossip.isQuiet) return;
     contact.exchangedMs = nowMs;
     this.exchange({ id: from, address: member.metadata.address }, { answer: true });
+  }
+
+  /** Opens a stream to a member that responds but suspects this server: it may be unable to reach us through NAT. */
+  #offerStream(from: NodeId, updates: readonly MemberUpdate[]): void {
+    const isAccused = updates.some(({ id, state }) => id === this.self && (state === "suspect" || state === "dead"));
+    if (isAccused && !this.#beliefs.isLeaving && !this.contact(from).hasStream) this.openStream(from);
   }
 
   #leaveWave(): void {

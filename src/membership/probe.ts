@@ -1,5 +1,5 @@
 import type { Channel, Destination, MembershipEnv } from "./env.ts";
-import { isLive, type Member, type NodeId } from "./member.ts";
+import { isLive, type Member, type NodeId, type Path } from "./member.ts";
 import type { LocalHealth } from "./local_health.ts";
 import type { MemberTable } from "./member_table.ts";
 import type { MembershipConfig } from "./preset.ts";
@@ -14,7 +14,7 @@ interface Round {
   readonly target: NodeId;
   readonly startedMs: number;
   readonly retryMs: number;
-  readonly deadlineMs: number;
+  deadlineMs: number;
   tries: number;
   /** Settled: answers that still come say something of the path only. */
   isDone: boolean;
@@ -41,6 +41,7 @@ export interface ProbeObserver {
   /** Sends one ping with what belongs on it. */
   ping(to: Destination & { id: NodeId }, sequence: number, channel: Channel): void;
   roundTrip(id: NodeId): RoundTrip;
+  path(id: NodeId): Path | undefined;
 }
 
 /**
@@ -170,21 +171,31 @@ export class Prober {
       this.config.indirectHelpers,
       this.env.random,
       ({ id, state, metadata }) =>
-        state === "alive" && metadata !== undefined && id !== this.self && id !== target.id && !asked.has(id),
+        state === "alive" && metadata !== undefined && id !== this.self && id !== target.id && !asked.has(id) &&
+        this.observer.path(id) !== "relayed",
     );
     if (helpers.length === 0) return;
     const sequence = this.#register(round, "helper");
     for (const helper of helpers) {
+      this.#allowDetour(round, helper.id);
       // A helper tries twice before it gives up.
       const nackMs = 2 * round.retryMs + this.observer.roundTrip(helper.id).timeoutMs;
       round.silentHelpers.set(helper.id, this.env.now.monotonicMs + nackMs);
       this.env.emit({
         kind: "send",
         to: { id: helper.id, address: helper.metadata!.address },
-        channel: "packet",
+        channel: this.observer.path(helper.id) === "stream" ? "stream" : "packet",
         message: { kind: "ping_req", sequence, target: target.id, address: target.metadata!.address, updates: [] },
       });
     }
+  }
+
+  /** Extends the deadline for a target without a direct path, whose ack needs a round trip to the helper and one beyond. */
+  #allowDetour(round: Round, helper: NodeId): void {
+    const { smoothedMs } = this.observer.roundTrip(helper);
+    if (smoothedMs === undefined || (this.observer.path(round.target) ?? "relayed") !== "relayed") return;
+    const elapsedMs = this.env.now.monotonicMs - round.startedMs;
+    round.deadlineMs = Math.max(round.deadlineMs, elapsedMs + this.config.farPeerFactor * smoothedMs);
   }
 
   #fail(round: Round): void {

@@ -1,4 +1,4 @@
-import type { Destination, MembershipEnv } from "./env.ts";
+import type { Channel, Destination, MembershipEnv } from "./env.ts";
 import type { NodeId } from "./member.ts";
 import type { MembershipConfig } from "./preset.ts";
 import type { RoundTrip } from "./round_trip.ts";
@@ -8,7 +8,7 @@ const RELAYS_MAX = 256;
 
 interface Relayed {
   readonly request: { readonly sequence: number; readonly target: NodeId; readonly address: string };
-  readonly replyTo: Destination;
+  readonly replyTo: { readonly to: Destination; readonly channel: Channel };
   readonly sequences: number[];
   readonly retryMs: number;
   readonly deadlineMs: number;
@@ -22,10 +22,10 @@ export class Relay {
   constructor(
     private readonly env: MembershipEnv,
     private readonly config: MembershipConfig,
-    private readonly ping: (to: Destination & { id: NodeId }) => number,
+    private readonly ping: (to: Destination & { id: NodeId }, attempt: { isRetry: boolean }) => number,
   ) {}
 
-  help(request: Relayed["request"], replyTo: Destination, roundTrip: RoundTrip): void {
+  help(request: Relayed["request"], replyTo: Relayed["replyTo"], roundTrip: RoundTrip): void {
     if (this.#open.size >= RELAYS_MAX) return;
     const relayed: Relayed = {
       request,
@@ -51,7 +51,7 @@ export class Relay {
     if (sequences.length > 2) return this.#close(relayed);
     sequences.push(-1); // Told.
     const message = { kind: "nack", sequence: request.sequence, target: request.target } as const;
-    this.env.emit({ kind: "send", to: replyTo, channel: "packet", message });
+    this.env.emit({ kind: "send", ...replyTo, message });
     this.env.after(deadlineMs, "relay", first);
   }
 
@@ -61,13 +61,13 @@ export class Relay {
     if (relayed === undefined || relayed.request.target !== from) return false;
     this.#close(relayed);
     const message = { kind: "relayed_ack", sequence: relayed.request.sequence, target: from } as const;
-    this.env.emit({ kind: "send", to: relayed.replyTo, channel: "packet", message });
+    this.env.emit({ kind: "send", ...relayed.replyTo, message });
     return true;
   }
 
   #ping(relayed: Relayed): number {
     const { target: id, address } = relayed.request;
-    const sequence = this.ping({ id, address });
+    const sequence = this.ping({ id, address }, { isRetry: relayed.sequences.length > 0 });
     relayed.sequences.push(sequence);
     this.#open.set(sequence, relayed);
     return sequence;
