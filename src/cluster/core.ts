@@ -223,7 +223,10 @@ export class Core implements MembershipObserver {
       case "impostor":
         return this.#problems.metImpostor(event.id, event.address);
       case "disconnected":
+        this.membership.contact(event.id).hasStream = false;
         return this.#replication.disconnected(event.id);
+      case "progress":
+        return this.#replication.transferred(event.id, event.direction);
       case "write":
         return this.#replication.write(event);
       case "committed":
@@ -285,7 +288,10 @@ export class Core implements MembershipObserver {
   #receive({ from, message, replyTo, channel }: Extract<Event, { kind: "message" }>): void {
     if (from === this.#options.nodeId) return this.#metOurselves(message, replyTo);
     this.membership.contact(from).lastContactMs = this.#now.wallMs;
-    if (channel === "stream") this.#problems.connected(from, replyTo.address);
+    if (channel === "stream") {
+      this.#problems.connected(from, replyTo.address);
+      this.membership.contact(from).hasStream = true;
+    }
     switch (message.kind) {
       case "link_request": // Handled by the link endpoint.
         return;
@@ -293,6 +299,7 @@ export class Core implements MembershipObserver {
       case "push_ack":
       case "push_nack":
       case "records":
+      case "records_end":
       case "compare":
         return this.#replication.receive(from, message, channel);
       case "members": {

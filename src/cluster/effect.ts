@@ -47,6 +47,8 @@ export type Event =
   | { readonly kind: "own_address"; readonly address: string }
   /** Somebody at this address has the id of a member, and another key pair: it was refused. */
   | { readonly kind: "impostor"; readonly id: NodeId; readonly address: string }
+  /** Part of a comparison's data has been transferred from or to this member. */
+  | { readonly kind: "progress"; readonly id: NodeId; readonly direction: "received" | "sent" }
   /** A stream to this member ended. */
   | { readonly kind: "disconnected"; readonly id: NodeId }
   | {

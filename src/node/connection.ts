@@ -1,4 +1,5 @@
 import type { CancelTimer, Clock } from "../base/mod.ts";
+import { FormatError } from "../codec/mod.ts";
 import {
   looksLikeHttp,
   looksLikeTls,
@@ -6,7 +7,14 @@ import {
   type StreamHandlers,
   WRITE_QUEUE_BYTES_MAX,
 } from "../transport/mod.ts";
-import { NonceExhaustedError, type Peer, type StreamFailure, type StreamSession } from "../wire/mod.ts";
+import {
+  type BulkClass,
+  BulkFlow,
+  NonceExhaustedError,
+  type Peer,
+  type StreamFailure,
+  type StreamSession,
+} from "../wire/mod.ts";
 
 /** How long a handshake may take, in milliseconds. After that another try is worth more. */
 const HANDSHAKE_MS_MAX = 10_000;
@@ -19,7 +27,7 @@ const QUEUED_BYTES_MAX = 32 * 1024 * 1024;
 /** Why a peer was turned away. */
 export type Rejection =
   | StreamFailure
-  | { readonly reason: "other_transport"; readonly text: string; readonly nodeId?: undefined };
+  | { readonly reason: "other_transport" | "bad_fragment"; readonly text: string; readonly nodeId?: undefined };
 
 const OTHER_TRANSPORT: Rejection = {
   reason: "other_transport",
@@ -29,6 +37,8 @@ const OTHER_TRANSPORT: Rejection = {
 /** What a connection tells its owner. */
 export interface ConnectionEvents {
   message(connection: Connection, bytes: Uint8Array): void;
+  /** Part of a comparison's data has been transferred. */
+  progress(connection: Connection, direction: "received" | "sent"): void;
   /** The peer has proved who it is. */
   established(connection: Connection): void;
   /** Called once. `rejection` is set when the peer's bytes were at fault. */
@@ -43,7 +53,14 @@ export class Connection {
   readonly #events: ConnectionEvents;
   readonly #clock: Clock;
   #stream: Stream | undefined;
-  #queue: Uint8Array[] = [];
+  readonly #bulk = new BulkFlow({
+    now: () => this.#clock.monotonicMs(),
+    write: (frame) => {
+      if (!this.#write(frame)) this.close(); // A dropped fragment would corrupt its message.
+    },
+    progress: (direction) => this.#events.progress(this, direction),
+  });
+  #queue: Array<[Uint8Array, BulkClass | undefined]> = [];
   #queuedBytes = 0;
   #rejection: Rejection | undefined;
   #heard = false;
@@ -122,12 +139,17 @@ export class Connection {
     if (first !== undefined) stream.write(first);
   }
 
-  /** Sends a message, or queues it while the handshake runs. */
-  send(message: Uint8Array): void {
+  /** Sends a message, or queues it while the handshake runs. A message with a `bulkClass` is paced. */
+  send(message: Uint8Array, bulkClass?: BulkClass): void {
     if (this.#closed) return;
-    if (this.#established) return this.#write(message);
+    if (this.#established) {
+      if (bulkClass === undefined) this.#write(message);
+      // A comparison that lost a message must not complete.
+      else if (!this.#bulk.send(message, bulkClass) && bulkClass === "sync") this.close();
+      return;
+    }
     if (this.#queue.length >= QUEUED_MESSAGES_MAX || this.#queuedBytes + message.length > QUEUED_BYTES_MAX) return;
-    this.#queue.push(message);
+    this.#queue.push([message, bulkClass]);
     this.#queuedBytes += message.length;
   }
 
@@ -136,15 +158,30 @@ export class Connection {
     else this.#ended("closed");
   }
 
-  /** What finds no room is lost, like a packet: its sender says it again, and the stream with what waits in it lives. */
-  #write(message: Uint8Array): void {
-    if (this.#stream!.bufferedBytes + message.length + FRAMING_BYTES_MAX > WRITE_QUEUE_BYTES_MAX) return;
+  /** Returns false if the write queue is full, in which case the message is dropped like a packet. */
+  #write(message: Uint8Array): boolean {
+    if (this.#stream!.bufferedBytes + message.length + FRAMING_BYTES_MAX > WRITE_QUEUE_BYTES_MAX) return false;
     this.#unansweredSinceMs ??= this.#clock.monotonicMs();
     try {
       this.#stream!.write(this.#session.seal(message));
     } catch (error) {
       if (!(error instanceof NonceExhaustedError)) throw error;
       this.#stream!.close(); // The next message opens another.
+    }
+    return true;
+  }
+
+  #receive(frames: readonly Uint8Array[]): void {
+    try {
+      for (const frame of frames) {
+        this.lastUsedMs = this.#clock.monotonicMs();
+        const message = this.#bulk.receive(frame);
+        if (message !== undefined) this.#events.message(this, message);
+      }
+    } catch (error) {
+      if (!(error instanceof FormatError)) throw error;
+      this.#rejection = { reason: "bad_fragment", text: error.message };
+      this.close();
     }
   }
 
@@ -156,7 +193,7 @@ export class Connection {
     const { write, messages, established, failure } = this.#session.receive(chunk);
     for (const bytes of write) this.#stream!.write(bytes);
     if (established && !this.#established) this.#beEstablished();
-    for (const message of messages) this.#events.message(this, message);
+    this.#receive(messages);
     if (failure === undefined) return;
     const isForeign = isFirst && (looksLikeHttp(chunk) || looksLikeTls(chunk));
     this.#rejection = isForeign ? OTHER_TRANSPORT : failure;
@@ -171,7 +208,7 @@ export class Connection {
     const queue = this.#queue;
     this.#queue = [];
     this.#queuedBytes = 0;
-    for (const message of queue) this.#write(message);
+    for (const [message, bulkClass] of queue) this.send(message, bulkClass);
     this.#events.established(this);
   }
 

@@ -8,6 +8,10 @@ export interface MessengerEvents {
   impostor(id: NodeId, address: string): void;
   /** An authenticated, well-formed message arrived. */
   received(from: NodeId, message: Message, replyTo: Destination, channel: Channel): void;
+  /** Checks whether the member understands the paced fragments of protocol 3. */
+  supportsPacing(id: NodeId): boolean;
+  /** Part of a comparison's data has been transferred from or to the member. */
+  progress(id: NodeId, direction: "received" | "sent"): void;
   /** No stream to this destination could be opened; the reason is for people. */
   unreachable(to: Destination, reason: string): void;
   /** A stream to this address led back to this very process. */

@@ -10,6 +10,7 @@ import {
   type PeerView,
   type RecordChange,
   type StoredRow,
+  supportsProtocol3,
   type WriteOptions,
   type WriteOutcome,
 } from "../cluster/mod.ts";
@@ -95,6 +96,11 @@ export class ClusterNode implements Node {
     options.store.onTrouble?.(() => this.#storeWatch.failed());
     this.#messenger = cluster?.messenger({
       publicKeyOf: (id) => this.#publicKeyOf(id),
+      supportsPacing: (id) => {
+        const metadata = this.#core.membership.members.get(id)?.metadata;
+        return metadata !== undefined && supportsProtocol3(metadata);
+      },
+      progress: (id, direction) => this.#dispatch({ kind: "progress", id, direction }),
       impostor: (id, address) => this.#dispatch({ kind: "impostor", id, address }),
       received: (from, message, replyTo, channel) =>
         this.#dispatch({ kind: "message", from, message, replyTo, channel }),

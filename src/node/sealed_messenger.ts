@@ -10,6 +10,7 @@ import type { Channel, Destination, Message, NodeId } from "../cluster/mod.ts";
 import { FormatError } from "../codec/mod.ts";
 import type { Stream, StreamHandlers, Transport } from "../transport/mod.ts";
 import {
+  type BulkClass,
   messageBytes,
   PACKET_PAYLOAD_BYTES_MAX,
   PacketSessions,
@@ -44,6 +45,14 @@ const REJECTIONS: Readonly<Record<string, string>> = {
 
 /** Our own address may be among the peers; copies, stragglers of a restart and calls for who was here before are daily bread. */
 const HARMLESS: ReadonlySet<string> = new Set(["own", "replayed", "lost", "not_us"]);
+
+/** Messages that yield to probes and gossip. */
+const BULK_CLASSES: Partial<Record<Message["kind"], BulkClass>> = {
+  push: "push",
+  compare: "sync",
+  records: "sync",
+  records_end: "sync",
+};
 
 /** All that a sealed messenger is made of. */
 export interface SealedMessengerOptions {
@@ -101,7 +110,8 @@ export class SealedMessenger implements Messenger {
     }
     const connection = this.#openConnection(to.via) ?? this.#connectionTo(to);
     connection.lastUsedMs = this.#options.clock.monotonicMs();
-    connection.send(bytes);
+    const isPaced = to.id !== undefined && this.#events.supportsPacing(to.id);
+    connection.send(bytes, isPaced ? BULK_CLASSES[message.kind] : undefined);
   }
 
   disconnect(id: NodeId): void {
@@ -166,13 +176,13 @@ export class SealedMessenger implements Messenger {
 
   readonly #connectionEvents: ConnectionEvents = {
     message: (connection, bytes) => {
-      connection.lastUsedMs = this.#options.clock.monotonicMs();
       this.#received(bytes, connection.peer!, {
         address: this.#addressOf(connection),
         via: connection.number,
         channel: "stream",
       });
     },
+    progress: (connection, direction) => this.#events.progress(connection.peer!.nodeId, direction),
     established: (connection) => this.#choose(connection, connection.peer!.nodeId),
     closed: (connection, reason, rejection) => this.#connectionClosed(connection, reason, rejection),
   };

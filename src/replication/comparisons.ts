@@ -1,128 +1,191 @@
 import type { NodeId } from "../membership/mod.ts";
 import type { RecordKind } from "../records/mod.ts";
-import { type Answer, answerQuestion, type Compared, firstQuestion, inParts } from "./compare.ts";
+import { answerQuestion, type Compared, firstQuestion, inParts } from "./compare.ts";
 import type { ReplicationEnv } from "./effect.ts";
-import { type CompareMessage, RECORDS_MAX } from "./message.ts";
+import { type Exchange, FetchLease } from "./fetch_lease.ts";
+import { type CompareMessage, RECORDS_MAX, type TurnMessage } from "./message.ts";
 import type { Peers } from "./peers.ts";
 import type { RecordKey, RecordTable } from "./record_table.ts";
 
-/** A partner that says nothing for so long, in milliseconds, is given up: what was mended stays. */
-const SILENCE_MS_MAX = 30_000;
-/** Packed bytes of one message of records: a slow link shows a sign of life in between. */
+/** A comparison without progress for this long is abandoned. Records already transferred stay. */
+const IDLE_TIMEOUT_MS = 30_000;
+/** A comparison whose turn takes longer than this no longer keeps others from starting. */
+const SLOW_TURN_MS = 1_500;
+/** Packed bytes in one `records` message. */
 const MESSAGE_BYTES_MAX = 256 * 1024;
-/** Salts, and with them numbers of comparisons. */
+/** Number of distinct salts, which also identify comparisons. */
 const SALTS = 0x10000;
 
-interface Comparison {
-  readonly partner: NodeId;
-  readonly recordKind: RecordKind;
+interface Comparison extends Exchange {
   readonly salt: number;
 }
 
+type Ranges = Pick<CompareMessage, "cuts" | "lists" | "wanted">;
+
 /**
- * Finds what differs between this server and another one, kind by kind, and exchanges it. Whoever began and the other one speak in turns,
- * over the stream, until nothing is left to say. Only whoever began remembers anything.
+ * Runs range-based set reconciliation with other servers, one comparison per kind. Initiator and responder take turns
+ * over the stream until no range differs. Only the initiator tracks completion.
  */
 export class Comparisons {
+  readonly lease: FetchLease;
+  /** Comparisons that this server initiated. */
   readonly #open = new Map<string, Comparison>();
-  /** Partners of whom a comparison was given up, so that the others say nothing of the whole. */
-  readonly #broken = new Set<NodeId>();
+  /** Partners with an abandoned comparison: finishing the other kinds does not make the sync complete. */
+  readonly #incomplete = new Set<NodeId>();
+  /** When each partner last took a turn or transferred data, in either role. */
+  readonly #activeMs = new Map<NodeId, number>();
+  #lastTurnMs = -Infinity;
 
-  /** @param ended hears when all comparisons with a partner have come to their end, and whether that was the right one */
+  /** @param completed called when this server holds everything that `partner` held at the start */
   constructor(
     private readonly env: ReplicationEnv,
     private readonly table: RecordTable,
     private readonly peers: Peers,
-    private readonly ended: (partner: NodeId, result: { isWhole: boolean }) => void,
-  ) {}
-
-  /** Partners with whom this server has begun to compare. */
-  get partners(): ReadonlySet<NodeId> {
-    return new Set(Array.from(this.#open.values(), ({ partner }) => partner));
+    private readonly completed: (partner: NodeId) => void,
+  ) {
+    this.lease = new FetchLease(env, peers);
   }
 
-  /** Compares records of these kinds with `partner`, each from an id on. */
+  /** Checks that no comparison is running that would find the same differences soon. */
+  canBegin(partner: NodeId): boolean {
+    const isRecent = (atMs = -Infinity) => this.env.now.monotonicMs - atMs < SLOW_TURN_MS;
+    if (this.#openWith(partner).length > 0 || isRecent(this.#activeMs.get(partner))) return false;
+    return this.#open.size === 0 || !isRecent(this.#lastTurnMs);
+  }
+
+  /** Compares records of these kinds with `partner`, each starting at an ID. */
   begin(partner: NodeId, kinds: ReadonlyArray<{ readonly recordKind: RecordKind; readonly from: string }>): void {
-    this.#broken.delete(partner);
+    this.#incomplete.delete(partner);
+    this.#lastTurnMs = this.env.now.monotonicMs;
     for (const { recordKind, from } of kinds) {
-      const comparison = { partner, recordKind, salt: this.env.random.below(SALTS) };
+      const comparison = { partner, isInitiator: true, recordKind, salt: this.env.random.below(SALTS) };
       this.#open.set(nameOf(comparison), comparison);
-      this.#say(comparison, firstQuestion(this.#compared(comparison), from), { isAnswer: false });
-      this.#expect(comparison);
+      this.#resetTimeout(comparison);
+      const start = () => this.#takeTurn(comparison, firstQuestion(this.#compared(comparison), from));
+      if (this.lease.admits(comparison)) start();
+      else this.lease.defer(comparison, start);
     }
   }
 
-  /** Answers what another server said of its records. Everything that it sent before is on disk, or was refused. */
-  receive(from: NodeId, { recordKind, salt, isAnswer, ...said }: CompareMessage): void {
-    const comparison = { partner: from, recordKind, salt };
-    if (!isAnswer) return this.#say(comparison, answerQuestion(this.#compared(comparison), said), { isAnswer: true });
-    if (this.#open.get(nameOf(comparison))?.salt !== salt) return; // Given up.
-    const answer = answerQuestion(this.#compared(comparison), said);
-    this.#say(comparison, answer, { isAnswer: false });
-    if (isSilent(answer)) this.#end(comparison, { isWhole: true });
-    else this.#expect(comparison);
+  /** Handles the end of the partner's turn. The records that preceded it are on disk. */
+  receive(partner: NodeId, message: TurnMessage): void {
+    const exchange = { partner, isInitiator: message.isAnswer, recordKind: message.recordKind };
+    this.lease.settle(exchange);
+    if (message.kind === "records_end") return;
+    const comparison = { ...exchange, salt: message.salt };
+    const hasReplied = this.#isCurrent(comparison) && this.#respond(comparison, message);
+    if (hasReplied || !requestsRecords(message)) return;
+    this.peers.send(partner, "stream", {
+      kind: "records_end",
+      recordKind: message.recordKind,
+      isAnswer: !message.isAnswer,
+    });
   }
 
-  /** Records came of this partner: it is at work. */
-  heard(partner: NodeId): void {
-    for (const comparison of this.#open.values()) if (comparison.partner === partner) this.#expect(comparison);
+  /** Notes that records are being transferred from or to `partner`. */
+  transferred(partner: NodeId, direction: "received" | "sent"): void {
+    this.#activeMs.set(partner, this.env.now.monotonicMs);
+    if (direction === "received") this.lease.renew(partner);
+    for (const comparison of this.#openWith(partner)) this.#resetTimeout(comparison);
   }
 
-  /** Records that `partner` sent were merged with our edits: it lacks what came of that. */
+  /** Sends `partner` the results of merging its records with local edits. */
   sendBack(partner: NodeId, merged: readonly RecordKey[]): void {
-    const packed = merged.flatMap(([kind, id]) => this.table.packed(kind, id) ?? []); // A session may be forgotten by now.
-    this.#send(partner, packed.flatMap(inParts));
+    const packed = merged.flatMap(([kind, id]) => this.table.packed(kind, id) ?? []); // A session may have expired.
+    this.#sendRecords(partner, packed.flatMap(inParts));
   }
 
-  /** The partner is gone, or this server's disk takes nothing. */
+  /** Ends all comparisons with a partner that is gone, or whose records cannot be stored. */
   abandon(partner: NodeId): void {
-    for (const comparison of [...this.#open.values()]) {
-      if (comparison.partner === partner) this.#end(comparison, { isWhole: false });
-    }
+    for (const comparison of this.#openWith(partner)) this.#end(comparison, { isComplete: false });
+    this.#activeMs.delete(partner);
+    this.lease.forget(partner);
   }
 
-  /** The timer `comparison`. */
-  silent(name: string): void {
+  /** Handles the timer `comparison`. */
+  timedOut(name: string): void {
     const comparison = this.#open.get(name);
-    if (comparison !== undefined) this.#end(comparison, { isWhole: false });
+    if (comparison !== undefined) this.#end(comparison, { isComplete: false });
+  }
+
+  /** Sends the requested records immediately, and the next turn once the lease allows. Returns true if a turn was sent. */
+  #respond(comparison: Comparison, ranges: Ranges): boolean {
+    this.#activeMs.set(comparison.partner, this.env.now.monotonicMs);
+    const compare = () => answerQuestion(this.#compared(comparison), ranges);
+    const answer = compare();
+    this.#sendRecords(comparison.partner, answer.records);
+    if (isEmpty(answer) || this.lease.admits(comparison)) return this.#takeTurn(comparison, answer);
+    // Compared again by then, so that records fetched from another source are not requested twice.
+    this.lease.defer(comparison, () => this.#takeTurn(comparison, compare()));
+    return false;
+  }
+
+  /** Returns true if a message was sent. Only the responder has to report that nothing differs. */
+  #takeTurn(comparison: Comparison, ranges: Ranges): boolean {
+    const { partner, isInitiator, recordKind, salt } = comparison;
+    if (!this.#isCurrent(comparison)) return false;
+    if (isInitiator && isEmpty(ranges)) {
+      this.#end(comparison, { isComplete: true });
+      return false;
+    }
+    if (isInitiator) {
+      this.#lastTurnMs = this.env.now.monotonicMs;
+      this.#resetTimeout(comparison);
+    }
+    if (requestsRecords(ranges)) this.lease.acquire(comparison);
+    const { cuts, lists, wanted } = ranges;
+    this.peers.send(partner, "stream", {
+      kind: "compare",
+      recordKind,
+      salt,
+      isAnswer: !isInitiator,
+      cuts,
+      lists,
+      wanted,
+    });
+    return true;
+  }
+
+  #isCurrent(comparison: Comparison): boolean {
+    return !comparison.isInitiator || this.#open.get(nameOf(comparison))?.salt === comparison.salt;
+  }
+
+  #openWith(partner: NodeId): Comparison[] {
+    return [...this.#open.values()].filter((comparison) => comparison.partner === partner);
   }
 
   #compared({ recordKind, salt }: Comparison): Compared {
     return { index: this.table.index(recordKind), packedAt: (number) => this.table.packedAt(number), salt };
   }
 
-  #expect(comparison: Comparison): void {
-    this.env.after(SILENCE_MS_MAX, "comparison", nameOf(comparison));
+  #resetTimeout(comparison: Comparison): void {
+    this.env.after(IDLE_TIMEOUT_MS, "comparison", nameOf(comparison));
   }
 
-  #end(comparison: Comparison, { isWhole }: { isWhole: boolean }): void {
+  #end(comparison: Comparison, { isComplete }: { isComplete: boolean }): void {
     const { partner } = comparison;
     this.env.cancel("comparison", nameOf(comparison));
     this.#open.delete(nameOf(comparison));
-    if (!isWhole) this.#broken.add(partner);
-    if (this.partners.has(partner)) return;
-    this.ended(partner, { isWhole: !this.#broken.delete(partner) });
+    if (!isComplete) this.#incomplete.add(partner);
+    if (this.#openWith(partner).length === 0 && !this.#incomplete.delete(partner)) this.completed(partner);
   }
 
-  #say({ partner, recordKind, salt }: Comparison, answer: Answer, { isAnswer }: { isAnswer: boolean }): void {
-    this.#send(partner, answer.records);
-    // Whoever began needs no answer to nothing; the other one has to say that it has no more.
-    if (isSilent(answer) && !isAnswer) return;
-    const { cuts, lists, wanted } = answer;
-    this.peers.send(partner, "stream", { kind: "compare", recordKind, salt, isAnswer, cuts, lists, wanted });
-  }
-
-  #send(partner: NodeId, all: readonly Uint8Array[]): void {
+  #sendRecords(partner: NodeId, all: readonly Uint8Array[]): void {
     for (const records of inMessages(all)) this.peers.send(partner, "stream", { kind: "records", records });
   }
 }
 
-function nameOf({ partner, recordKind }: Pick<Comparison, "partner" | "recordKind">): string {
+function nameOf({ partner, recordKind }: Exchange): string {
   return `${partner} ${recordKind}`;
 }
 
-function isSilent({ cuts, lists, wanted }: Pick<CompareMessage, "cuts" | "lists" | "wanted">): boolean {
-  return cuts.length + lists.length + wanted.length === 0;
+/** Checks whether the response can contain records. Digests alone only lead to further ranges. */
+function requestsRecords({ lists, wanted }: Ranges): boolean {
+  return lists.length + wanted.length > 0;
+}
+
+function isEmpty(ranges: Ranges): boolean {
+  return ranges.cuts.length === 0 && !requestsRecords(ranges);
 }
 
 function* inMessages(records: readonly Uint8Array[]): Generator<readonly Uint8Array[]> {

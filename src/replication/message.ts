@@ -49,6 +49,8 @@ export const REPLICATION_MESSAGES = {
   }),
   /** Records that the receiver lacks, found by comparing. */
   records: message(31, { records: list(bytes(RECORD_BYTES_MAX), RECORDS_MAX) }),
+  /** All requested records have been sent. Replaces a `compare` that is deferred or would be empty. Added in protocol 3. */
+  records_end: message(33, { recordKind, isAnswer: boolean }),
 };
 
 /** Any of {@link REPLICATION_MESSAGES}. */
@@ -56,3 +58,6 @@ export type ReplicationMessage = MessagesOf<typeof REPLICATION_MESSAGES>;
 
 /** What one server says to another while they compare what they hold. */
 export type CompareMessage = Extract<ReplicationMessage, { kind: "compare" }>;
+
+/** A message that ends the sender's turn in a comparison. */
+export type TurnMessage = Extract<ReplicationMessage, { kind: "compare" | "records_end" }>;

@@ -15,7 +15,7 @@ import type { Digest } from "./digest_index.ts";
 import type { DiskHealth, ReplicationEnv, StoredRow, WriteOptions } from "./effect.ts";
 import { Joining } from "./joining.ts";
 import { LocalWrite } from "./local_write.ts";
-import type { CompareMessage, ReplicationMessage } from "./message.ts";
+import type { ReplicationMessage, TurnMessage } from "./message.ts";
 import { Peers } from "./peers.ts";
 import { Pusher } from "./pusher.ts";
 import type { RecordKey, RecordTable } from "./record_table.ts";
@@ -71,9 +71,7 @@ export class Replication {
     this.#copies = new Copies(env);
     this.#pusher = new Pusher(env, table, this.peers, this.#copies, packetBytesMax);
     this.#sessions = new Sessions(env, table, this.peers, this.commits);
-    this.#comparisons = new Comparisons(env, table, this.peers, (partner, { isWhole }) => {
-      if (isWhole) this.#heldAllOf(partner);
-    });
+    this.#comparisons = new Comparisons(env, table, this.peers, (partner) => this.#heldAllOf(partner));
   }
 
   start(): void {
@@ -145,7 +143,7 @@ export class Replication {
         });
       case "records":
         if (!this.peers.holds(from)) return;
-        this.#comparisons.heard(from);
+        this.#comparisons.transferred(from, "received");
         return this.#deliver(from, message.records, (delivered) => {
           if (delivered === undefined) return;
           this.#comparisons.sendBack(from, delivered.merged);
@@ -154,6 +152,7 @@ export class Replication {
           this.#pusher.tell(alike.filter((id) => id !== from), delivered.news);
         });
       case "compare":
+      case "records_end":
         if (this.peers.holds(from)) this.commits.add(new Turn(from, message, this.#comparisons));
         return;
     }
@@ -170,11 +169,14 @@ export class Replication {
     if (kinds.length === 0) return this.#heldAllOf(id);
     const { isJoining } = this.joining;
     if (status.diskRefuses || this.commits.isRefused || this.peers.isJoining(id)) return;
-    if (this.#comparisons.partners.size > 0) return; // What it brings is mostly what this one would.
+    if (!this.#comparisons.canBegin(id)) return;
     const isStill = this.commits.isIdle && this.#pusher.isIdle(id) && nowMs - this.#changedMs >= STILL_MS;
     // Both notice at the same time: one of them begins, the other one only if nothing comes of that.
-    const isOurTurn = isJoining || (isStill && this.options.nodeId < id);
+    const isOurTurn = isJoining || ((isStill || this.#isBehind) && this.options.nodeId < id);
     if (!this.syncs.isDue(id, { isOurTurn, isBehind: this.#isBehind, nowMs })) return;
+    // The member may be reachable by UDP only. If a stream opens, its ack leads back here.
+    if (!this.membership.contact(id).hasStream) return this.membership.openStream(id);
+    this.syncs.backOff(id, nowMs);
     const day = Math.max(this.#sessions.fromDay, status.sessionsFrom);
     const from = (recordKind: RecordKind) => recordKind === "session" ? this.#sessions.firstId(day) : "";
     this.#comparisons.begin(id, kinds.map((recordKind) => ({ recordKind, from: from(recordKind) })));
@@ -240,6 +242,11 @@ export class Replication {
     } else if (!this.#isStopping) this.joining.look(member);
   }
 
+  /** Notes that part of a comparison's data has been transferred from or to a member. */
+  transferred(id: NodeId, direction: "received" | "sent"): void {
+    this.#comparisons.transferred(id, direction);
+  }
+
   /** The last stream to a member ended. */
   disconnected(id: NodeId): void {
     this.#comparisons.abandon(id);
@@ -255,7 +262,10 @@ export class Replication {
         this.#copies.answer(Number(id));
         return true;
       case "comparison":
-        this.#comparisons.silent(id);
+        this.#comparisons.timedOut(id);
+        return true;
+      case "fetch_lease":
+        this.#comparisons.lease.release();
         return true;
       case "commit":
         this.commits.resume();
@@ -323,7 +333,7 @@ export class Replication {
 class Turn implements Job {
   constructor(
     private readonly from: NodeId,
-    private readonly message: CompareMessage,
+    private readonly message: TurnMessage,
     private readonly comparisons: Comparisons,
   ) {}
 

@@ -2,7 +2,7 @@ import type { NodeId, Status } from "../membership/mod.ts";
 
 /** Digests that have differed for so long, in milliseconds, are looked into even while something is on its way. */
 const DIFFERS_MS_MAX = 3_000;
-/** So long a server that has just started leaves it to the others to begin, in milliseconds: it did miss something. */
+/** A server that has just started waits only this long for its peer to initiate. */
 const BEHIND_MS_MAX = 200;
 /** Between two comparisons with one member, in milliseconds; doubled each time until both hold the same. */
 const GAP_MS_MIN = 500;
@@ -63,16 +63,17 @@ export class SyncWatch {
     return isNews;
   }
 
-  /** Whether to compare with a member that holds something else; if so, the next time comes later. */
-  isDue(
-    id: NodeId,
-    { isOurTurn, isBehind, nowMs }: { isOurTurn: boolean; isBehind: boolean; nowMs: number },
-  ): boolean {
+  /** Checks whether it is time to compare with a member whose digests differ. */
+  isDue(id: NodeId, { isOurTurn, isBehind, nowMs }: { isOurTurn: boolean; isBehind: boolean; nowMs: number }): boolean {
     const state = this.#states.get(id);
     if (state === undefined || nowMs < state.nextMs) return false;
-    if (!isOurTurn && nowMs - state.differsSinceMs < (isBehind ? BEHIND_MS_MAX : DIFFERS_MS_MAX)) return false;
+    return isOurTurn || nowMs - state.differsSinceMs >= (isBehind ? BEHIND_MS_MAX : DIFFERS_MS_MAX);
+  }
+
+  /** Delays the next comparison with the member, because one is starting. */
+  backOff(id: NodeId, nowMs: number): void {
+    const state = this.#states.get(id)!;
     state.nextMs = nowMs + state.gapMs;
     state.gapMs = Math.min(GAP_MS_MAX, 2 * state.gapMs);
-    return true;
   }
 }

@@ -59,6 +59,7 @@ const EXAMPLES: { readonly [K in Message["kind"]]: ReadonlyArray<Extract<Message
   }],
   push: [{ kind: "push", sequence: 1, clusterId: OTHER, records: [Uint8Array.of(1, 2, 3), new Uint8Array(1_000)] }],
   push_ack: [{ kind: "push_ack", sequence: 2 ** 40 }],
+  records_end: [{ kind: "records_end", recordKind: "user", isAnswer: true }],
   push_nack: [{ kind: "push_nack", sequence: 2 ** 40 }],
   compare: [{
     kind: "compare",

@@ -78,6 +78,7 @@ const FIELDS: { readonly [K in Message["kind"]]: Fields<K> } = {
   }),
   push: fc.record({ sequence: uint, clusterId: id, records }),
   push_ack: fc.record({ sequence: uint }),
+  records_end: fc.record({ recordKind: fc.constantFrom("user", "note"), isAnswer: fc.boolean() }),
   push_nack: fc.record({ sequence: uint }),
   compare: fc.record({ recordKind, salt: uint, isAnswer: fc.boolean(), cuts, lists: listed, wanted: listed }),
   records: fc.record({ records }),

@@ -2,6 +2,7 @@
  * The only place that knows bytes: how messages are compressed, sealed in packets and streams, and how
  * servers prove who they are. Synchronous, no I/O; randomness and time are handed in.
  */
+export { type BulkClass, BulkFlow } from "./bulk_flow.ts";
 export { type AdmissionVerdict, CHALLENGE_MS_MAX, ClusterAdmission } from "./admission.ts";
 export { TAG_BYTES } from "./cipher.ts";
 export { MESSAGE_BYTES_MAX, messageBytes, readMessage } from "./codec.ts";
