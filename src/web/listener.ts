@@ -63,8 +63,13 @@ export class Listener {
   }
 
   #listen(port: number): Deno.HttpServer<Deno.NetAddr> {
-    const { hostname, answer } = this.#options;
-    return Deno.serve({ hostname, port, onListen: () => {}, ...this.#tls }, answer); // The start is logged when everything is up.
+    const { hostname, answer, log } = this.#options;
+    // Routes log their own failures. What arrives here is a response stream that was cut off, usually by a space.
+    const onError = (error: unknown) => {
+      log.debug("Response aborted", { error });
+      return new Response(null, { status: 500 });
+    };
+    return Deno.serve({ hostname, port, onListen: () => {}, onError, ...this.#tls }, answer); // The start is logged when everything is up.
   }
 
   #retire(): void {

@@ -22,6 +22,8 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   connect: ["base", "records", "node", "accounts", "resources", "channels", "agent", "drivers", "spaces", "links"],
   admin: ["base", "records", "accounts", "resources", "node"],
   web: ["base"],
+  editor: ["base", "connect"],
+  proxy: ["base", "node", "accounts", "resources", "channels", "spaces", "connect", "editor", "web"],
   api: ["base", "records", "accounts", "resources", "drivers", "spaces", "node", "web", "links", "audit"],
   ui: ["base", "records", "accounts", "templates", "resources", "spaces", "node", "web", "links", "audit"],
   cli: ["base", "config", "resources", "admin", "app"],

@@ -35,6 +35,8 @@ export interface ClusterOptions {
   readonly transport: ClusterTransport;
   /** The executable; default: what the environment says, else the source. */
   readonly binary?: string;
+  /** Returns additional flags for a server, given its position and HTTP port. */
+  readonly serverArgs?: (index: number, port: number) => readonly string[];
   /** Who sets it up; default: {@link ADMIN}. */
   readonly admin?: Admin;
   /** Aborting it while servers start ends them at once. */
@@ -111,6 +113,7 @@ export class Cluster implements AsyncDisposable {
         httpClient,
         progress,
         binary,
+        args: options.serverArgs?.(index, at(index).port),
       })
     );
     return new Cluster({ servers, key, folder, admin, httpClient, progress });

@@ -32,14 +32,20 @@ export class HttpConnection implements Disposable {
 
   /** `cookie`: the token goes as a browser sends it. @throws when nobody listens at `url`, an `http:` one */
   static async open(
-    { url, token, cookie = false }: { readonly url: string; readonly token?: string; readonly cookie?: boolean },
+    { url, token, cookie = false, headers }: {
+      readonly url: string;
+      readonly token?: string;
+      readonly cookie?: boolean;
+      readonly headers?: Readonly<Record<string, string>>;
+    },
   ): Promise<HttpConnection> {
     const { hostname, port, host } = new URL(url);
     const connection = await Deno.connect({ hostname, port: Number(port) });
     connection.setNoDelay(true);
     const proof = cookie ? `Cookie: ${SESSION_COOKIE}=${token}` : `Authorization: Bearer ${token}`;
     const authorization = token === undefined ? "" : `${CRLF}${proof}`;
-    return new HttpConnection(connection, `Host: ${host}${CRLF}Accept: application/json${authorization}${CRLF}`);
+    const lines = Object.entries({ Host: host, Accept: "application/json", ...headers }).map((pair) => pair.join(": "));
+    return new HttpConnection(connection, `${lines.join(CRLF)}${authorization}${CRLF}`);
   }
 
   /** Requests that are made while another is under way wait for it. @throws when the connection breaks */
