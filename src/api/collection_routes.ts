@@ -12,6 +12,7 @@ import type { ApiParts, SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
 import type { ServedVersions } from "./served_versions.ts";
 import { type MoreShown, shownAs } from "./shown.ts";
+import { reviewKeys, sendWarnings } from "./warnings.ts";
 import { idempotencyKey, readWaitMs, writeOptions } from "./write_options.ts";
 
 /** Records in one part of a list. */
@@ -32,6 +33,8 @@ export interface Own<T> {
   readonly more?: () => MoreShown<T>;
   /** Which records are listed, by the query. */
   readonly where?: (c: Context) => ((item: T) => boolean) | undefined;
+  /** Returns warnings about a record that was just saved. */
+  readonly warnings?: (item: T) => Promise<readonly string[]>;
 }
 
 /**
@@ -41,7 +44,7 @@ export interface Own<T> {
 export function collectionRoutes<T extends Common>(
   collection: Collection<T>,
   { parts, served, awaited }: Shared,
-  { more, where }: Own<T> = {},
+  { more, where, warnings }: Own<T> = {},
 ): Hono<SignedIn> {
   const { kind } = collection;
   const { permission, many } = kind;
@@ -55,6 +58,10 @@ export function collectionRoutes<T extends Common>(
   };
   const missing = () =>
     parts.node.isStale(kind.records[0]) ? staleAccessError() : new ApiError(404, `No ${one} has this id or name`);
+  const warn = async (c: Context, id: string, ignored: readonly string[]) => {
+    const item = warnings && collection.get(OPERATOR, id);
+    sendWarnings(c, [...ignored, ...(item && await warnings?.(item) || [])]);
+  };
   const routes = new Hono<SignedIn>();
 
   routes.get("/", access.list, async (c) => {
@@ -78,9 +85,11 @@ export function collectionRoutes<T extends Common>(
   routes.post("/", access.create, async (c) => {
     const write = writeOptions(c);
     const input = await readBody(c, kind.bodyBytesMax);
+    const ignored = reviewKeys(kind, input);
     const options = { write, key: idempotencyKey(c), isKeyStrict: true };
     const outcome = await collection.create(c.var.principal, input, options);
     if (outcome.kind !== "created") throw refusalError(outcome, one);
+    await warn(c, outcome.id, ignored);
     return answerCreated(c, idName(kind), outcome);
   });
 
@@ -110,12 +119,14 @@ export function collectionRoutes<T extends Common>(
     if (item === undefined) throw missing();
     const bytesMax = Math.max(kind.bodyBytesMax, BODY_BYTES_MAX + ESCAPED_BYTES * longTextLength(kind, item));
     const input = await readBody(c, bytesMax);
+    const ignored = reviewKeys(kind, input, shown(principal, { isListed: false })(item));
     const read = readBefore(c, { served, item: collection.get(principal, id) });
     const outcome = await collection.update(c.var.principal, id, input, { read, write });
     if (outcome.kind !== "updated") throw refusalError(outcome, one);
     if (outcome.version !== undefined) c.header("ETag", etag(outcome.version));
     const after = collection.get(principal, item.id);
     if (after?.version === outcome.version && after !== undefined) served.remember(after);
+    await warn(c, item.id, ignored);
     return answerDone(c, outcome);
   });
 
@@ -145,7 +156,7 @@ function accessTo({ permission, listedFor, readFor }: Kind, gate: Gate) {
 }
 
 /** `?limit=`: how many records are wanted; undefined for all. */
-function limitOf(c: Context): number | undefined {
+export function limitOf(c: Context): number | undefined {
   const text = c.req.query("limit") ?? "";
   if (text === "") return undefined;
   if (/^[1-9]\d{0,8}$/.test(text)) return Math.min(Number(text), LIMIT_MAX);

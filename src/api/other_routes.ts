@@ -174,14 +174,14 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
   },
   "POST /api/templates/validate": {
     about: "Checks a job and volumes",
-    body: z.object({ platform: text, job: text.optional(), volumes: text.optional() }),
-    answer: z.object({ valid: yesNo, errors: z.array(issue) }),
+    body: z.object({ platform: text, job: text.optional(), volumes: text.optional(), file: text.optional() }),
+    answer: z.object({ valid: yesNo, errors: z.array(issue), warnings: z.array(issue).optional() }),
   },
   "POST /api/templates/import": {
     about: "Makes or updates, by its name, the template in a file of YAML",
     body: text,
     statuses: [200, 201],
-    answer: z.object({ status: yesNo, template_id: text }),
+    answer: z.object({ status: yesNo, template_id: text, warnings: z.array(issue).optional() }),
   },
   "GET /api/templates/{id}/export": { about: "The file of a template", answer: text },
   "GET /api/templates/{id}/nodes": {

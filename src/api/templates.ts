@@ -1,5 +1,5 @@
 import { Hono } from "hono";
-import { Permission } from "../accounts/mod.ts";
+import { OPERATOR, Permission } from "../accounts/mod.ts";
 import { LONG_BODY_BYTES_MAX, type Template } from "../resources/mod.ts";
 import { templateUsage } from "../spaces/mod.ts";
 import { answer, tellCopies } from "./answer.ts";
@@ -19,15 +19,26 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
 
   routes.post("/validate", manage, async (c) => {
-    const errors = await files.validate(c.var.principal, await readBody(c, LONG_BODY_BYTES_MAX));
-    return answer(c, { valid: errors.length === 0, errors });
+    const body = await readBody(c, LONG_BODY_BYTES_MAX), { file } = Object(body);
+    if (typeof file === "string" && file.length > TEMPLATE_FILE_CHARACTERS_MAX) {
+      throw new ApiError(413, `A template file can have at most ${TEMPLATE_FILE_CHARACTERS_MAX} characters`);
+    }
+    const { principal } = c.var;
+    const { errors, warnings } =
+      await (typeof file === "string" ? files.validateFile(principal, file) : files.validate(principal, body));
+    return answer(c, { valid: errors.length === 0, errors, ...(warnings.length > 0 && { warnings }) });
   });
   routes.post("/import", manage, async (c) => {
     const write = writeOptions(c);
     const outcome = await files.import(c.var.principal, await readText(c, TEMPLATE_FILE_CHARACTERS_MAX), write);
     if (outcome.kind !== "created" && outcome.kind !== "updated") throw refusalError(outcome, "template");
     tellCopies(c, outcome);
-    return answer(c, { status: true, template_id: outcome.id }, outcome.kind === "created" ? 201 : 200);
+    const { id, warnings } = outcome;
+    return answer(
+      c,
+      { status: true, template_id: id, ...(warnings.length > 0 && { warnings }) },
+      outcome.kind === "created" ? 201 : 200,
+    );
   });
   routes.get("/:id/export", gate.permit(Permission.ManageTemplates, { secret: true }), (c) => {
     const yaml = files.export(c.var.principal, c.req.param("id"));
@@ -57,5 +68,6 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
     const usage = templateUsage(node);
     return ({ id }: Template) => usage.get(id) ?? {};
   };
-  return routes.route("/", collectionRoutes(templates, shared, { more }));
+  const warnings = (template: Template) => files.warnings(OPERATOR, template);
+  return routes.route("/", collectionRoutes(templates, shared, { more, warnings }));
 }

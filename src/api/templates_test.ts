@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { OPERATOR } from "../accounts/mod.ts";
 import { apiBench } from "../../tests/fakes/api_bench.ts";
 
 Deno.test("templates say how many spaces are made from them, and how many of those run", async () => {
@@ -30,4 +31,78 @@ Deno.test("a template is not deleted while a space is made from it", async () =>
   assert.match(body.error, /^One space is made from this template.*choose another template/);
   await bench.node.write([{ op: "delete", kind: "space", id: "a" }]);
   assert.equal((await bench.send("DELETE", path, { as })).status, 200);
+});
+
+Deno.test("a misspelled or misplaced restriction in a template file is an error", async () => {
+  await using bench = await apiBench();
+  const as = await bench.admin();
+  for (
+    const line of [
+      "group: [admins]",
+      "Groups: [a]",
+      "allowed_groups: [a]",
+      "zone: eu",
+      "max-uptime: 8",
+      "actve: false",
+      "features: {groups: [a]}",
+      "feature: {with_run_command: false}",
+      "access: {groups: [a]}",
+    ]
+  ) {
+    const file = `name: a\nplatform: docker\n${line}`;
+    assert.match(
+      JSON.stringify(await bench.resources.templateFiles.import(OPERATOR, file)),
+      /"invalid".*did you mean/,
+      line,
+    );
+    assert.equal((await bench.send("POST", "/api/templates/validate", { as, body: { file } })).body.valid, false, line);
+  }
+});
+
+Deno.test("an import names everything that it ignores", async () => {
+  await using bench = await apiBench();
+  const file = "name: a\nplatform: docker\ncolour: red\nstartup_script: s\nfeatures: {vnc: true}\nmax_uptime: 8\n" +
+    "custom_fields: [{name: tag, default: x}]\njob: 'image: a:${{ .custom.tga }}'";
+  const outcome = await bench.resources.templateFiles.import(OPERATOR, file);
+  assert.ok(outcome.kind === "created");
+  assert.deepEqual(outcome.warnings.map(({ field }) => field), [
+    "colour",
+    "startup_script",
+    "features.vnc",
+    "custom_fields.0.default",
+    "job",
+    "max_uptime",
+  ]);
+});
+
+Deno.test("the API rejects misspelled restrictions of any resource, and names other unknown keys", async () => {
+  await using bench = await apiBench();
+  const as = await bench.admin();
+  const post = (path: string, body: object) => bench.send("POST", `/api/${path}`, { as, body: { name: "a", ...body } });
+  for (
+    const [path, key] of [["templates", "group"], ["tokens", "scope"], ["templatevars", "zone"], [
+      "groups",
+      "maxSpaces",
+    ]]
+  ) {
+    const { status, body } = await post(path, { [key]: ["x"] });
+    assert.deepEqual([status, Object.keys(body.fields)], [400, [key]]);
+  }
+  const { headers } = await post("groups", { colour: "red" });
+  assert.equal(headers.get("Knot-Warnings"), '["colour is ignored: unknown field"]');
+});
+
+Deno.test("with_run_command of a template from 0.2 is enforced once its switches are saved", async () => {
+  await using bench = await apiBench();
+  const { templates } = bench.resources;
+  await bench.node.write([{
+    op: "create",
+    kind: "template",
+    id: "t",
+    fields: { name: "old", with_run_command: false },
+  }]);
+  await templates.update(OPERATOR, "t", { description: "edited" });
+  assert.equal(templates.get(OPERATOR, "t")?.run_command_enforced, false);
+  await templates.update(OPERATOR, "t", { with_run_command: false });
+  assert.equal(templates.get(OPERATOR, "t")?.run_command_enforced, true);
 });

@@ -14,7 +14,7 @@ export { deceptionIn, line, lineKey, lookOfLine, searchKey, trimLine } from "./l
 export { configureLog, type Logger, logger, type LogLevel, silentLogger } from "./log.ts";
 export { rateLimited, type RateLimitedLogger } from "./log_rate.ts";
 export { timezoneLike, timezoneNamed } from "./timezone.ts";
-export { closest } from "./suggestion.ts";
+export { closest, editDistance } from "./suggestion.ts";
 export { decodeText, NotTextError, TextBytes } from "./text_bytes.ts";
 export { pause, within } from "./pause.ts";
 export { printable } from "./printable.ts";

@@ -64,6 +64,8 @@ export interface Field<T = Value> {
   readonly choices?: readonly string[];
   /** What `records` are the ids of. */
   readonly of?: "group" | "role" | "permission";
+  /** The keys of each of the `rows`. */
+  readonly cells?: readonly string[];
   readonly part?: FormPart;
   /** Reads what is stored, where other versions may have stored another shape. */
   read?(stored: Value | undefined): T;

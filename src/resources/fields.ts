@@ -86,7 +86,7 @@ export function rowsField<Row extends { [cell: string]: string | number | boolea
   const shown = z.array(
     z.object(Object.fromEntries(cells.map(([name, empty]) => [name, shownAs(empty)]))),
   );
-  return { control: "rows", label, rule, default: [], read, shown, ...more };
+  return { control: "rows", label, rule, default: [], read, shown, cells: Object.keys(row), ...more };
 }
 
 function shownAs(value: string | number | boolean): z.ZodType {

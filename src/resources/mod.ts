@@ -26,3 +26,4 @@ export type { User } from "./kinds/user.ts";
 export type { Variable } from "./kinds/variable.ts";
 export type { Choice } from "./record_list.ts";
 export { createResources, KINDS, type Resources } from "./resources.ts";
+export { misspelledRestrictions, unknownKeys } from "./unknown_keys.ts";

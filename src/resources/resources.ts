@@ -53,7 +53,11 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
     /** What a space is made of, or why it cannot be made. */
     renderJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
       renderJob(template, values, parts.yaml),
-    templateFiles: new TemplateFiles({ ...collections, yaml: parts.yaml }),
+    templateFiles: new TemplateFiles({
+      ...collections,
+      yaml: parts.yaml,
+      variableNames: () => Object.keys(variableValues({ ...parts, sealer: parts.accounts.sealer })),
+    }),
     close(): void {
       stopWatching();
       for (const collection of all) collection.close();

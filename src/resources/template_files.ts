@@ -1,12 +1,23 @@
 import { dump } from "js-yaml";
 import type { CreateOutcome, Principal, Refusal, UpdateOutcome } from "../accounts/mod.ts";
 import type { WriteOptions } from "../node/mod.ts";
-import { fitted, type SpecificationIssue, specificationIssues, type YamlReader } from "../templates/mod.ts";
+import { check, closest } from "../base/mod.ts";
+import {
+  coerceToModel,
+  describeIssue,
+  issuesByField,
+  type SpecificationIssue,
+  validateSpecificationInput,
+  type YamlReader,
+} from "../templates/mod.ts";
+import { inputSchema } from "./input_schema.ts";
+import { ineffectiveSettings, undefinedReferences } from "./template_warnings.ts";
+import { misspelledRestrictions, unknownKeys } from "./unknown_keys.ts";
 import type { Collection } from "./collection.ts";
 import type { Group } from "./kinds/group.ts";
 import { type Template, template as kind } from "./kinds/template.ts";
 
-/** Features stand in a folder of their own in the file, as in the original's. */
+/** The fields under `features:` in a file, as in upstream. */
 const FEATURES = [
   "with_terminal",
   "with_vscode_tunnel",
@@ -55,12 +66,12 @@ const ORDER = [
   "volumes",
 ] as const;
 
-/** Most values in the file of a template: a thousand groups, and lists of a hundred parts with all their names. */
+/** Enough YAML nodes for a thousand groups and lists of a hundred rows. */
 const VALUES_MAX = 5_000;
 
 const DEFAULTS = Object.fromEntries(Object.entries(kind.fields).map(([name, field]) => [name, field.default]));
 
-/** What stands where in the file, for {@link fitted}. */
+/** The types of the fields, for {@link coerceToModel}. */
 const MODEL = {
   ...DEFAULTS,
   schedule: [{ enabled: false }],
@@ -70,27 +81,48 @@ const MODEL = {
   ports: [{ port: 0 }],
 };
 
-/** How an import ended. */
+/** The errors that prevent saving a template, and the warnings that do not. */
+export interface TemplateReview {
+  readonly errors: readonly SpecificationIssue[];
+  readonly warnings: readonly SpecificationIssue[];
+}
+
+/** The result of an import. */
 export type ImportOutcome =
-  | Exclude<CreateOutcome, Refusal>
-  | (Exclude<UpdateOutcome, Refusal> & { readonly id: string })
+  | (Exclude<CreateOutcome | UpdateOutcome, Refusal> & { readonly id: string } & Pick<TemplateReview, "warnings">)
   | Refusal;
 
-/** Templates as files, which mean the same on another cluster: `${{ }}` stays verbatim, and groups go by name. */
+interface TemplateFilesDeps {
+  readonly templates: Collection<Template>;
+  readonly groups: Collection<Group>;
+  readonly yaml: YamlReader;
+  /** Returns the names of the variables that apply on this server. */
+  readonly variableNames: () => readonly string[];
+}
+
+/** The fields of a template file in the shape of the API, with a review of its keys. */
+interface ParsedFile extends TemplateReview {
+  readonly kind: "parsed";
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+/**
+ * Exports, imports and validates templates. Files are portable: `${{ }}` stays verbatim, and groups go by name.
+ */
 export class TemplateFiles {
   readonly #templates: Collection<Template>;
   readonly #groups: Collection<Group>;
   readonly #yaml: YamlReader;
+  readonly #variableNames: () => readonly string[];
 
-  constructor(
-    { templates, groups, yaml }: { templates: Collection<Template>; groups: Collection<Group>; yaml: YamlReader },
-  ) {
+  constructor({ templates, groups, yaml, variableNames }: TemplateFilesDeps) {
+    this.#variableNames = variableNames;
     this.#templates = templates;
     this.#groups = groups;
     this.#yaml = yaml;
   }
 
-  /** YAML of one template; undefined where somebody may not see all of it, since a job may hold secrets. */
+  /** Exports a template as YAML. Returns undefined without Manage Templates, because a job may hold secrets. */
   export(principal: Principal, idOrName: string): string | undefined {
     const template = principal.can(kind.permission ?? 0) ? this.#templates.get(principal, idOrName) : undefined;
     if (template === undefined) return undefined;
@@ -109,43 +141,96 @@ export class TemplateFiles {
     return dump(Object.fromEntries(kept), { lineWidth: -1, noRefs: true });
   }
 
-  /** Makes or updates, by name, what {@link export} or the original wrote. */
+  /** Creates a template, or updates the one of the same name, from a file exported here or by upstream. */
   async import(principal: Principal, text: string, write?: WriteOptions): Promise<ImportOutcome> {
+    const file = await this.#parse(principal, text);
+    if (file.kind !== "parsed") return file;
+    if (file.errors.length > 0) return { kind: "invalid", fields: issuesByField(file.errors) };
+    const { fields } = file, options = { write, by: "import" };
+    const existing = typeof fields.name === "string" ? this.#templates.get(principal, fields.name) : undefined;
+    const outcome = existing === undefined ? await this.#templates.create(principal, fields, options) : {
+      ...await this.#templates.update(principal, existing.id, { ...DEFAULTS, ...fields }, options),
+      id: existing.id,
+    };
+    if (outcome.kind !== "created" && outcome.kind !== "updated") return outcome;
+    const { warnings } = await this.validate(principal, { ...DEFAULTS, ...fields });
+    return { ...outcome, warnings: [...file.warnings, ...warnings] };
+  }
+
+  /** Validates `platform`, `job` and `volumes`, and warns about other fields of `input` that would have no effect. */
+  async validate(principal: Principal, input: unknown): Promise<TemplateReview> {
+    const { errors, warnings, references } = await validateSpecificationInput(input, {
+      yaml: this.#yaml,
+      userId: principal.userId,
+    });
+    const template = isObject(input) ? input : {};
+    const unresolved = references.length === 0
+      ? []
+      : undefinedReferences(references, { template, variables: this.#variableNames() });
+    return { errors, warnings: [...warnings, ...unresolved, ...ineffectiveSettings(template)] };
+  }
+
+  /** Returns the warnings of {@link validate}, one line each. */
+  async warnings(principal: Principal, input: unknown): Promise<string[]> {
+    return (await this.validate(principal, input)).warnings.map(describeIssue);
+  }
+
+  /** Validates a template file without saving it. */
+  async validateFile(principal: Principal, text: string): Promise<TemplateReview> {
+    const file = await this.#parse(principal, text);
+    if (file.kind === "unavailable") return { errors: issuesOf({ yaml: file.reason }), warnings: [] };
+    const checked = check(inputSchema(kind, "edit"), file.fields);
+    const { errors, warnings } = checked.ok
+      ? await this.validate(principal, { ...DEFAULTS, ...file.fields })
+      : { errors: issuesOf(checked.fields), warnings: [] };
+    return { errors: [...file.errors, ...errors], warnings: [...file.warnings, ...warnings] };
+  }
+
+  async #parse(principal: Principal, text: string): Promise<ParsedFile | { kind: "unavailable"; reason: string }> {
     const read = await this.#yaml.read(principal.userId, text, { valuesMax: VALUES_MAX });
     if (read.kind === "busy") return { kind: "unavailable", reason: read.reason };
     if (read.kind === "broken") {
-      return invalidYaml(`cannot be read: ${read.line === 0 ? "" : `line ${read.line}: `}${read.reason}`);
+      return invalidFile(`cannot be read: ${read.line === 0 ? "" : `line ${read.line}: `}${read.reason}`);
     }
-    const given = this.#inputIn(read.value);
-    if (given === undefined) return invalidYaml("must have the fields of a template");
-    const existing = typeof given.name === "string" ? this.#templates.get(principal, given.name) : undefined;
-    const options = { write, by: "import" };
-    if (existing === undefined) return await this.#templates.create(principal, given, options);
-    const outcome = await this.#templates.update(principal, existing.id, { ...DEFAULTS, ...given }, options);
-    return outcome.kind === "updated" ? { ...outcome, id: existing.id } : outcome;
-  }
-
-  /** What is wrong with `{platform, job, volumes}` before it is saved. */
-  async validate(principal: Principal, input: unknown): Promise<readonly SpecificationIssue[]> {
-    return await specificationIssues(input, { yaml: this.#yaml, userId: principal.userId });
-  }
-
-  #inputIn(parsed: unknown): Record<string, unknown> | undefined {
-    const file = fitted(parsed, MODEL);
-    if (!isObject(file)) return undefined;
-    const { features, startup_script: _startup, shutdown_script: _shutdown, ...fields } = file;
-    const isKnown = ([name]: [string, unknown]) => FEATURES.some((feature) => feature === name);
-    const known = isObject(features) ? Object.fromEntries(Object.entries(features).filter(isKnown)) : {};
-    // What is not the name of a group is refused later, by its name.
+    const file = coerceToModel(read.value, { ...MODEL, features: MODEL });
+    if (!isObject(file)) return invalidFile("must have the fields of a template");
+    const { features = {}, ...fields } = file;
+    if (!isObject(features)) return invalidFile('must have features as a mapping, such as "with_ssh: true"');
+    for (const [name, value] of Object.entries(features)) {
+      fields[FEATURES.some((feature) => feature === name) ? name : `features.${name}`] = value;
+    }
+    // An unknown group keeps its name, and saving rejects it. Omitted groups stay as they are.
     const groups = Array.isArray(fields.groups)
       ? fields.groups.map((name) => this.#groups.idOf(String(name)) ?? name)
       : fields.groups;
-    return { ...fields, groups, ...Object(fitted(known, MODEL)) };
+    return { kind: "parsed", fields: { ...fields, groups }, ...reviewKeys(fields) };
   }
 }
 
-function invalidYaml(why: string): Refusal {
-  return { kind: "invalid", fields: { yaml: why } };
+/** Reports every unknown key: as an error if it may hide a restriction, and otherwise as a warning. */
+function reviewKeys(fields: Readonly<Record<string, unknown>>): TemplateReview {
+  const unknown = unknownKeys(kind, fields);
+  const nested = unknown.flatMap((key) =>
+    isObject(fields[key]) ? Object.keys(fields[key]).map((name) => `${key}.${name}`) : []
+  );
+  const errors = misspelledRestrictions(kind, [...unknown, ...nested]);
+  const warnings = unknown.filter((key) => !Object.hasOwn(errors, key)).map((field) => {
+    const meant = field === "startup_script" ? "on_start_script" : closest(field, ORDER);
+    return {
+      field,
+      message: `is ignored: unknown field${meant === undefined ? "" : `, did you mean "${meant}"?`}`,
+      line: 0,
+    };
+  });
+  return { errors: issuesOf(errors), warnings };
+}
+
+function issuesOf(errors: Readonly<Record<string, string>>): SpecificationIssue[] {
+  return Object.entries(errors).map(([field, message]) => ({ field, message, line: 0 }));
+}
+
+function invalidFile(message: string): ParsedFile {
+  return { kind: "parsed", fields: {}, errors: issuesOf({ yaml: message }), warnings: [] };
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

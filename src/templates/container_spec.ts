@@ -115,3 +115,41 @@ export interface JobContainer extends ContainerOptions {
   /** 0 for no limit. */
   readonly cpus: number;
 }
+
+const OPTION_KEYS: Readonly<Record<keyof ContainerOptions, string>> = {
+  init: "init",
+  entrypoint: "entrypoint",
+  user: "user",
+  groupAdd: "group_add",
+  workingDir: "working_dir",
+  domainName: "domainname",
+  extraLabels: "labels",
+  expose: "expose",
+  dnsOptions: "dns_opt",
+  readOnly: "read_only",
+  tmpfs: "tmpfs",
+  shmSizeBytes: "shm_size",
+  memoryReservationBytes: "mem_reservation",
+  memorySwapBytes: "memswap_limit",
+  cpuShares: "cpu_shares",
+  cpuset: "cpuset",
+  pidsLimit: "pids_limit",
+  ulimits: "ulimits",
+  gpus: "gpus",
+  sysctls: "sysctls",
+  securityOpt: "security_opt",
+  pid: "pid",
+  ipc: "ipc",
+  cgroup: "cgroup",
+  usernsMode: "userns_mode",
+  runtime: "runtime",
+  stopSignal: "stop_signal",
+  stopGracePeriodMs: "stop_grace_period",
+};
+
+/** Lists the job keys of the options that are set, so that a driver can name those it does not support. */
+export function optionKeys(container: ContainerOptions): string[] {
+  return Object.entries(OPTION_KEYS).filter(([name]) => Reflect.get(container, name) !== undefined).map(([, key]) =>
+    key
+  );
+}

@@ -1,8 +1,8 @@
 const PORT_MAX = 65_535;
 
 /**
- * What a template's health check looks at inside the container: an address for `http`, a port for `tcp`. People write both in short:
- * `8080/health`, `localhost:5432`. Undefined where it is neither.
+ * Normalizes the target of a health check to a URL for `http` or a port for `tcp`. Accepts short forms such as
+ * `8080/health` and `localhost:5432`. Returns undefined for invalid input.
  */
 export function healthTarget(type: "http" | "tcp", config: string): string | undefined {
   const text = config.trim();

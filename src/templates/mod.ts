@@ -1,20 +1,33 @@
-/** What a template is written in: the check of jobs and volumes, line by line; what they make; and where something applies by its zones. */
-export { healthTarget } from "./health_target.ts";
-export { type JobValues, type RenderedJob, renderJob } from "./render_job.ts";
+/**
+ * Renders and validates templates. `language/` implements Go's text/template, and `job/` parses the rendered YAML into
+ * a container spec. Validation and start share both, so they cannot disagree.
+ */
 export {
+  type ContainerOptions,
+  type JobContainer,
+  type Mount,
+  optionKeys,
+  type PublishedPort,
+  type RegistryLogin,
+} from "./container_spec.ts";
+export { healthTarget } from "./health_target.ts";
+export type { JobValues } from "./job_values.ts";
+export { type RenderedJob, type RenderedText, renderJob, renderText } from "./render_job.ts";
+export {
+  describeIssue,
+  isContainerJob,
   issuesByField,
   JOB_BYTES_MAX,
   jobText,
   PLATFORMS,
-  readAlike,
+  shareJobFormat,
   type SpecificationIssue,
-  specificationIssues,
-  specificationRefusal,
+  validateSpecification,
+  validateSpecificationInput,
+  type Validation,
 } from "./specification.ts";
 export { STARTER_TEMPLATES } from "./starters.ts";
-export { YamlReader } from "./yaml_reader.ts";
-export { fitted } from "./yaml_text.ts";
-export { claimedZones, zoneAllowed } from "./zones.ts";
-export type { ContainerOptions, JobContainer, Mount, PublishedPort, RegistryLogin } from "./container_spec.ts";
 export type { JobVolume, VolumeOwner } from "./volume_identity.ts";
-export { type RenderedText, renderText } from "./render_job.ts";
+export { YamlReader } from "./yaml_reader.ts";
+export { coerceToModel } from "./yaml_text.ts";
+export { claimedZones, zoneAllowed } from "./zones.ts";

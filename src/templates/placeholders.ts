@@ -1,60 +1,66 @@
-/** One `${{ … }}`. None holds the beginning of another: so each search ends there, and all of them together pass the text once. */
-const PLACEHOLDER = /\$\{\{(?:(?!\$\{\{)[^])*?\}\}/g;
-/** What decides which lines there are, and leaves no text itself. */
-const CONTROL = /^\$\{\{-?\s*(?:(?:if|else|end|range|with|break|continue|define|block)\b|\/\*|\$\w+\s*:?=)/;
+import { type DataPart, escaped } from "./language/value.ts";
 
-/** Letters for private use (Unicode, U+E000 to U+F8FF): YAML takes them as any other, and hardly a text has them. */
-const VALUE_START = 0xe000, CONTROL_START = 0xf000;
-const ANY = /[\uE000-\uF7FF]/;
-const BREAKS = /[\uE00A\uF00A]/g;
-const CONTROL_AT_START = /^([ \t]*)[\uF000-\uF7FF]+/;
-const TEXT_AFTER_CONTROL = /[\uF000-\uF7FF][^\s\uF000-\uF7FF]/;
-const NOTHING_ELSE = /^[ \t\r\uE000-\uF7FF]*$/;
-
-/** A text as it can be read before a space starts, when nobody knows yet what its placeholders become. */
-export interface StandIns {
-  /** Has the same lines. Letters for private use stand for placeholders: others for others, so that two names stay two. */
+/** An occurrence of a value in a parsed string. */
+export interface PlacedValue {
+  /** The value's name in the template, such as `.custom.branch`. */
+  readonly name: string;
   readonly text: string;
-  /** Some line may become any lines: it is a placeholder and nothing else, or holds a condition with all its branches. */
-  readonly hasUnknownLines: boolean;
-  /** There are conditions or loops. Of lines that exclude each other, all are in `text`. */
-  readonly hasBranches: boolean;
+  /** Offset of its placeholder in the string. */
+  readonly at: number;
+  /** Length of its placeholder. */
+  readonly length: number;
+}
+
+/** A parsed string that may contain placeholders. */
+export interface ParsedString {
+  readonly text: string;
+  /** It was double-quoted, so parsing has consumed one level of escaping. */
+  readonly hadEscapes: boolean;
 }
 
 /**
- * Replaces the placeholders of Go's `text/template` with delimiters `${{` and `}}`. In time that grows with the length alone.
- *
- * @example
- * withStandIns("${{ if .custom.big }}\nmemory: 8G\n${{ end }}").text; // "\nmemory: 8G\n"
+ * Unguessable alphanumeric words that stand for values while a rendered text is parsed, so that no value can affect
+ * the structure of the document.
  */
-export function withStandIns(text: string): StandIns {
-  let hasUnknownLines = false, hasBranches = false;
-  const replaced = text.replace(PLACEHOLDER, (placeholder) => {
-    const isControl = CONTROL.test(placeholder);
-    hasBranches ||= isControl;
-    return privateLetters(placeholder, isControl ? CONTROL_START : VALUE_START);
-  });
-  const lines = replaced.split("\n").map((line) => {
-    if (!ANY.test(line)) return line;
-    const breaks = "\n".repeat(line.match(BREAKS)?.length ?? 0); // Of a placeholder over several lines: they follow its last one.
-    const rest = line.replace(CONTROL_AT_START, "$1");
-    const isUnknown = NOTHING_ELSE.test(rest) || (rest !== line && TEXT_AFTER_CONTROL.test(rest));
-    if (!isUnknown) return rest + breaks;
-    hasUnknownLines ||= ANY.test(rest);
-    return breaks;
-  });
-  return { text: lines.join("\n"), hasUnknownLines, hasBranches };
+export class Placeholders {
+  readonly #prefix = `v${crypto.randomUUID().replaceAll("-", "")}n`;
+  readonly #pattern = new RegExp(`${this.#prefix}(\\d+)z`, "g");
+  readonly #values: DataPart[] = [];
+
+  /** Registers a value and returns its placeholder. */
+  add(value: DataPart): string {
+    return `${this.#prefix}${this.#values.push(value) - 1}z`;
+  }
+
+  /** Lists the values that {@link substitute} inserts. */
+  valuesIn({ text, hadEscapes }: ParsedString): PlacedValue[] {
+    if (!text.includes(this.#prefix)) return [];
+    return [...text.matchAll(this.#pattern)].map(({ 0: { length }, 1: index, index: at }) => {
+      const value = this.#values[Number(index)];
+      return { name: value.name, text: textFor(value, hadEscapes), at, length };
+    });
+  }
+
+  /** Replaces each placeholder with its value. */
+  substitute({ text, hadEscapes }: ParsedString): string {
+    return this.#replace(text, (value) => textFor(value, hadEscapes));
+  }
+
+  /** Replaces each placeholder with `${{ .name }}`, for messages, which must not reveal values. */
+  redact(text: string): string {
+    return this.#replace(text, ({ name }) => `\${{ ${name} }}`);
+  }
+
+  /** Replaces each placeholder with a form of its value that survives renames. */
+  identity(text: string): string {
+    return this.#replace(text, (value) => value.identity ?? value.text);
+  }
+
+  #replace(text: string, replacement: (value: DataPart) => string): string {
+    return text.replace(this.#pattern, (_, index) => replacement(this.#values[Number(index)]));
+  }
 }
 
-/** Whether part of a text from {@link withStandIns} is yet to be known. */
-export function holdsPlaceholder(text: string): boolean {
-  return ANY.test(text);
-}
-
-/** ASCII keeps its order, so that line breaks are found again. Other letters may fall together, which does no harm. */
-function privateLetters(placeholder: string, start: number): string {
-  return placeholder.replace(/[^]/g, (letter) => {
-    const code = letter.charCodeAt(0);
-    return String.fromCharCode(start + (code < 0x80 ? code : 0x80 + code % 0x780));
-  });
+function textFor({ text, escapes }: DataPart, hadEscapes: boolean): string {
+  return escaped(text, hadEscapes ? escapes - 1 : escapes);
 }

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { JOB_VALUES } from "../../tests/fakes/job_values.ts";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
-import { type JobValues, type RenderedJob, renderJob } from "./render_job.ts";
+import type { JobValues } from "./job_values.ts";
+import { type RenderedJob, renderJob } from "./render_job.ts";
 import { YamlReader } from "./yaml_reader.ts";
 import { recordTiming } from "../../tests/timings.ts";
 
@@ -76,6 +77,7 @@ pull: always
       name: "build-cache",
       key: "build-cache",
       owner: "everybody",
+      sizeBytes: 20 * 2 ** 30,
     }],
     container: {
       name: "ana-web",
@@ -143,9 +145,9 @@ Deno.test("a value that is all of a field may be a number, a size or left empty"
   assert.deepEqual([memoryBytes, cpus, ports[0].hostPort], [512 * 2 ** 20, 2, 8080]);
   assert.equal((await container("image: a\nmemory: ${{ .custom.memory }}")).memoryBytes, 0);
   assert.deepEqual(await problems(job, { custom: { memory: "much", cpus: "-1", port: "99999" } }), [
-    "job 2: memory must be a size such as 512M or 4G. Look at .custom.memory",
-    "job 3: cpus must be a number above 0, such as 1.5. Look at .custom.cpus",
-    "job 5: each entry of ports must be HOST:CONTAINER, such as 8080:80 or 5353:53/udp. Look at .custom.port",
+    'job 2: memory must be a size of at least 6M, such as 512M or 4GB, not the value of "${{ .custom.memory }}"',
+    'job 3: cpus must be a number of at least 0.01, such as 1.5, not the value of "${{ .custom.cpus }}"',
+    'job 5: the host port in ports must be a port from 0 to 65535 or a range of up to 1024, not the value of "${{ .custom.port }}"',
   ]);
 });
 
@@ -182,35 +184,26 @@ command: [\${{ json .custom.title }}, '\${{ .custom.title }}']
   assert.deepEqual(command, [title, title]);
 });
 
-Deno.test("a job says what is wrong, in the lines of the template", async () => {
+Deno.test("errors refer to lines of the template", async () => {
   for (
     const [job, problem] of [
       ["", "1: image is required"],
       ["image: ${{ .custom.image }}", "1: image is required"],
-      ["image: a\n${{ if 1 }}\nmemory: big\n${{ end }}", "3: memory must be a size such as 512M or 4G"],
+      ["image: a\n${{ if 1 }}\nmemory: big\n${{ end }}", "3: memory must be a size"],
       ["image: a\nmemroy: 1G", '2: unknown field "memroy", did you mean "memory"?'],
-      ["image: a\npull: often", "2: pull must be missing, always or never"],
+      ["image: a\npull: often", "2: pull must be one of missing, always, never"],
       ["image: a\n${{ .custom.branch }}: b", '2: unknown field "${{ .custom.branch }}"'],
-      ["image: a\n\n  b: c", "3: cannot be read as YAML: "],
-      ["image: a\nhostname: {{ .space.name }}", '2: cannot be read as YAML: a value begins with "${{", not with "{{"'],
-      ["image: a\ndns:\n  - {{ .a }}b", '3: cannot be read as YAML: a value begins with "${{", not with "{{"'],
-      ["image: a\nhostname: ${{ .user.usernme }}", '2: there is no value .user.usernme, did you mean "username"?'],
+      ["image: a\n\n  b: c", "3: invalid YAML: "],
+      ["image: a\nhostname: {{ .space.name }}", '2: invalid YAML: a template action starts with "${{", not with "{{"'],
+      ["image: a\ndns:\n  - {{ .a }}b", '3: invalid YAML: a template action starts with "${{", not with "{{"'],
+      ["image: a\nhostname: ${{ .user.usernme }}", '2: .user.usernme is undefined, did you mean "username"?'],
       [
         "image: ${{ .var.image }}",
-        "1: there is no value .var.image: add a variable of this name, for this zone or for all",
+        "1: .var.image is undefined: add a variable of this name for this zone or for all zones",
       ],
-      ["image: a\n<<: {privileged: true}", '2: fields cannot be taken over with "<<": write them out'],
-      ["image: a\ndns: &a [*a]", '2: "*" cannot repeat a value inside itself, nor more than 100 values'],
-      [
-        "image: a\nvolumes:\n  - home:/home",
-        '3: there is no volume "home": add "home:" below "volumes:" in the template\'s volumes',
-      ],
-      [
-        "image: a\nvolumes:\n  - ${{ .space.id }}-data:/data",
-        '3: there is no volume "${{ .space.id }}-data": add "${{ .space.id }}-data:" below "volumes:" in the template\'s volumes',
-      ],
-      ["image: a\nvolumes: ['~/x:/x']", '2: ~/x must be a path that begins with "/", or the name of a volume'],
-      ["image: a\nvolumes: ['/x:x']", '2: in volumes, the folder in the container must begin with "/"'],
+      ["image: a\ndns: &a [*a]", "2: aliases must not be recursive"],
+      ["image: a\nmemory: 1G\nmem_limit: 2G", "3: mem_limit conflicts with memory"],
+      ['image: ${{ index (map "s" "a" "l" "b") .custom.team }}', '1: .custom.team must be one of "s", "l"'],
     ]
   ) {
     const [found, ...others] = await problems(job, { volumes: VOLUMES });
@@ -223,7 +216,7 @@ Deno.test("a long job, and values that are too long", async () => {
   const long = `image: a\ncommand: [a]\n${"# remark\n".repeat(4_000)}hostname: \${{ .space.name }}\n`;
   assert.equal((await container(long)).hostname, "web");
   assert.deepEqual(await problems("image: a\ncommand: ['${{ .custom.x }}']", { custom: { x: "x".repeat(300_000) } }), [
-    "job 0: has values of more than 256 KiB together",
+    "job 2: the values exceed 256 KiB in total",
   ]);
 });
 
@@ -247,17 +240,7 @@ Deno.test("no job of the longest length takes long to render", async () => {
   }
 });
 
-Deno.test("volumes are names; folders have a way out", async () => {
-  assert.deepEqual(await problems("image: a", { volumes: "volumes:\n  a b:\npaths:\n  - /srv/x\n" }), [
-    "volumes 2: each name in volumes must be 2 or more letters, digits, '_', '.' or '-', and begin with a letter or digit",
-    'volumes 4: paths must be left out: name a volume below "volumes:", or let the job mount a folder that exists',
-  ]);
-  assert.deepEqual(await problems("image: a", { volumes: "volumes:\n  ${{ .user.email }}:\n" }), [
-    "volumes 2: each name in volumes must be 2 or more letters, digits, '_', '.' or '-', and begin with a letter or digit. Look at .user.email",
-  ]);
-});
-
-Deno.test("nobody can type the name of another space's volume", async () => {
+Deno.test("a custom field cannot name another space's volume", async () => {
   const [own, other] = ["0193a7b1-7c1c-7000-8000-00000000000a", "0193a7b1-7c1c-7000-8000-00000000000b"];
   const values = { space: { ...JOB_VALUES.space, id: own } };
   const volumes = "volumes:\n  ${{ .space.id }}-home:\n  ${{ .custom.project }}-home:\n";
@@ -265,7 +248,9 @@ Deno.test("nobody can type the name of another space's volume", async () => {
   assert.equal((await container(job, { volumes, values, custom: { project: "shop" } })).mounts[0].source, "shop-home");
   for (const project of [other, `x${other}`]) {
     const found = await problems(job, { volumes, values, custom: { project } });
-    assert.deepEqual(found, ["volumes 3: a value names the volume of another space"]);
+    assert.deepEqual(found, [
+      'volumes 3: the value of "${{ .custom.project }}-home" names a volume of another space or user',
+    ]);
   }
 });
 
@@ -365,7 +350,7 @@ Deno.test("hostile names, emails and custom fields leave the container as the te
   for (const text of HOSTILE) assertUntouched(await renderTyped(text), text, "shop");
 });
 
-Deno.test("whatever people type, it is one argument, one variable, and one part of a path", async () => {
+Deno.test("any value stays one argument, one variable or one path segment", async () => {
   const text = fc.oneof(
     fc.string({ unit: "binary" }),
     fc.string({ unit: fc.constantFrom(..."\"'\\:/.,#-&*!|>%@`{}[]$=~ \n\r\ta0") }),
@@ -377,44 +362,44 @@ Deno.test("whatever people type, it is one argument, one variable, and one part 
       assert.doesNotMatch(folder, /^\.{0,2}$|[/:]/);
     } else {
       for (const { message } of rendered.problems) {
-        assert.match(message, /^in volumes, \.custom\.folder must be one part/);
+        assert.match(message, /in volumes, \.custom\.folder must be a single path segment/);
       }
     }
   }));
 });
 
-Deno.test("values that would change a mount, a port, a right or an image are refused by name", async () => {
+Deno.test("values that would change a mount, a port, a privilege or an image are rejected by name", async () => {
   for (
     const [line, value, message] of [
-      ["volumes: ['/srv/${{ .custom.x }}:/x']", "..", ".custom.x must be one part of a path"],
-      ["volumes: ['/srv/${{ .custom.x }}:/x']", "", ".custom.x must be one part of a path"],
-      ["volumes: ['/srv/.${{ .custom.x }}:/x']", ".", ".custom.x must be one part of a path"],
-      ["volumes: ['/srv/${{ .custom.x }}:/x']", "a/b", ".custom.x must be one part of a path"],
-      ["volumes: ['${{ .custom.x }}:/x']", "/etc", ".custom.x must be one part of a path"],
-      ["volumes: ['/srv:/${{ .custom.x }}']", "a:rw", ".custom.x must be one part of a path"],
-      ["volumes: ['/srv:/x:${{ .custom.x }}']", "rw", ".custom.x cannot decide this"],
-      ["volumes: ['${{ .custom.x }}']", "/:/host", ".custom.x must be one part of a path"],
+      ["volumes: ['/srv/${{ .custom.x }}:/x']", "..", ".custom.x must be a single path segment"],
+      ["volumes: ['/srv/${{ .custom.x }}:/x']", "", ".custom.x must be a single path segment"],
+      ["volumes: ['/srv/.${{ .custom.x }}:/x']", ".", ".custom.x must be a single path segment"],
+      ["volumes: ['/srv/${{ .custom.x }}:/x']", "a/b", ".custom.x must be a single path segment"],
+      ["volumes: ['${{ .custom.x }}:/x']", "/etc", ".custom.x may contain only"],
+      ["volumes: ['/srv:/${{ .custom.x }}']", "a:rw", ".custom.x must be a single path segment"],
+      ["volumes: ['/srv:/x:${{ .custom.x }}']", "rw", ".custom.x is not allowed here"],
+      ["volumes: ['${{ .custom.x }}']", "/:/host", "must be an absolute path"],
       ["volumes: ${{ .custom.x }}", "[/:/host]", "volumes must be a list"],
-      ["volumes: ['/srv/${{ slice .custom.x 1 }}:/x']", "a..", ".custom.x must be one part of a path"],
-      ["volumes: ['/srv/${{ printf `%.2s` .custom.x }}:/x']", "..a", ".custom.x must be one part of a path"],
+      ["volumes: ['/srv/${{ slice .custom.x 1 }}:/x']", "a..", ".custom.x must be a single path segment"],
+      ["volumes: ['/srv/${{ printf `%.2s` .custom.x }}:/x']", "..a", ".custom.x must be a single path segment"],
       ["ports: ['${{ .custom.x }}']", "22:22", ".custom.x must be a number"],
       ["ports: ['${{ .custom.x }}:80']", "22:1", ".custom.x must be a number"],
       ["ports: ['1:${{ .custom.x }}']", "53/udp", ".custom.x must be a number"],
-      ["privileged: ${{ .custom.x }}", "true", ".custom.x cannot decide this"],
-      ["cap_add: ['${{ .custom.x }}']", "ALL", ".custom.x cannot decide this"],
-      ["cap_drop: ['CAP_${{ .custom.x }}']", "MKNOD", ".custom.x cannot decide this"],
-      ["devices: ['/dev/${{ .custom.x }}:/dev/x']", "sda", ".custom.x cannot decide this"],
-      ["network: ${{ .custom.x }}", "host", ".custom.x cannot decide this"],
-      ["network: ${{ .custom.x }}", "container:other", ".custom.x must be letters"],
-      ["environment: ['${{ .custom.x }}']", "A=b", ".custom.x must be letters"],
-      ["environment: ['${{ .custom.x }}=b']", "A=", ".custom.x must be letters"],
-      ["add_host: ['${{ .custom.x }}:10.0.0.1']", "a:1.1.1.1\n", ".custom.x must be letters"],
-      ["dns_search: ['${{ .custom.x }}']", "a\nnameserver 6.6.6.6", ".custom.x must be letters"],
-      ["hostname: ${{ .custom.x }}", "a\nb", ".custom.x must be letters"],
-      ["command: ['${{ .custom.x }}']", "a\0b", ".custom.x must not have the character U+0000"],
-      ["image: a:${{ .custom.x }}", "5000/evil", ".custom.x must be one part of an image's name"],
-      ["image: a/${{ .custom.x }}", "..", "image must be the name of an image"],
-      ["image: ${{ .custom.x }}", "a?b", ".custom.x must be one part of an image's name"],
+      ["privileged: ${{ .custom.x }}", "true", ".custom.x is not allowed here"],
+      ["cap_add: ['${{ .custom.x }}']", "ALL", ".custom.x is not allowed here"],
+      ["cap_drop: ['CAP_${{ .custom.x }}']", "MKNOD", ".custom.x is not allowed here"],
+      ["devices: ['/dev/${{ .custom.x }}:/dev/x']", "sda", ".custom.x is not allowed here"],
+      ["network: ${{ .custom.x }}", "host", ".custom.x is not allowed here"],
+      ["network: ${{ .custom.x }}", "container:other", ".custom.x may contain only letters"],
+      ["environment: ['${{ .custom.x }}']", "A=b", "a list of KEY=value"],
+      ["environment: ['${{ .custom.x }}=b']", "A=", ".custom.x may contain only letters"],
+      ["add_host: ['${{ .custom.x }}:10.0.0.1']", "a:1.1.1.1\n", ".custom.x may contain only letters"],
+      ["dns_search: ['${{ .custom.x }}']", "a\nnameserver 6.6.6.6", ".custom.x may contain only letters"],
+      ["hostname: ${{ .custom.x }}", "a\nb", ".custom.x may contain only letters"],
+      ["command: ['${{ .custom.x }}']", "a\0b", ".custom.x must not contain NUL"],
+      ["image: a:${{ .custom.x }}", "5000/evil", ".custom.x must be one component of an image reference"],
+      ["image: a/${{ .custom.x }}", "..", "image must be a lowercase image reference"],
+      ["image: ${{ .custom.x }}", "a?b", ".custom.x must be one component of an image reference"],
     ]
   ) {
     const job = line.startsWith("image") ? line : `image: a\n${line}`;

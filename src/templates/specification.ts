@@ -1,82 +1,103 @@
 import { z } from "zod";
 import { check, type FieldErrors, textOfBytes } from "../base/mod.ts";
-import type { ReadOptions } from "./container_text.ts";
-import type { YamlBusy, YamlReader } from "./yaml_reader.ts";
-import type { YamlText } from "./yaml_text.ts";
+import type { ValidationOptions } from "./validate_text.ts";
+import type { YamlReader } from "./yaml_reader.ts";
 
 /** Where a template's spaces run. */
-export const PLATFORMS = ["manual", "docker", "podman", "nomad", "apple", "container"] as const;
+export const PLATFORMS = ["manual", "docker", "podman", "nomad", "apple", "container", "kubernetes"] as const;
 
-/** Job and volumes, each: far above any real one, and still short work to look through. The original allows 10 MiB. */
+/** Limit of a job and of a volume definition: far above real ones, and still fast to parse. Upstream allows 10 MiB. */
 export const JOB_BYTES_MAX = 256 * 1024;
-/** Text of at most {@link JOB_BYTES_MAX}. */
+/** Schema of a string of at most {@link JOB_BYTES_MAX}. */
 export const jobText = textOfBytes(JOB_BYTES_MAX, "256 KiB");
 
-/** One finding in a job or in volumes. */
+/** An error or warning about a field of a template. */
 export interface SpecificationIssue {
   readonly field: string;
   readonly message: string;
-  /** From 1; 0 when it is about no line. */
+  /** Starts at 1. 0 if the issue concerns no particular line. */
   readonly line: number;
 }
 
-/** Why a template is not saved. */
-export type SpecificationRefusal =
-  | { readonly kind: "invalid"; readonly fields: FieldErrors }
-  | { readonly kind: "unavailable"; readonly reason: string };
-
-const Input = z.object({ platform: z.enum(PLATFORMS), job: jobText.default(""), volumes: jobText.default("") });
-
-/** What spaces are made of. A newer version may have stored a platform that is not known here. */
+/** The fields of a template that define its workload. A newer release may have stored an unknown platform. */
 export interface Specification {
   readonly platform: string;
   readonly job: string;
   readonly volumes: string;
 }
 
-/** Who reads texts, and for whom. */
-interface Reading {
+/** The result of validating a {@link Specification}. */
+export interface Validation {
+  readonly errors: readonly SpecificationIssue[];
+  /** Ignored keys and likely mistakes, which do not prevent saving. */
+  readonly warnings: readonly SpecificationIssue[];
+  /** The variables and custom fields that are read, such as `.var.registry`. */
+  readonly references: ReadonlyArray<{ readonly field: string; readonly name: string }>;
+  /** Why validation could not run. The caller may retry. */
+  readonly unavailable?: string;
+}
+
+/** The parser, and the user whose share of it is used. */
+interface ValidationDeps {
   readonly yaml: YamlReader;
   readonly userId: string;
 }
 
-type Texts = Readonly<Partial<Record<"job" | "volumes", ReadOptions["specification"]>>>;
+const Input = z.object({ platform: z.enum(PLATFORMS), job: jobText.default(""), volumes: jobText.default("") });
+const CONTAINER_PLATFORMS: readonly string[] = ["docker", "podman", "apple", "container", "kubernetes"];
 
-const CONTAINER: Texts = { job: "job", volumes: "volumes" };
-/** What is read of each platform's texts, and as what. Nomad jobs are HCL, and not looked into. */
-const TEXTS: ReadonlyMap<string, Texts> = new Map([
-  ["docker", CONTAINER],
-  ["podman", CONTAINER],
-  ["apple", CONTAINER],
-  ["container", CONTAINER],
-  ["nomad", { volumes: "other" }],
-]);
-
-/** Whether two platforms take the same jobs and volumes. */
-export function readAlike(one: string, other: string): boolean {
-  return one === other || (TEXTS.get(one) === CONTAINER && TEXTS.get(other) === CONTAINER);
+/** Tells whether a job is container YAML, as opposed to Nomad HCL. */
+export function isContainerJob(job: string): boolean {
+  return !/^[ \t]*job[ \t]+["\w$]/m.test(job) && /(?:^|[\s{},])"?image"?:/.test(job);
 }
 
-/** Looks at a job and volumes before they are saved: sizes, platform, and every field of a container. */
-export async function specificationIssues(input: unknown, reading: Reading): Promise<SpecificationIssue[]> {
+/** Tells whether two platforms accept the same jobs and volume definitions. */
+export function shareJobFormat(one: string, other: string): boolean {
+  return one === other || (CONTAINER_PLATFORMS.includes(one) && CONTAINER_PLATFORMS.includes(other));
+}
+
+/** Validates an unchecked request body that holds a {@link Specification}. */
+export async function validateSpecificationInput(input: unknown, deps: ValidationDeps): Promise<Validation> {
   const checked = check(Input, input);
-  if (!checked.ok) return Object.entries(checked.fields).map(([field, message]) => ({ field, message, line: 0 }));
-  return (await readTexts(checked.value, reading)).flatMap(issuesOf);
+  if (checked.ok) return await validateSpecification(checked.value, deps);
+  const errors = Object.entries(checked.fields).map(([field, message]) => ({ field, message, line: 0 }));
+  return { errors, warnings: [], references: [] };
 }
 
-/** Why a template with these texts is not saved; undefined where nothing is wrong. */
-export async function specificationRefusal(
+/** Validates a job and its volume definition. An empty job is accepted, so that a draft can be saved. */
+export async function validateSpecification(
   specification: Specification,
-  reading: Reading,
-): Promise<SpecificationRefusal | undefined> {
-  const texts = await readTexts(specification, reading);
-  const busy = texts.map(({ read }) => read).find((read) => read.kind === "busy");
-  if (busy !== undefined) return { kind: "unavailable", reason: busy.reason };
-  const issues = texts.flatMap(issuesOf);
-  return issues.length === 0 ? undefined : { kind: "invalid", fields: issuesByField(issues) };
+  { yaml, userId }: ValidationDeps,
+): Promise<Validation> {
+  const errors: SpecificationIssue[] = [], warnings: SpecificationIssue[] = [];
+  const references: Array<Validation["references"][number]> = [];
+  let paths: readonly string[] = [];
+  for (const field of ["volumes", "job"] as const) {
+    const format = formatOf(specification, field);
+    if (format === undefined || specification[field].trim() === "") continue;
+    const read = await yaml.read(userId, specification[field], { validate: { format, paths } });
+    if (read.kind === "busy") {
+      errors.push({ field, message: `was not validated: ${read.reason}. Try again shortly`, line: 0 });
+      return { errors, warnings, references, unavailable: read.reason };
+    }
+    if (read.kind === "broken") errors.unshift({ field, message: `invalid YAML: ${read.reason}`, line: read.line });
+    if (read.validation === undefined) continue;
+    errors.unshift(...read.validation.errors.map((error) => ({ field, ...error })));
+    warnings.unshift(...read.validation.warnings.map((warning) => ({ field, ...warning })));
+    references.unshift(...read.validation.references.map((name) => ({ field, name })));
+    paths = read.validation.paths;
+  }
+  return { errors, warnings, references };
 }
 
-/** All that is wrong with a field in one text, which completes the field's name. */
+function formatOf({ platform, job }: Specification, field: "job" | "volumes"): ValidationOptions["format"] | undefined {
+  if (CONTAINER_PLATFORMS.includes(platform)) return field;
+  if (platform !== "nomad") return undefined;
+  if (isContainerJob(job)) return field;
+  return field === "job" ? "text" : "yaml";
+}
+
+/** Joins the issues of each field into one message. */
 export function issuesByField(issues: readonly SpecificationIssue[]): FieldErrors {
   const byField: Record<string, string> = {};
   for (const { field, message, line } of issues) {
@@ -86,29 +107,8 @@ export function issuesByField(issues: readonly SpecificationIssue[]): FieldError
   return byField;
 }
 
-interface ReadField {
-  readonly field: string;
-  readonly read: YamlText | YamlBusy;
-}
-
-/** A template without a job is not finished yet, and nothing is wrong with it. */
-async function readTexts(specification: Specification, { yaml, userId }: Reading): Promise<ReadField[]> {
-  const found: ReadField[] = [];
-  for (const field of ["job", "volumes"] as const) {
-    const text = specification[field], as = TEXTS.get(specification.platform)?.[field];
-    if (as === undefined || text.trim() === "") continue;
-    found.push({ field, read: await yaml.read(userId, text, { specification: as }) });
-  }
-  return found;
-}
-
-function issuesOf({ field, read }: ReadField): SpecificationIssue[] {
-  switch (read.kind) {
-    case "busy":
-      return [{ field, message: `was not checked: ${read.reason}. Try again in a moment`, line: 0 }];
-    case "broken":
-      return [{ field, message: `cannot be read as YAML: ${read.reason}`, line: read.line }];
-    case "read":
-      return (read.problems ?? []).map((problem) => ({ field, ...problem }));
-  }
+/** Formats an issue as one line: `job, line 3: …` or `max_uptime is ignored: …`. */
+export function describeIssue({ field, message, line }: SpecificationIssue): string {
+  if (line > 0) return `${field}, line ${line}: ${message}`;
+  return message.startsWith("is ") ? `${field} ${message}` : `${field}: ${message}`;
 }

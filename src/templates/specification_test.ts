@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
-import { JOB_BYTES_MAX, specificationIssues } from "./specification.ts";
+import { JOB_BYTES_MAX, validateSpecification } from "./specification.ts";
 import { YamlReader } from "./yaml_reader.ts";
 import { recordTiming } from "../../tests/timings.ts";
 
@@ -41,17 +41,23 @@ Deno.test("pathological jobs of the maximum length yield a bounded list of issue
   const yaml = new YamlReader(new VirtualClock());
   for (const [name, job] of Object.entries(HOSTILE)) {
     const startedMs = performance.now();
-    const issues = await specificationIssues({ platform: "docker", job, volumes: job }, { yaml, userId: "ann" });
+    const { errors: issues } = await validateSpecification({ platform: "docker", job, volumes: job }, {
+      yaml,
+      userId: "ann",
+    });
     assert.ok(issues.length <= 40, name);
     const elapsedMs = Math.round(performance.now() - startedMs);
     recordTiming("check a worst-case template", elapsedMs);
   }
 });
 
-Deno.test("placeholders stand for words, wherever they are", async () => {
+Deno.test("a Nomad template is validated as container YAML or as HCL with a volume list", async () => {
   const yaml = new YamlReader(new VirtualClock());
-  const check = (volumes: string) => specificationIssues({ platform: "nomad", volumes }, { yaml, userId: "ann" });
-  assert.deepEqual(await check('a: [${{ .b }}, "${{ .c }}"]\n${{ .d }}: ${{ if eq .e "}" }}x${{ end }}'), []);
-  assert.deepEqual(await check("a: [${{ .b\n }}]"), [], "also over several lines, as in Go since 1.16");
-  assert.equal((await check("a: [${{ .b ]")).length, 1);
+  const invalidFields = async (job: string, volumes = "") =>
+    (await validateSpecification({ platform: "nomad", job, volumes }, { yaml, userId: "ann" })).errors.map((
+      { field },
+    ) => field);
+  assert.deepEqual(await invalidFields('job "${{ .space.id }}" {}', "volumes:\n  - name: ${{ .space.id }}"), []);
+  assert.deepEqual(await invalidFields('job "${{ .space.ip }}" {}', "volumes: ["), ["job", "volumes"]);
+  assert.deepEqual(await invalidFields("image: a\nmemroy: 1G"), ["job"]);
 });

@@ -1,4 +1,4 @@
-/** A template that an admin adds with one click, and changes as any other. */
+/** A template that an admin can add with one click. */
 export interface StarterTemplate {
   readonly name: string;
   readonly description: string;
@@ -12,10 +12,10 @@ export interface StarterTemplate {
   readonly with_run_command: boolean;
 }
 
-/** `sleep` alone would ignore the request to stop, as any first process does without a handler, and be killed after 10 s. */
+/** As PID 1, `sleep` alone would ignore SIGTERM and be killed after the grace period. */
 const UNTIL_STOPPED = `command: ["sh", "-c", "trap 'exit 0' TERM; sleep infinity & wait"]`;
 
-/** The home folder of each space is a volume. */
+/** Builds a job whose home directory is a volume. */
 function jobOf({ image, memory }: { image: string; memory: string }): string {
   return `image: ${image}
 hostname: \${{ .space.name }}
@@ -34,7 +34,7 @@ const HOME = `volumes:
   \${{ .space.id }}-home:
 `;
 
-/** For a cluster without templates. The home folder of each space is kept until the space is deleted. */
+/** The templates offered while a cluster has none. */
 export const STARTER_TEMPLATES: readonly StarterTemplate[] = [
   {
     name: "Debian",

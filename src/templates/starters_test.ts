@@ -3,7 +3,7 @@ import { OPERATOR } from "../accounts/mod.ts";
 import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
 import { JOB_VALUES } from "../../tests/fakes/job_values.ts";
 import { renderJob } from "./render_job.ts";
-import { specificationIssues } from "./specification.ts";
+import { validateSpecification } from "./specification.ts";
 import { STARTER_TEMPLATES } from "./starters.ts";
 import { YamlReader } from "./yaml_reader.ts";
 
@@ -13,7 +13,11 @@ Deno.test("starter templates can be saved, and give containers with a home of th
   for (const template of STARTER_TEMPLATES) {
     const { kind } = await bench.resources.templates.create(OPERATOR, template);
     assert.equal(kind, "created", template.name);
-    assert.deepEqual(await specificationIssues(template, { yaml, userId: "ana" }), [], template.name);
+    assert.deepEqual(await validateSpecification(template, { yaml, userId: "ana" }), {
+      errors: [],
+      warnings: [],
+      references: [],
+    }, template.name);
     const rendered = await renderJob(template, JOB_VALUES, yaml);
     assert.ok(rendered.kind === "ready", template.name);
     assert.deepEqual(rendered.volumes.map(({ owner }) => owner), ["space"]);

@@ -1,41 +1,40 @@
 import { type Clock, within } from "../base/mod.ts";
-import { type ReadOptions, readText } from "./container_text.ts";
-import type { YamlText } from "./yaml_text.ts";
+import { type ReadOptions, type ReadResult, readText } from "./read_text.ts";
 
-/** Nearly every job is shorter. Up to here the worst text takes 10 ms, and starting a thread would take longer. */
-const READ_AT_ONCE_CHARACTERS_MAX = 16 * 1024;
-/** The worst text of 256 KiB takes a tenth of this. */
-const READ_MS_MAX = 1_000;
-/** Starting a thread holds the server up for some 15 ms: not for each text of somebody who is at work. */
-const IDLE_MS_MAX = 10_000;
-/** Long texts that one user may have in the queue, so that others find a place in it. */
+/** Nearly all jobs are shorter. They parse within 10 ms, which is faster than starting a worker. */
+const INLINE_CHARACTERS_MAX = 16 * 1024;
+/** The slowest text of 256 KiB takes a fraction of this. */
+const PARSE_TIMEOUT_MS = 5_000;
+/** Starting a worker blocks the server for about 15 ms, so an idle one is kept for a while. */
+const IDLE_TIMEOUT_MS = 10_000;
+/** Queued texts per user, so that one user cannot fill the queue. */
 const WAITING_OF_USER_MAX = 8;
-/** Long texts in the queue: each takes its memory. */
+/** Bounds the memory of the queue. */
 const WAITING_MAX = 64;
 
-/** Too many long texts are waiting; nothing was read. */
+/** The queue is full, and the text was not parsed. */
 export interface YamlBusy {
   readonly kind: "busy";
   readonly reason: string;
 }
 
-/** What the thread is sent; it answers with a {@link YamlText}. */
+/** A message to the worker, which responds with a {@link ReadResult}. */
 export interface YamlRequest {
   readonly text: string;
   readonly options: ReadOptions;
 }
 
 interface Task extends YamlRequest {
-  readonly done: PromiseWithResolvers<YamlText>;
+  readonly done: PromiseWithResolvers<ReadResult>;
 }
 
 /**
- * Reads YAML without holding up other requests. Long texts wait for a thread, which is started for the first one; users take turns there.
- * A text that takes too long ends it.
+ * Parses YAML without blocking other requests. Long texts are queued for a worker, round-robin by user. The worker
+ * starts on demand and is terminated if a text times out.
  */
 export class YamlReader {
   readonly #clock: Clock;
-  /** By user; the first one is next. */
+  /** Queues by user, in the order in which they are served. */
   readonly #waiting = new Map<string, Task[]>();
   #waitingCount = 0;
   #isWorking = false;
@@ -46,9 +45,9 @@ export class YamlReader {
     this.#clock = clock;
   }
 
-  /** Reads `text` for a user. @throws {Error} when the thread cannot be started, or fails */
-  async read(userId: string, text: string, options: ReadOptions = {}): Promise<YamlText | YamlBusy> {
-    if (text.length <= READ_AT_ONCE_CHARACTERS_MAX) return readText(text, options);
+  /** Parses `text` on behalf of a user. @throws {Error} if the worker fails */
+  async read(userId: string, text: string, options: ReadOptions = {}): Promise<ReadResult | YamlBusy> {
+    if (text.length <= INLINE_CHARACTERS_MAX) return readText(text, options);
     const own = this.#waiting.get(userId) ?? [];
     if (own.length >= WAITING_OF_USER_MAX) {
       return { kind: "busy", reason: `You have ${own.length} long texts waiting to be read as YAML` };
@@ -63,7 +62,7 @@ export class YamlReader {
     return await task.done.promise;
   }
 
-  /** Never rejects: what fails is told to whoever waits for it. */
+  /** Drains the queue. Never rejects: each failure goes to its own caller. */
   async #work(): Promise<void> {
     this.#isWorking = true;
     this.#cancelIdle();
@@ -79,7 +78,7 @@ export class YamlReader {
       }
     }
     this.#isWorking = false;
-    this.#cancelIdle = this.#clock.after(IDLE_MS_MAX, () => this.#endThread());
+    this.#cancelIdle = this.#clock.after(IDLE_TIMEOUT_MS, () => this.#endThread());
   }
 
   #endThread(): void {
@@ -87,7 +86,7 @@ export class YamlReader {
     this.#thread = undefined;
   }
 
-  /** The first text of the user whose turn it is, who then goes last. */
+  /** Takes a task from the first user, who then moves to the back. */
   #next(): Task | undefined {
     const [turn] = this.#waiting;
     if (turn === undefined) return undefined;
@@ -99,20 +98,20 @@ export class YamlReader {
   }
 }
 
-const TOOK_TOO_LONG: YamlText = {
+const TOOK_TOO_LONG: ReadResult = {
   kind: "broken",
-  reason: `it takes longer than ${READ_MS_MAX / 1_000} s; make it shorter`,
+  reason: `parsing timed out after ${PARSE_TIMEOUT_MS / 1_000} s`,
   line: 0,
 };
 
-/** Undefined when the thread did not answer in time; it is of no use then. @throws {Error} when it fails */
-async function readIn(thread: Worker, { text, options }: Task, clock: Clock): Promise<YamlText | undefined> {
-  const { promise, resolve, reject } = Promise.withResolvers<YamlText>();
-  thread.onmessage = ({ data }: MessageEvent<YamlText>) => resolve(data);
+/** Runs a task in the worker. Returns undefined on timeout. @throws {Error} if the worker fails */
+async function readIn(thread: Worker, { text, options }: Task, clock: Clock): Promise<ReadResult | undefined> {
+  const { promise, resolve, reject } = Promise.withResolvers<ReadResult>();
+  thread.onmessage = ({ data }: MessageEvent<ReadResult>) => resolve(data);
   thread.onerror = (event) => {
-    event.preventDefault(); // Else it would end the server.
-    reject(new Error(`Cannot read YAML: the thread for it failed: ${event.message}`));
+    event.preventDefault(); // An unhandled worker error would crash the server.
+    reject(new Error(`The YAML worker failed: ${event.message}`));
   };
   thread.postMessage({ text, options } satisfies YamlRequest);
-  return await within(clock, READ_MS_MAX, promise);
+  return await within(clock, PARSE_TIMEOUT_MS, promise);
 }

@@ -22,8 +22,8 @@ Deno.test("a text that takes too long is given up, and the next one is read", as
   const clock = new VirtualClock();
   const reader = new YamlReader(clock);
   const [slow, next] = [reader.read("ann", long("a: 1")), reader.read("ann", long("b: 2"))];
-  clock.advance(1_000);
-  assert.deepEqual(await slow, { kind: "broken", reason: "it takes longer than 1 s; make it shorter", line: 0 });
+  clock.advance(5_000);
+  assert.deepEqual(await slow, { kind: "broken", reason: "parsing timed out after 5 s", line: 0 });
   assert.equal((await next).kind, "read");
   clock.advance(10_000);
   assert.equal(clock.timers, 0, "the thread has ended");

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fitted, readYaml } from "./yaml_text.ts";
+import { coerceToModel, readYaml } from "./yaml_text.ts";
 
 Deno.test("readYaml() reads what tools write", () => {
   const value = (text: string) => {
@@ -18,13 +18,16 @@ Deno.test("readYaml() reads what tools write", () => {
   assert.deepEqual(value("a: !reset 1\nb: !override [c]\nd: !x {e: f}"), { a: "1", b: ["c"], d: { e: "f" } });
 });
 
-Deno.test("fitted() reads texts as what is wanted in their place", () => {
+Deno.test("coerceToModel() reads texts as what is wanted in their place", () => {
   const model = { on: true, count: 0, name: "", days: [{ on: true }] };
   assert.deepEqual(
-    fitted({ on: "Yes", count: "010", name: "1.10", days: [{ on: "off" }, { on: "maybe" }], other: "no" }, model),
+    coerceToModel(
+      { on: "Yes", count: "010", name: "1.10", days: [{ on: "off" }, { on: "maybe" }], other: "no" },
+      model,
+    ),
     { on: true, count: 10, name: "1.10", days: [{ on: false }, { on: "maybe" }], other: "no" },
   );
-  assert.deepEqual(fitted({ on: null, count: "1.5", name: "yes", days: "x" }, model), {
+  assert.deepEqual(coerceToModel({ on: null, count: "1.5", name: "yes", days: "x" }, model), {
     on: undefined,
     count: "1.5",
     name: "yes",

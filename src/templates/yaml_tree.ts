@@ -10,21 +10,27 @@ import {
   SCALAR_STYLE_PLAIN,
 } from "js-yaml";
 
-/** A value of a YAML text and where it stands: `at` characters from the beginning. */
+/** A YAML node, with its offset `at` in the text. */
 export type YamlNode =
-  /** "" as well for null. `hadEscapes`: it stood between double quotes, where `\"` is a quote. */
-  | { readonly kind: "text"; readonly at: number; readonly text: string; readonly hadEscapes: boolean }
+  /** A scalar; null is "". `hadEscapes`: it was double-quoted, where `\"` is a quote. */
+  | {
+    readonly kind: "text";
+    readonly at: number;
+    readonly text: string;
+    readonly hadEscapes: boolean;
+    readonly isQuoted?: boolean;
+  }
   | { readonly kind: "list"; readonly at: number; readonly entries: readonly YamlNode[] }
   | { readonly kind: "map"; readonly at: number; readonly entries: ReadonlyArray<readonly [YamlNode, YamlNode]> }
-  /** Another value by its name: `*name`. `of` is left out where the alias stands inside that value. */
+  /** An alias, `*name`. `of` is absent if the alias is recursive. */
   | { readonly kind: "alias"; readonly at: number; readonly of?: YamlNode };
 
-/** What the parser tells of a text. */
+/** The event stream of the YAML parser. */
 export type YamlEvents = Parameters<typeof constructFromEvents>[0];
 
 const NULL = /^(?:~|null)?$/i;
 
-/** The value of the first document; undefined where there is none. The parser has bounded the depth. */
+/** Builds the tree of the first document, if any. The parser has already bounded its depth. */
 export function treeOf(events: YamlEvents, source: string): YamlNode | undefined {
   let next = 1;
   const named = new Map<string, YamlNode>();
@@ -35,7 +41,7 @@ export function treeOf(events: YamlEvents, source: string): YamlNode | undefined
     if (isNamed) named.set(source.slice(event.anchorStart, event.anchorEnd), node);
     return node;
   };
-  /** A value that is left out stands where the one before it does. */
+  /** An omitted value gets the offset of its predecessor. */
   const readUnnamed = (before: number): YamlNode => {
     const event = events[next++];
     if (event.type === EVENT_SCALAR) {
@@ -46,6 +52,7 @@ export function treeOf(events: YamlEvents, source: string): YamlNode | undefined
         at: event.valueStart < 0 ? before : event.valueStart,
         text: isNull ? "" : text,
         hadEscapes: event.style === SCALAR_STYLE_DOUBLE_QUOTED,
+        isQuoted: event.style !== SCALAR_STYLE_PLAIN,
       };
     }
     if (event.type === EVENT_SEQUENCE) {

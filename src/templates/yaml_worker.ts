@@ -1,6 +1,6 @@
-/** Reads texts as YAML in a thread of its own, one after the other. */
+/** The worker that parses long YAML texts. */
 /// <reference lib="deno.worker" />
-import { readText } from "./container_text.ts";
+import { readText } from "./read_text.ts";
 import type { YamlRequest } from "./yaml_reader.ts";
 
 self.onmessage = ({ data: { text, options } }: MessageEvent<YamlRequest>) => self.postMessage(readText(text, options));

@@ -12,6 +12,8 @@ export interface FormView<Item> {
   readonly errors: Errors;
   /** The visitor asked for a check alone, and this is what it found. */
   readonly checked?: boolean;
+  /** Findings of the check that do not prevent saving. */
+  readonly warnings?: readonly string[];
   /** Absent while creating. */
   readonly item: Item | undefined;
   readonly principal: Principal;
@@ -61,4 +63,6 @@ export interface OwnPages<Item extends Common> {
   deletion?(item: Item): string | undefined;
   /** Looks at a form before it is saved; "Check" is offered then. `changed` has what differs from the record. */
   check?(principal: Principal, input: Input, changed: Input): Promise<Errors>;
+  /** Returns warnings about a form, shown after a check and after saving. */
+  warnings?(principal: Principal, input: Input): Promise<readonly string[]>;
 }

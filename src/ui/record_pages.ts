@@ -61,11 +61,18 @@ export function recordPages<Item extends Common>(
   const checked = async (c: Context<SignedIn>, sent: Input, changes: Input): Promise<Complaint> => {
     const errors = await own.check?.(c.var.principal, sent, changes) ?? {};
     const message = Object.keys(errors).length === 0 ? undefined : "Nothing is saved yet. Please look at:";
-    return { status: 200, errors, message, checked: true };
+    return { status: 200, errors, message, checked: true, warnings: await own.warnings?.(c.var.principal, sent) };
   };
 
-  const remarks = (written: Replicated, sent: Input) =>
-    [copiesText(written), emptyZoneText(site, wordsOf(sent.zones))].filter(Boolean).join(" ");
+  const remarks = async (c: Context<SignedIn>, written: Replicated, sent: Input) => {
+    const [warning, ...more] = await own.warnings?.(c.var.principal, sent) ?? [];
+    return [
+      copiesText(written),
+      emptyZoneText(site, wordsOf(sent.zones)),
+      warning && `Warning: ${warning}.`,
+      more.length > 0 && `“Check” on the edit page lists ${more.length} more.`,
+    ].filter(Boolean).join(" ");
+  };
 
   if (kind.readFor === "everybody") routes.get("/", (c) => listPage(c, site, collection, own));
   routes.use("*", permit(site, permission));
@@ -82,7 +89,7 @@ export function recordPages<Item extends Common>(
     const outcome = await collection.create(c.var.principal, sent, options);
     if (outcome.kind !== "created") return createPage(c, pages, { values: sent, complaint: complaintAbout(outcome) });
     setFlash(c, `Created ${one} “${collection.nameOf(outcome.id) ?? ""}”.`, {
-      detail: remarks(outcome, sent),
+      detail: await remarks(c, outcome, sent),
     });
     return c.redirect(path, 303);
   });
@@ -118,7 +125,7 @@ export function recordPages<Item extends Common>(
     if (outcome.kind !== "updated") {
       return again({ values: { ...given(item), ...sent }, complaint: complaintAbout(outcome) });
     }
-    setFlash(c, `Saved ${one} “${collection.nameOf(item.id) ?? ""}”.`, { detail: remarks(outcome, sent) });
+    setFlash(c, `Saved ${one} “${collection.nameOf(item.id) ?? ""}”.`, { detail: await remarks(c, outcome, sent) });
     return c.redirect(path, 303);
   });
 

@@ -262,7 +262,7 @@ Deno.test("checking a template finds what cannot be read, and saves nothing", as
   await using bench = await uiBench();
   const root = await bench.visitor("root");
   const broken = await root.submit("/templates/create", { name: "go", job: "a: [1", intent: "check" });
-  assert.match(await broken.text(), /id="job-error"[^>]*>Job line \d: cannot be read as YAML/);
+  assert.match(await broken.text(), /id="job-error"[^>]*>Job line \d: invalid YAML/);
   const good = await root.submit("/templates/create", { name: "go", job: "image: a", intent: "check" });
   assert.match(await good.text(), /No problem found/);
   assert.equal((await bench.resources.templates.list(OPERATOR)).length, 0);
@@ -271,15 +271,15 @@ Deno.test("checking a template finds what cannot be read, and saves nothing", as
 Deno.test("a job's problems stand beside it, with their lines, and nothing is saved", async () => {
   await using bench = await uiBench();
   const root = await bench.visitor("root");
-  const answer = await root.submit("/templates/create", { name: "go", job: "imge: a\r\nports: [80]", volumes: "- a" });
+  const answer = await root.submit("/templates/create", { name: "go", job: "imge: a\r\nports: [web]", volumes: "- a" });
   assert.equal(answer.status, 422);
   const html = await answer.text();
   assert.match(
     html,
     /id="job-error"[^>]*>Job line 1: unknown field &quot;imge&quot;, did you mean &quot;image&quot;\?/,
   );
-  assert.match(html, /id="job-error"[^<]*; line 2: each entry of ports must be HOST:CONTAINER/);
-  assert.match(html, /id="volumes-error"[^>]*>Volumes line 1: must be/);
+  assert.match(html, /id="job-error"[^<]*; line 2: the container port in ports must be/);
+  assert.match(html, /id="volumes-error"[^>]*>Volumes line 1: the document must be/);
   assert.equal((await bench.resources.templates.list(OPERATOR)).length, 0);
 });
 

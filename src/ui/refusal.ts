@@ -10,6 +10,7 @@ export interface Complaint {
   readonly errors: Errors;
   /** The visitor asked for a check alone. */
   readonly checked?: boolean;
+  readonly warnings?: readonly string[];
 }
 
 /** Translates what a service refused. `thing` is the record in words: "user". */

@@ -1,4 +1,4 @@
-import type { JobValues } from "../../src/templates/render_job.ts";
+import type { JobValues } from "../../src/templates/mod.ts";
 
 /** Ana's space `web`. */
 export const JOB_VALUES: JobValues = {

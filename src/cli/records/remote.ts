@@ -78,6 +78,7 @@ export function remoteOf(
         caCerts: ca === undefined ? [] : [ca],
         timeoutMs: isStream || bytes ? undefined : ANSWER_TIMEOUT_MS,
       }));
+    printWarnings(io, response);
     if (response.ok) return { response, server };
     const other = response.headers.get("Knot-Server") ?? "";
     if (response.status === 421 && server === home && isAsSafe(other, home)) {
@@ -150,4 +151,11 @@ function wayOut(field: string): string {
 export function rowsOf(answer: unknown): readonly Fields[] {
   const rows = Array.isArray(answer) ? answer : Object.values(Object(answer)).find(Array.isArray);
   return (rows ?? []) as readonly Fields[];
+}
+
+/** Prints the entries of the `Knot-Warnings` header, a JSON array of strings. */
+function printWarnings(io: Io, response: Response): void {
+  for (const [, warning] of response.headers.get("Knot-Warnings")?.matchAll(/"((?:[^"\\]|\\.)*)"/g) ?? []) {
+    io.stderr(`Warning: ${printable(warning.replace(/\\(.)/g, "$1"))}\n`);
+  }
 }

@@ -18,7 +18,7 @@ Deno.test("templates go out to a file and come back; validate says what is wrong
   assert.deepEqual(await ann.run(["templates", "validate", "-"], yaml), {
     code: 0,
     stdout: "- is valid\n",
-    stderr: "",
+    stderr: "Warning: -: job: .var.tag is not a variable in this zone\n",
   });
   const { code, stderr } = await ann.run(["templates", "validate", "-"], "platform: docker\njob: |\n  image: [x\n");
   assert.equal(code, 1);

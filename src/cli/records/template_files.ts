@@ -49,6 +49,7 @@ function importCommand(io: Io, { path }: Kind): Command {
       const yaml = await readText(io, file, tried);
       const { response, body: answer } = await remoteOf(io)
         .readWhole({ method: "POST", path: `${path}/import`, yaml, tried });
+      printWarnings(io, file, answer.warnings);
       if (json) return printJson(io, answer);
       const done = response.status === 201 ? "Created" : "Updated";
       io.stdout(`${done} template ${printable(String(answer.template_id))} from "${file}"\n`);
@@ -57,31 +58,38 @@ function importCommand(io: Io, { path }: Kind): Command {
 
 function validateCommand(io: Io, kind: Kind): Command {
   return new Command("validate")
-    .description("check job and volumes of a template's file, without saving it: exit code 0, or 1 and what is wrong")
+    .description("validate a template file without saving it; exits with 1 if it has errors")
     .argument("<FILE>", "as knot templates export prints it; - is standard input")
     .option("--json", "print the server's answer as JSON")
     .addHelpText("after", "\nExample:\n  knot templates validate debian.yaml")
     .action(async (file: string, { json }: { json?: true }) => {
       const tried = `Cannot validate "${file}"`;
-      const { platform, job = "", volumes = "" } = fieldsIn(await readText(io, file, tried), {
+      const text = await readText(io, file, tried);
+      // Servers of version 0.2 ignore `file` and validate these three fields.
+      const { platform, job = "", volumes = "" } = fieldsIn(text, {
         kind,
         tried,
         source: "the file",
       });
-      const answer = await remoteOf(io).read<{ valid: boolean; errors: readonly Issue[] }>({
-        method: "POST",
-        path: `${kind.path}/validate`,
-        json: { platform, job, volumes },
-        tried,
-      });
+      const answer = await remoteOf(io).read<{ valid: boolean; errors: readonly Issue[]; warnings?: readonly Issue[] }>(
+        {
+          method: "POST",
+          path: `${kind.path}/validate`,
+          json: { platform, job, volumes, file: text },
+          tried,
+        },
+      );
       if (json) printJson(io, answer);
-      if (!answer.valid) {
-        throw new CommandFailure(
-          answer.errors.map(({ field, line, message }) =>
-            printable(`${file}: ${field}${line > 0 ? `, line ${line}` : ""}: ${message}`)
-          ),
-        );
-      }
+      printWarnings(io, file, answer.warnings);
+      if (!answer.valid) throw new CommandFailure(answer.errors.map((issue) => describe(file, issue)));
       if (!json) io.stdout(`${file} is valid\n`);
     });
+}
+
+function printWarnings(io: Io, file: string, warnings: unknown): void {
+  for (const issue of Array.isArray(warnings) ? warnings : []) io.stderr(`Warning: ${describe(file, issue)}\n`);
+}
+
+function describe(file: string, { field, line, message }: Issue): string {
+  return printable(`${file}: ${field}${line > 0 ? `, line ${line}` : ""}: ${message}`);
 }

@@ -5,11 +5,12 @@ import { line, list, textOfBytes } from "../../base/mod.ts";
 import { readFields, type RecordView } from "../../records/mod.ts";
 import {
   healthTarget,
+  issuesByField,
   JOB_BYTES_MAX,
   jobText,
   PLATFORMS,
-  readAlike,
-  specificationRefusal,
+  shareJobFormat,
+  validateSpecification,
   zoneAllowed,
 } from "../../templates/mod.ts";
 import { type Common, defineKind, type ItemOf, LONG_BODY_BYTES_MAX, type Stored } from "../definition.ts";
@@ -69,8 +70,8 @@ const days = rowsField("Schedule", {
 });
 
 /**
- * Templates: what developers' spaces are made from. Everybody reads the active ones of their groups and this zone, without job, volumes and
- * health check; all and everything with Manage Templates, which changing needs.
+ * Templates define how spaces are created. Users can read the active templates of their groups and this zone,
+ * without private fields. Reading everything and editing require Manage Templates.
  */
 export const template = defineKind({
   records: ["template"],
@@ -147,7 +148,7 @@ export const template = defineKind({
     job: textField("Job", { control: "code", rule: jobText, isPrivate: true }),
     volumes: textField("Volumes", { control: "code", rule: jobText, isPrivate: true }),
   },
-  /** `usage` and `deployed`: spaces made of it, and those that run. 0 here: who knows of spaces counts them. */
+  /** `usage` and `deployed` count all and running spaces. They are 0 here, and the API fills them in. */
   computed: {
     hash: z.string(),
     usage: z.number(),
@@ -181,25 +182,28 @@ export const template = defineKind({
         const isIn = (id: string) => principal.groups.includes(id) && node.get("group", id) !== undefined;
         return active && zoneAllowed(zones, zone) && (groups.length === 0 || groups.some(isIn));
       },
-      /**
-       * Texts that were stored before there was a check stay as they are, until they are changed, or the new platform reads them in another
-       * way.
-       */
+      /** Errors in an unchanged job or volume definition do not block an edit, unless the job format changes. */
       async store({ principal, record, given, sent = Object.keys(given) }): Promise<Stored | Refusal> {
         const stored = readFields(record ?? { fields: {} }, { platform: "manual", job: "", volumes: "" });
-        const { platform = stored.platform, job, volumes } = given;
-        const others = readAlike(platform, stored.platform) ? { job: "", volumes: "" } : stored;
-        const specification = { platform, job: job ?? others.job, volumes: volumes ?? others.volumes };
-        const refused = await specificationRefusal(specification, { yaml, userId: principal.userId });
+        const specification = { ...stored, ...given };
+        const { errors, unavailable } = given.job === undefined && given.volumes === undefined &&
+            shareJobFormat(specification.platform, stored.platform)
+          ? { errors: [], unavailable: undefined }
+          : await validateSpecification(specification, { yaml, userId: principal.userId });
+        if (unavailable !== undefined) return { kind: "unavailable", reason: unavailable };
+        const relevant = errors.filter(({ field }) =>
+          field in given || !shareJobFormat(specification.platform, stored.platform)
+        );
+        if (relevant.length > 0) return { kind: "invalid", fields: issuesByField(relevant) };
         const savesSwitches = sent.some((name) => ACCESS_SWITCHES.includes(name));
         const startsEnforcing = savesSwitches && record?.fields.run_command_enforced !== true;
-        return refused ?? { values: { ...given, ...(startsEnforcing && { run_command_enforced: true }) } };
+        return { values: { ...given, ...(startsEnforcing && { run_command_enforced: true }) } };
       },
     };
   },
 });
 
-/** A check that looks nowhere fails for ever, and may restart each space again and again. */
+/** Rejects a health check without a target, which would always fail and could restart spaces in a loop. */
 function healthRefusal(record: RecordView | undefined, given: Partial<HealthCheck>): Refusal | undefined {
   if (given.health_check_type === undefined && given.health_check_config === undefined) return undefined;
   const stored = readFields(record ?? { fields: {} }, { health_check_type: "none", health_check_config: "" });
@@ -209,7 +213,7 @@ function healthRefusal(record: RecordView | undefined, given: Partial<HealthChec
   return { kind: "invalid", fields: { health_check_config: `${why}, for a check of type ${type}` } };
 }
 
-/** Whoever forgets to choose the days would stop every space of the template. */
+/** Rejects a schedule without days, which would stop every space of the template. */
 function hoursRefusal(record: RecordView | undefined, given: Partial<Hours>): Refusal | undefined {
   if (given.schedule_enabled === undefined && given.schedule === undefined) return undefined;
   const stored = readFields(record ?? { fields: {} }, { schedule_enabled: false });
@@ -218,7 +222,7 @@ function hoursRefusal(record: RecordView | undefined, given: Partial<Hours>): Re
   return { kind: "invalid", fields: { schedule: "needs a day on which spaces may run" } };
 }
 
-/** Why a template that has spaces cannot be deleted: nothing else says how their containers are made. */
+/** Explains why a template that spaces use cannot be deleted. */
 export function whyKept(spaces: number): string {
   const [are, them] = spaces === 1 ? ["One space is", "it"] : [`${spaces} spaces are`, "them"];
   return `${are} made from this template, and could get no new container without it. Delete ${them} or choose another template ` +
@@ -238,15 +242,12 @@ interface HealthCheck {
   readonly health_check_config: string;
 }
 
-/** Whether a text is longer than today's bound: it was stored before there was one, and stays until somebody changes it. */
+/** Tells whether a text exceeds the size limit, which is possible if it was stored before the limit existed. */
 export function isOldLongText(text: string): boolean {
   return text.length > JOB_BYTES_MAX / 3 && new TextEncoder().encode(text).length > JOB_BYTES_MAX;
 }
 
-/**
- * Tells whether a space was made of what the template is now. A function of the contents, not a stored field: merged edits of two servers
- * have the hash of what came out. 16 hex digits.
- */
+/** Hashes the fields that upstream hashes, to 16 hex digits. Computed, so that it is correct after a merge. */
 function templateHash(
   fields: Omit<Template, keyof Common | "hash" | "usage" | "deployed" | "is_managed" | "run_command_enforced">,
 ): string {

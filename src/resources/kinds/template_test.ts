@@ -294,7 +294,7 @@ Deno.test("import() answers what cannot be imported", async () => {
 Deno.test("validate() points to the line that is no YAML, and lets placeholders stand", async () => {
   await using all = await bench();
   const { templateFiles } = all;
-  const validate = (input: unknown) => templateFiles.validate(OPERATOR, input);
+  const validate = async (input: unknown) => (await templateFiles.validate(OPERATOR, input)).errors;
   assert.deepEqual(await validate({ platform: "docker", job: "image: ${{ .var.image }}\nports: ['80:80']\n" }), []);
   const [issue] = await validate({ platform: "docker", job: "image: a\nports: [1, 2\n" });
   assert.equal(issue.field, "job");
@@ -334,9 +334,9 @@ Deno.test("list() takes long templates apart in turns, between which others are 
 Deno.test("create(), update() and import() refuse what validate() finds, on every platform of containers", async () => {
   await using all = await bench();
   const { templates, create, templateFiles } = all;
-  const job = "imge: a\nports: [80]\n", volumes = "volumes: [a]\n";
+  const job = "imge: a\nports: [web]\n", volumes = "volumes: [a]\n";
   for (const platform of ["docker", "podman", "apple", "container"]) {
-    const issues = await templateFiles.validate(OPERATOR, { platform, job, volumes });
+    const { errors: issues } = await templateFiles.validate(OPERATOR, { platform, job, volumes });
     assert.deepEqual(issues.map(({ field, line }) => [field, line]), [["job", 1], ["job", 1], ["job", 2], [
       "volumes",
       1,
@@ -345,9 +345,9 @@ Deno.test("create(), update() and import() refuse what validate() finds, on ever
     assert.ok(refused.kind === "invalid");
     assert.match(
       refused.fields.job,
-      /^line 1: unknown field "imge", did you mean "image"\?; .*; line 2: each entry of ports/,
+      /line 1: unknown field "imge", did you mean "image"\?; .*line 2: the container port/,
     );
-    assert.match(refused.fields.volumes, /^line 1: volumes must be names/);
+    assert.match(refused.fields.volumes, /^line 1: volumes must be a mapping/);
     const id = await create({ name: platform, platform });
     assert.deepEqual(await templates.update(OPERATOR, id, { job, volumes }), refused);
     const file = JSON.stringify({ name: "a", platform, job, volumes });
@@ -382,7 +382,7 @@ Deno.test("a stored job that would not pass stays until it is changed, or is for
   );
   assert.deepEqual(await update({ platform: "docker", volumes: "" }), ["job"]);
   assert.equal(await update({ platform: "docker", job: "image: a", volumes: "" }), "updated");
-  assert.equal((await templateFiles.validate(OPERATOR, stored)).length, 3);
+  assert.equal((await templateFiles.validate(OPERATOR, stored)).errors.length, 3);
 });
 
 Deno.test("a long job that could not be checked is not saved", async () => {

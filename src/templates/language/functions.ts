@@ -1,38 +1,39 @@
+import { escapeHtml, escapeJs, escapeQuery } from "./escapers.ts";
 import { printf } from "./printf.ts";
-import { TemplateMistake } from "./tokens.ts";
-import { isTrue, Missing, Names, sizeOf, Text, textOf, type Value } from "./value.ts";
+import { TemplateError } from "./tokens.ts";
+import { isTrue, Missing, numberOf, sizeOf, Text, textOf, type Value, ValueMap } from "./value.ts";
 
-/** What a template can call. */
+/** A function that templates can call. */
 export interface TemplateFunction {
   /** An example, for messages. */
   readonly usage: string;
-  readonly inputsMin: number;
-  readonly inputsMax?: number;
-  /** The first input that is true, or false, is the last one that is looked at. */
+  readonly argsMin: number;
+  readonly argsMax?: number;
+  /** Short-circuits at the first argument with this truth value. */
   readonly stopsAt?: boolean;
-  /** A missing value is no mistake here. Elsewhere it makes the outcome missing as well. */
+  /** Accepts undefined arguments. Other functions return undefined for them. */
   readonly takesMissing?: boolean;
-  /** It passes over all values of a group. */
-  readonly readsGroups?: boolean;
-  /** `at`: where a mistake is. @throws {TemplateMistake} */
-  call(inputs: readonly Value[], at: number): Value;
+  /** Traverses the entries of map arguments, which affects its cost. */
+  readonly readsMaps?: boolean;
+  /** @param at offset of the call, for errors @throws {TemplateError} */
+  call(args: readonly Value[], at: number): Value;
 }
 
-/** Those of Go's `text/template` that make sense in a job, and the original's. */
+/** The built-in functions of Go's text/template except `call`, and those that upstream adds. */
 export const FUNCTIONS: ReadonlyMap<string, TemplateFunction> = new Map(Object.entries<TemplateFunction>({
-  and: { usage: "and .custom.a .custom.b", inputsMin: 1, stopsAt: false, takesMissing: true, call: last },
-  or: { usage: 'or .custom.branch "main"', inputsMin: 1, stopsAt: true, takesMissing: true, call: last },
-  not: { usage: "not .custom.a", inputsMin: 1, inputsMax: 1, takesMissing: true, call: ([value]) => !isTrue(value) },
+  and: { usage: "and .custom.a .custom.b", argsMin: 1, stopsAt: false, takesMissing: true, call: last },
+  or: { usage: 'or .custom.branch "main"', argsMin: 1, stopsAt: true, takesMissing: true, call: last },
+  not: { usage: "not .custom.a", argsMin: 1, argsMax: 1, takesMissing: true, call: ([value]) => !isTrue(value) },
   eq: {
     usage: 'eq .custom.size "big"',
-    inputsMin: 2,
+    argsMin: 2,
     takesMissing: true,
     call: ([value, ...others], at) => others.some((other) => isEqual(value, other, at)),
   },
   ne: {
     usage: 'ne .custom.size "big"',
-    inputsMin: 2,
-    inputsMax: 2,
+    argsMin: 2,
+    argsMax: 2,
     takesMissing: true,
     call: ([a, b], at) => !isEqual(a, b, at),
   },
@@ -42,112 +43,137 @@ export const FUNCTIONS: ReadonlyMap<string, TemplateFunction> = new Map(Object.e
   ge: { usage: "ge .custom.cpus 4", ...comparison((order) => order >= 0) },
   len: {
     usage: "len .space.name",
-    inputsMin: 1,
-    inputsMax: 1,
-    call: ([value], at) => value instanceof Names ? value.values.size : [...textOf(value, at).plain].length,
+    argsMin: 1,
+    argsMax: 1,
+    call: ([value], at) => value instanceof ValueMap ? value.values.size : [...textOf(value, at).plain].length,
   },
-  index: { usage: 'index .custom "branch"', inputsMin: 2, call: index },
-  slice: { usage: "slice .space.name 0 8", inputsMin: 2, inputsMax: 3, call: slice },
-  print: { usage: "print .user.username .space.name", inputsMin: 0, call: print },
+  index: { usage: 'index .custom "branch"', argsMin: 1, call: index },
+  slice: { usage: "slice .space.name 0 8", argsMin: 1, argsMax: 3, call: slice },
+  print: { usage: "print .user.username .space.name", argsMin: 0, call: print },
   println: {
     usage: "println .space.name",
-    inputsMin: 0,
-    call: (inputs, at) => joined([...inputs.flatMap((value, i) => i === 0 ? [value] : [SPACE, value]), BREAK], at),
+    argsMin: 0,
+    call: (args, at) => joined([...args.flatMap((value, i) => i === 0 ? [value] : [SPACE, value]), BREAK], at),
   },
-  printf: { usage: 'printf "%s-%03d" .space.name 7', inputsMin: 1, call: printf },
-  map: { usage: 'map "name" "value"', inputsMin: 0, readsGroups: true, call: map },
-  quote: { usage: "quote .custom.title", inputsMin: 1, inputsMax: 1, call: ([value], at) => quote(value, at) },
+  printf: { usage: 'printf "%s-%03d" .space.name 7', argsMin: 1, call: printf },
+  html: escaper("html", escapeHtml),
+  js: escaper("js", escapeJs),
+  urlquery: escaper("urlquery", escapeQuery),
+  map: { usage: 'map "name" "value"', argsMin: 0, readsMaps: true, call: map },
+  quote: { usage: "quote .custom.title", argsMin: 1, argsMax: 1, call: ([value], at) => quote(value, at) },
   toUpper: {
     usage: "toUpper .space.name",
-    inputsMin: 1,
-    inputsMax: 1,
-    call: ([value], at) => textOf(value, at).changed((text) => text.toUpperCase()),
+    argsMin: 1,
+    argsMax: 1,
+    call: ([value], at) => textOf(value, at).map((text) => text.toUpperCase()),
   },
   toLower: {
     usage: "toLower .space.name",
-    inputsMin: 1,
-    inputsMax: 1,
-    call: ([value], at) => textOf(value, at).changed((text) => text.toLowerCase()),
+    argsMin: 1,
+    argsMax: 1,
+    call: ([value], at) => textOf(value, at).map((text) => text.toLowerCase()),
   },
   json: {
     usage: "json .custom.title",
-    inputsMin: 1,
-    inputsMax: 1,
-    readsGroups: true,
+    argsMin: 1,
+    argsMax: 1,
+    readsMaps: true,
     call: ([value], at) => json(value, at),
   },
 }));
 
-/** Calls a function with inputs that have been evaluated. @throws {TemplateMistake} */
-export function call(called: TemplateFunction, inputs: readonly Value[], at: number): Value {
-  const missing = called.takesMissing ? undefined : inputs.find((value) => value instanceof Missing);
-  return missing ?? called.call(inputs, at);
+/** Calls a function with evaluated arguments. @throws {TemplateError} */
+export function call(called: TemplateFunction, args: readonly Value[], at: number): Value {
+  const missing = called.takesMissing ? undefined : args.find((value) => value instanceof Missing);
+  return missing ?? called.call(args, at);
 }
 
-/** How much work a call is. */
-export function costOf({ readsGroups }: TemplateFunction, inputs: readonly Value[]): number {
-  return inputs.reduce<number>((sum, value) => sum + (value instanceof Names && !readsGroups ? 1 : sizeOf(value)), 0);
+/** Estimates the cost of a call. */
+export function costOf({ readsMaps }: TemplateFunction, args: readonly Value[]): number {
+  return args.reduce<number>((sum, value) => sum + (value instanceof ValueMap && !readsMaps ? 1 : sizeOf(value)), 0);
 }
 
+const KEYS_LISTED_MAX = 20;
 const SPACE = new Text([" "]);
 const BREAK = new Text(["\n"]);
 
-function last(inputs: readonly Value[]): Value {
-  return inputs[inputs.length - 1];
+function last(args: readonly Value[]): Value {
+  return args[args.length - 1];
 }
 
-/** Custom fields are texts, also where they hold a number: so values are equal that read alike. */
+/** Compares the printed forms, because custom fields are strings even if they hold a number. */
 function isEqual(a: Value, b: Value, at: number): boolean {
   return textOf(a, at).plain === textOf(b, at).plain;
 }
 
+function escaper(name: string, escape: (text: string) => string): TemplateFunction {
+  return {
+    usage: `${name} .user.email`,
+    argsMin: 0,
+    call(args, at) {
+      const text = print(args, at);
+      return text.derive(escape(text.plain));
+    },
+  };
+}
+
 function comparison(holds: (order: number) => boolean) {
   return {
-    inputsMin: 2,
-    inputsMax: 2,
+    argsMin: 2,
+    argsMax: 2,
     takesMissing: true,
     call: ([a, b]: readonly Value[], at: number) => holds(order(a, b, at)),
   };
 }
 
-/** Below 0 where `a` comes first. As numbers if one of them is a number of the template. */
+/** Returns a negative number if `a` sorts first. Compares numerically if either value is a number. */
 function order(a: Value, b: Value, at: number): number {
   const [one, other] = [textOf(a, at).plain, textOf(b, at).plain];
   if (typeof a !== "number" && typeof b !== "number") return one < other ? -1 : one > other ? 1 : 0;
-  const difference = Number(one) - Number(other);
-  if (Number.isNaN(difference)) throw new TemplateMistake("one of the values to compare is no number", at);
-  return difference;
+  return numberOf(a, at) - numberOf(b, at);
 }
 
 function index([value, ...names]: readonly Value[], at: number): Value {
   let found = value;
   for (const name of names) {
-    if (found instanceof Names) {
-      const key = textOf(name, at).plain;
-      found = found.get(key, { path: `index … ${JSON.stringify(key.slice(0, 40))}`, at });
+    if (found instanceof ValueMap) {
+      found = lookUp(found, textOf(name, at), at);
     } else if (found instanceof Text && typeof name === "number") {
-      found = [...found.plain][name]?.codePointAt(0) ?? new Missing(`index … ${name}`, at);
-    } else {
-      throw new TemplateMistake('index takes a group and a name, such as (index .custom "branch")', at);
+      found = [...found.plain][name]?.codePointAt(0) ??
+        (found.isSample ? found : new Missing(`index ${name} is out of range`, at));
+    } else if (!(found instanceof Missing)) {
+      throw new TemplateError('index takes a map and a key, such as (index .custom "branch")', at);
     }
   }
   return found;
 }
 
-/** By characters. What is beyond the end is left out: names may be short. */
-function slice([value, from, to]: readonly Value[], at: number): Value {
-  if (!(value instanceof Text) || typeof from !== "number" || (to !== undefined && typeof to !== "number")) {
-    throw new TemplateMistake("slice takes a text and where to begin and end, such as (slice .space.name 0 8)", at);
-  }
-  if (from < 0 || (to !== undefined && to < from)) throw new TemplateMistake("slice would end before it begins", at);
-  return value.replaced([...value.plain].slice(from, to).join(""));
+function lookUp(map: ValueMap, key: Text, at: number): Value {
+  const found = map.find(key.plain) ?? (key.isSample ? map.values.values().next().value : undefined);
+  if (found !== undefined) return found;
+  const keys = map.values.keys().take(KEYS_LISTED_MAX).map((name) => JSON.stringify(name)).toArray().join(", ");
+  return new Missing(
+    `${key.data[0]?.name ?? `the key ${JSON.stringify(key.plain.slice(0, 40))}`} must be one of ${keys}`,
+    at,
+  );
 }
 
-/** With a space between two values that are no texts, as in Go. */
-function print(inputs: readonly Value[], at: number): Text {
+/** Slices by characters. An end beyond the string is clamped, because names can be short. */
+function slice([value, from = 0, to]: readonly Value[], at: number): Value {
+  if (!(value instanceof Text) || typeof from !== "number" || (to !== undefined && typeof to !== "number")) {
+    throw new TemplateError("slice takes a string, a start and an end, such as (slice .space.name 0 8)", at);
+  }
+  if (from < 0 || (to !== undefined && to < from)) {
+    throw new TemplateError("the start of slice must be between 0 and its end", at);
+  }
+  return value.derive([...value.plain].slice(from, to).join(""));
+}
+
+/** Concatenates values, with a space between two that are not strings, as in Go. */
+function print(args: readonly Value[], at: number): Text {
   const isText = (value: Value | undefined) => value instanceof Text;
   return joined(
-    inputs.flatMap((value, i) => i === 0 || isText(value) || isText(inputs[i - 1]) ? [value] : [SPACE, value]),
+    args.flatMap((value, i) => i === 0 || isText(value) || isText(args[i - 1]) ? [value] : [SPACE, value]),
     at,
   );
 }
@@ -156,29 +182,30 @@ function joined(values: readonly Value[], at: number): Text {
   return new Text(values.flatMap((value) => textOf(value, at).parts));
 }
 
-function map(inputs: readonly Value[], at: number): Value {
-  const values = new Map<string, Value>();
-  for (let i = 0; i < inputs.length; i += 2) {
-    const [name, value] = [inputs[i], inputs[i + 1]];
-    if (!(name instanceof Text) || value === undefined) throw new TemplateMistake("map takes names with values", at);
+function map(args: readonly Value[], at: number): Value {
+  const values = new Map<string, Value>(), keys = new Map<string, Text>();
+  for (let i = 0; i < args.length; i += 2) {
+    const [name, value] = [args[i], args[i + 1]];
+    if (!(name instanceof Text) || value === undefined) {
+      throw new TemplateError("map takes pairs of a string key and a value", at);
+    }
     values.set(name.plain, value);
+    keys.set(name.plain, name);
   }
-  return new Names(values);
+  return new ValueMap(values, { keys });
 }
 
 function quote(value: Value, at: number): Text {
-  const quoted = textOf(value, at).quoted();
-  if (quoted === undefined) throw new TemplateMistake("it is quoted too many times", at);
-  return quoted;
+  return textOf(value, at).quoted(at);
 }
 
-/** Names are typed, too: those of `.custom` and `.var`, and what `map` was given. */
+/** Encodes a value as JSON. Keys count as data, because users choose those of `.custom`. */
 function json(value: Value, at: number): Text {
   if (value instanceof Text) return new Text(['"', ...quote(value, at).parts, '"']);
-  if (!(value instanceof Names)) return textOf(value, at);
-  const parts = [...value.values].sort(([a], [b]) => a < b ? -1 : 1).flatMap(([name, entry], i) => [
+  if (!(value instanceof ValueMap)) return textOf(value, at);
+  const parts = value.sorted.flatMap(([name, entry], i) => [
     i === 0 ? '"' : ',"',
-    { text: name, name: "a name", escapes: 1 },
+    { text: name, name: "a key", escapes: 1 },
     '":',
     ...json(entry, at).parts,
   ]);

@@ -1,94 +1,85 @@
 import { call, costOf } from "./functions.ts";
 import { parseTemplate } from "./parse.ts";
-import type { Block, Expression, Step } from "./syntax.ts";
-import { TemplateMistake } from "./tokens.ts";
-import { isTrue, Missing, Names, Text, textOf, type Typed, type Value } from "./value.ts";
+import type { Block, Expression, Invocation, Jump, Program, Step, Variable } from "./syntax.ts";
+import { TemplateError } from "./tokens.ts";
+import { type DataPart, escaped, isTrue, Missing, textOf, type Value, ValueMap } from "./value.ts";
 
-/** Of the text that comes out. */
+/** Limit of the output, and separately of all values in it. */
 export const RENDERED_CHARACTERS_MAX = 256 * 1024;
-/** Characters that are passed over, and {@link EXPRESSION_WORK} for each expression: some 20 ms at worst. */
+/** Characters processed, plus {@link EXPRESSION_WORK} per expression: about 20 ms at worst. */
 const WORK_MAX = 2_000_000;
 const EXPRESSION_WORK = 20;
-/** Each is looked for among the others. */
+/** Variables are looked up linearly. */
 const VARIABLES_MAX = 100;
-/** More are not told at once. */
-const MISTAKES_MAX = 20;
+/** Bounds recursive templates. */
+const CALL_DEPTH_MAX = 20;
+const ERRORS_MAX = 20;
 
-/** A mistake in a template, and its line, from 1. */
-export interface Mistake {
+/** A message about a line of a template. Lines start at 1; 0 means none in particular. */
+export interface LineMessage {
   readonly message: string;
   readonly line: number;
 }
 
-/** What came out, or why nothing did. */
+/** The output of a template, or its errors. */
 export type Rendered =
   | {
     readonly kind: "rendered";
     readonly text: string;
-    /** The line of the template that a character of `text` comes from. */
+    /** The cost of rendering, roughly in characters processed. */
+    readonly work: number;
+    /** Maps an offset in `text` to the line of the template that produced it. */
     lineAt(at: number): number;
   }
-  | { readonly kind: "broken"; readonly mistakes: readonly Mistake[] };
+  | { readonly kind: "broken"; readonly errors: readonly LineMessage[] };
 
-/** What a template may use. */
+/** The inputs of a template. */
 export interface RenderOptions {
-  /** What `.` and `$` are at the beginning. */
-  readonly values: Names;
-  /** What stands in the text for a part that somebody typed. */
-  typed(part: Typed): string;
+  /** The initial value of `.` and `$`. */
+  readonly values: ValueMap;
+  /** Returns the output for a piece of untrusted data. */
+  writeData(part: DataPart): string;
 }
 
-/** Renders a template of the language of Go's `text/template`, in bounded time. */
+/** Renders a template in the language of Go's text/template, in bounded time. */
 export function renderTemplate(template: string, options: RenderOptions): Rendered {
   const lineOf = (at: number) => template.slice(0, at).split("\n").length;
   const renderer = new Renderer(template, options);
   try {
-    renderer.run(parseTemplate(template), options.values);
+    renderer.render();
   } catch (error) {
-    if (!(error instanceof TemplateMistake)) throw error;
-    renderer.mistakes.push(error);
+    if (!(error instanceof TemplateError)) throw error;
+    renderer.errors.push(error);
   }
-  if (renderer.mistakes.length > 0) {
-    const mistakes = renderer.mistakes.map(({ message, at }) => ({ message, line: lineOf(at) }));
-    return { kind: "broken", mistakes };
+  if (renderer.errors.length > 0) {
+    const errors = renderer.errors.map(({ message, at }) => ({ message, line: lineOf(at) }));
+    return { kind: "broken", errors };
   }
-  return { kind: "rendered", text: renderer.text, lineAt: (at) => lineOf(renderer.sourceAt(at)) };
-}
-
-/** The first mistake that can be seen without any values. */
-export function syntaxMistake(template: string): Mistake | undefined {
-  try {
-    parseTemplate(template);
-  } catch (error) {
-    if (!(error instanceof TemplateMistake)) throw error;
-    return { message: error.message, line: template.slice(0, error.at).split("\n").length };
-  }
-}
-
-/** What a template writes out that `values` do not have, as far as it gets with them. What functions say of the values themselves is not told. */
-export function missingNames(template: string, values: Names): readonly Mistake[] {
-  const renderer = new Renderer(template, { values, typed: () => "" });
-  try {
-    renderer.run(parseTemplate(template), values);
-  } catch (error) {
-    if (!(error instanceof TemplateMistake)) throw error;
-  }
-  return renderer.mistakes.map(({ message, at }) => ({ message, line: template.slice(0, at).split("\n").length }));
+  return { kind: "rendered", text: renderer.text, work: renderer.work, lineAt: (at) => lineOf(renderer.sourceAt(at)) };
 }
 
 class Renderer {
-  readonly mistakes: TemplateMistake[] = [];
+  readonly errors: TemplateError[] = [];
   text = "";
-  /** Where each part of the text begins, here and in the template. */
+  /** The start of each piece of output, in the output and in the template. */
   readonly #origins: Array<{ readonly at: number; readonly source: number; readonly isVerbatim: boolean }> = [];
-  readonly #variables: Array<{ readonly name: string; value: Value }>;
-  #work = 0;
+  #variables: Array<{ readonly name: string; value: Value }>;
+  #definitions: Program["definitions"] = new Map();
+  #callDepth = 0;
+  #dataLength = 0;
+  work = 0;
 
   constructor(private readonly template: string, private readonly options: RenderOptions) {
     this.#variables = [{ name: "", value: options.values }];
   }
 
-  run(steps: readonly Step[], dot: Value): void {
+  render(): void {
+    const { steps, definitions } = parseTemplate(this.template);
+    this.#definitions = definitions;
+    this.#run(steps, this.options.values);
+  }
+
+  #run(steps: readonly Step[], dot: Value): Jump | undefined {
     for (const step of steps) {
       switch (step.kind) {
         case "text":
@@ -98,15 +89,37 @@ class Renderer {
           this.#writeValue(this.#evaluate(step.value, dot), step.at);
           break;
         case "assign":
-          this.#assign(step.name, { ...step, value: this.#evaluate(step.value, dot) });
+          this.#assign(step.variable, this.#evaluate(step.value, dot), step.at);
           break;
-        default:
-          this.#runBlock(step, dot);
+        case "template":
+          this.#invoke(step, dot);
+          break;
+        case "jump":
+          return step.to;
+        default: {
+          const jump = this.#runBlock(step, dot);
+          if (jump !== undefined) return jump;
+        }
       }
     }
   }
 
-  /** Where in the template a character of the text comes from. */
+  /** Runs a named template, which sees none of the caller's variables. */
+  #invoke({ name, value, at }: Invocation, dot: Value): void {
+    const steps = this.#definitions.get(name);
+    if (steps === undefined) throw new TemplateError(`template "${name}" is undefined`, at);
+    if (++this.#callDepth > CALL_DEPTH_MAX) {
+      throw new TemplateError(`more than ${CALL_DEPTH_MAX} nested template calls`, at);
+    }
+    this.#spend(EXPRESSION_WORK, at);
+    const argument = this.#evaluate(value, dot), outer = this.#variables;
+    this.#variables = [{ name: "", value: argument }];
+    this.#run(steps, argument);
+    this.#variables = outer;
+    this.#callDepth--;
+  }
+
+  /** Maps an offset in the output to an offset in the template. */
   sourceAt(at: number): number {
     const origin = this.#origins.findLast((candidate) => candidate.at <= at);
     return origin === undefined ? 0 : origin.source + (origin.isVerbatim ? at - origin.at : 0);
@@ -115,76 +128,72 @@ class Renderer {
   #write(text: string, { source, isVerbatim }: { source: number; isVerbatim: boolean }): void {
     this.#spend(text.length + EXPRESSION_WORK, source);
     if (this.text.length + text.length > RENDERED_CHARACTERS_MAX) {
-      throw new TemplateMistake(`what comes out is longer than ${RENDERED_CHARACTERS_MAX / 1024} KiB`, source);
+      throw new TemplateError(`the rendered text exceeds ${RENDERED_CHARACTERS_MAX / 1024} KiB`, source);
     }
     this.#origins.push({ at: this.text.length, source, isVerbatim });
     this.text += text;
   }
 
   #writeValue(value: Value, at: number): void {
-    if (value instanceof Missing) return this.#complain(value);
+    if (value instanceof Missing) return this.#reportMissing(value);
     for (const part of textOf(value, at).parts) {
-      this.#write(typeof part === "string" ? part : this.options.typed(part), { source: at, isVerbatim: false });
+      this.#dataLength += typeof part === "string" ? 0 : escaped(part.text, part.escapes).length;
+      if (this.#dataLength > RENDERED_CHARACTERS_MAX) {
+        throw new TemplateError(`the values exceed ${RENDERED_CHARACTERS_MAX / 1024} KiB in total`, at);
+      }
+      this.#write(typeof part === "string" ? part : this.options.writeData(part), { source: at, isVerbatim: false });
     }
   }
 
-  #complain({ path, at, meant }: Missing): void {
-    if (this.mistakes.length >= MISTAKES_MAX || this.#isCommentedOut(at)) return;
-    const advice = meant !== undefined
-      ? `, did you mean "${meant}"?`
-      : path.startsWith(".var.")
-      ? ": add a variable of this name, for this zone or for all"
-      : "";
-    this.mistakes.push(new TemplateMistake(`there is no value ${path}${advice}`, at));
+  #reportMissing({ message, at }: Missing): undefined {
+    if (this.errors.length < ERRORS_MAX && !this.#isCommentedOut(at)) this.errors.push(new TemplateError(message, at));
   }
 
-  /** Whether the line begins with `#`: to YAML it is a comment. */
+  /** Tells whether the offset is on a YAML comment line. */
   #isCommentedOut(at: number): boolean {
     const before = this.template.slice(this.template.lastIndexOf("\n", at) + 1, at);
     this.#spend(before.length, at);
     return before.trimStart().startsWith("#");
   }
 
-  #assign(name: string, { value, isNew, at }: { value: Value; isNew: boolean; at: number }): void {
+  #assign({ name, isNew }: Variable, value: Value, at: number): void {
+    this.#spend(EXPRESSION_WORK, at);
     if (isNew) {
-      if (this.#variables.length > VARIABLES_MAX) throw new TemplateMistake(`more than ${VARIABLES_MAX} variables`, at);
+      if (this.#variables.length > VARIABLES_MAX) throw new TemplateError(`more than ${VARIABLES_MAX} variables`, at);
       this.#variables.push({ name, value });
       return;
     }
     const variable = this.#variables.findLast((known) => known.name === name && name !== "");
-    if (variable === undefined) throw new TemplateMistake(`there is no variable $${name}; ":=" makes one`, at);
+    if (variable === undefined) throw new TemplateError(`variable $${name} is undefined: declare it with ":="`, at);
     variable.value = value;
   }
 
-  /** Its variables end with it. */
-  #runBlock(block: Block, dot: Value): void {
-    const outside = this.#variables.length;
-    const { kind, variables: [name], body, otherwise } = block;
-    const value = this.#evaluate(block.value, dot);
-    if (kind === "range") {
-      this.#runRange(block, { value, dot });
-    } else {
-      if (name !== undefined) this.#variables.push({ name, value });
-      if (isTrue(value)) this.run(body, kind === "with" ? value : dot);
-      else this.run(otherwise, dot);
-    }
-    this.#variables.length = outside;
+  #runBlock(block: Block, dot: Value): Jump | undefined {
+    const { kind, variables, body, otherwise, at } = block;
+    this.#spend(EXPRESSION_WORK, at);
+    const outerCount = this.#variables.length, value = this.#evaluate(block.value, dot);
+    for (const variable of variables) this.#assign(variable, value, at);
+    let jump: Jump | undefined;
+    if (kind === "range") jump = this.#runRange(block, { value, dot });
+    else jump = isTrue(value) ? this.#run(body, kind === "with" ? value : dot) : this.#run(otherwise, dot);
+    this.#variables.length = outerCount;
+    return jump;
   }
 
-  #runRange({ variables, body, otherwise, at, value: source }: Block, { value, dot }: Scope): void {
-    if (value instanceof Missing) return this.#complain(value);
-    const of = source.kind === "field" ? source.path : "a map";
-    const outside = this.#variables.length;
-    let rounds = 0;
-    for (const [name, entry] of entriesOf(value, { of, at })) {
+  #runRange({ variables, body, otherwise, at }: Block, { value, dot }: Scope): Jump | undefined {
+    if (value instanceof Missing) return this.#reportMissing(value);
+    const outerCount = this.#variables.length;
+    let isEmpty = true;
+    for (const [key, entry] of entriesOf(value, at)) {
       this.#spend(EXPRESSION_WORK, at);
-      rounds++;
-      const values = variables.length === 2 ? [name, entry] : [entry];
-      variables.forEach((variable, i) => this.#variables.push({ name: variable, value: values[i] }));
-      this.run(body, entry);
-      this.#variables.length = outside;
+      isEmpty = false;
+      const values = variables.length === 2 ? [key, entry] : [entry];
+      variables.forEach(({ name }, index) => this.#assign({ name, isNew: false }, values[index], at));
+      const jump = this.#run(body, entry);
+      this.#variables.length = outerCount;
+      if (jump === "break") break;
     }
-    if (rounds === 0) this.run(otherwise, dot);
+    return isEmpty ? this.#run(otherwise, dot) : undefined;
   }
 
   #evaluate(expression: Expression, dot: Value): Value {
@@ -196,15 +205,15 @@ class Renderer {
       case "variable": {
         const { name, at } = expression;
         const variable = this.#variables.findLast((known) => known.name === name);
-        if (variable === undefined) throw new TemplateMistake(`there is no variable $${name}`, at);
+        if (variable === undefined) throw new TemplateError(`variable $${name} is undefined`, at);
         return variable.value;
       }
       case "field":
         return this.#field(expression, dot);
       case "call": {
-        const { called, inputs, at } = expression;
+        const { called, args, at } = expression;
         const values: Value[] = [];
-        for (const input of inputs) {
+        for (const input of args) {
           values.push(this.#evaluate(input, dot));
           if (isTrue(values[values.length - 1]) === called.stopsAt) break;
         }
@@ -217,14 +226,14 @@ class Renderer {
   #field({ of, name, path, at }: Extract<Expression, { kind: "field" }>, dot: Value): Value {
     const group = this.#evaluate(of, dot);
     if (group instanceof Missing) return group;
-    const value = group instanceof Names ? group.get(name, { path, at }) : new Missing(path, at);
+    const value = group instanceof ValueMap ? group.get(name, { path, at }) : Missing.named(path, at);
     const isOutside = value instanceof Missing && of.kind === "dot" && this.options.values.values.has(name);
-    return isOutside ? new Missing(path, at, `$${path}`) : value; // In `with` and `range` the dot is another one.
+    return isOutside ? Missing.named(path, at, `$${path}`) : value; // `with` and `range` rebind the dot.
   }
 
   #spend(work: number, at: number): void {
-    this.#work += work;
-    if (this.#work > WORK_MAX) throw new TemplateMistake("it takes too long from here on; make it shorter", at);
+    this.work += work;
+    if (this.work > WORK_MAX) throw new TemplateError("rendering takes too long: simplify the template", at);
   }
 }
 
@@ -233,14 +242,13 @@ interface Scope {
   readonly dot: Value;
 }
 
-/** What `range` passes over: a group in the order of its names, or the numbers below one. */
-function* entriesOf(value: Value, { of, at }: { of: string; at: number }): Generator<[Value, Value]> {
-  if (value instanceof Names) {
-    const sorted = [...value.values].sort(([a], [b]) => a < b ? -1 : 1);
-    for (const [name, entry] of sorted) yield [new Text([{ text: name, name: `a name of ${of}`, escapes: 0 }]), entry];
+/** Yields the entries of a map in key order, or the integers below a number. */
+function* entriesOf(value: Value, at: number): Generator<[Value, Value]> {
+  if (value instanceof ValueMap) {
+    for (const [key, entry] of value.sorted) yield [value.keyText(key), entry];
   } else if (typeof value === "number") {
     for (let i = 0; i < value; i++) yield [i, i];
   } else {
-    throw new TemplateMistake("range needs a group of values, such as .custom, or a number", at);
+    throw new TemplateError("range needs a map such as .custom, or a number", at);
   }
 }

@@ -1,14 +1,20 @@
 import type { TemplateFunction } from "./functions.ts";
 import type { Value } from "./value.ts";
 
-/** What gives a value. Pipelines are calls: `a | b c` is `b c a`. */
+/** A parsed template. All `at` fields are offsets in its source. */
+export interface Program {
+  readonly steps: readonly Step[];
+  /** The templates that `define` and `block` declare, by name. */
+  readonly definitions: ReadonlyMap<string, readonly Step[]>;
+}
+
+/** An expression. Pipelines are calls: `a | b c` is `b c a`. */
 export type Expression =
   | { readonly kind: "value"; readonly value: Value }
-  /** `.` */
   | { readonly kind: "dot" }
   /** `$` has the name "". */
   | { readonly kind: "variable"; readonly name: string; readonly at: number }
-  /** `path` is how the template writes it: `.user.name`. */
+  /** `path` is the source text, such as `.user.name`. */
   | {
     readonly kind: "field";
     readonly of: Expression;
@@ -19,22 +25,32 @@ export type Expression =
   | {
     readonly kind: "call";
     readonly called: TemplateFunction;
-    readonly inputs: readonly Expression[];
+    readonly args: readonly Expression[];
     readonly at: number;
   };
 
-/** Part of a template. */
+/** A statement of a template. */
 export type Step =
   | { readonly kind: "text"; readonly text: string; readonly at: number }
   | { readonly kind: "write"; readonly value: Expression; readonly at: number }
-  | Assignment
+  | { readonly kind: "assign"; readonly variable: Variable; readonly value: Expression; readonly at: number }
+  | { readonly kind: "jump"; readonly to: Jump }
+  | Invocation
   | Block;
 
-/** `$name := value`, or `=` for one that exists. */
-export interface Assignment {
-  readonly kind: "assign";
+/** An early exit from the body of a `range`. */
+export type Jump = "break" | "continue";
+
+/** The target of `:=`, which declares it, or of `=`. */
+export interface Variable {
   readonly name: string;
   readonly isNew: boolean;
+}
+
+/** `template "name" value` */
+export interface Invocation {
+  readonly kind: "template";
+  readonly name: string;
   readonly value: Expression;
   readonly at: number;
 }
@@ -42,8 +58,8 @@ export interface Assignment {
 /** `if`, `with` or `range`, up to its `end`. */
 export interface Block {
   readonly kind: "if" | "with" | "range";
-  /** Variables for the value; of `range` for the entry, or for its name and the entry. */
-  readonly variables: readonly string[];
+  /** Receive the value. In `range` they receive the entry, or its key and the entry. */
+  readonly variables: readonly Variable[];
   readonly value: Expression;
   readonly body: readonly Step[];
   readonly otherwise: readonly Step[];

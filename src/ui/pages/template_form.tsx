@@ -104,7 +104,8 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
       />
       <Part title="Container" holds={textOf(values.platform)} open>
         <CodeArea name="job" label={FIELDS.job.label} value={textOf(values.job)} rows={14} errors={errors}>
-          {view.checked === true && Object.keys(errors).length === 0
+          {view.warnings?.map((warning) => <p class="notice" role="status">Warning: {warning}</p>)}
+          {view.checked === true && !view.warnings?.length && Object.keys(errors).length === 0
             ? <p class="notice good" role="status">No problem found. Nothing is saved yet.</p>
             : <p class="quiet">“Check” reads job and volumes, and saves nothing.</p>}
         </CodeArea>

@@ -37,7 +37,8 @@ export function templatePages(site: Site): OwnPages<Template> {
     },
     begin: () => <StarterTemplates />,
     check: async (principal, input, changed) =>
-      issuesByField(await templateFiles.validate(principal, withoutOldTexts(input, changed))),
+      issuesByField((await templateFiles.validate(principal, withoutOldTexts(input, changed))).errors),
+    warnings: (principal, input) => templateFiles.warnings(principal, input),
   };
 }
 

@@ -147,6 +147,7 @@ async function formOf<Item extends Common>(
     values,
     errors: complaint?.errors ?? {},
     checked: complaint?.checked,
+    warnings: complaint?.warnings,
     item,
     principal: c.var.principal,
     choices: {

@@ -1,0 +1,145 @@
+import type { JobContainer, RegistryLogin } from "../container_spec.ts";
+import type { Field, Mapping } from "./field.ts";
+import { ANY_VALUE, type Format, matching, oneOf, STRING, WORD_VALUES } from "./formats.ts";
+import { MountParser } from "./mounts.ts";
+import { parseNetworking } from "./network.ts";
+import { parseEntrypoint, parseProcess } from "./process.ts";
+import { parseResources } from "./resources.ts";
+import { parseSecurity } from "./security.ts";
+import type { VolumeSet } from "./volumes.ts";
+
+/** A container and the way to obtain its image. */
+export interface Job {
+  readonly container: JobContainer;
+  readonly pull: "missing" | "always" | "never";
+  readonly login?: RegistryLogin;
+}
+
+/** The space that a job is parsed for. */
+export interface JobTarget {
+  readonly spaceId: string;
+  /** The container's name unless the job sets one. */
+  readonly name: string;
+  /** Receives the volumes that the job mounts. */
+  readonly volumes: VolumeSet;
+}
+
+const CONTAINER_NAME_CHARACTERS_MAX = 128;
+/** Registry, path, tag and digest. */
+const IMAGE_REFERENCE = /^(?:[\w.[\]:-]+\/)?[a-z\d][a-z\d._/-]*(?::[\w.-]+)?(?:@[\w:]+)?$/;
+const IMAGE: Format<string> = {
+  expected: "a lowercase image reference such as debian:13 or localhost:5000/team/web",
+  values: {
+    message: 'must be one component of an image reference: letters, digits, "_", "." or "-"',
+    // Only a leading value may contain separators: the tag "5000/x" would turn "node" into a registry.
+    allows: (value, at) => at === 0 ? /^[\w.:/@-]*$/.test(value) : WORD_VALUES.allows(value, at),
+  },
+  parse: (text) => IMAGE_REFERENCE.test(text) && text.split("/").every((part) => /[^.]/.test(part)) ? text : undefined,
+};
+const PULL_POLICY = oneOf(["missing", "always", "never", "if_not_present"], ANY_VALUE);
+const LABEL_NAME = matching(/^(?!knot\.)\S/, 'a label name that does not start with "knot."', WORD_VALUES);
+
+const STAYS_UP = "a space stays up without it, and each terminal gets its own";
+const IGNORED = {
+  restart: "knot restarts spaces itself",
+  healthcheck: "use the template's health check",
+  logging: "knot reads the engine's default log",
+  platform: "the host's platform is used",
+  profiles: "a space has exactly one container",
+  shell: "each space has its own shell setting",
+  tty: STAYS_UP,
+  stdin_open: STAYS_UP,
+};
+const USE_SPACES = "run each service as a space; a user's spaces reach each other by name";
+const USE_VARIABLES = 'use "environment" with template variables';
+const UNSUPPORTED = {
+  build: 'build the image first and name it in "image"',
+  depends_on: USE_SPACES,
+  links: USE_SPACES,
+  env_file: USE_VARIABLES,
+  secrets: USE_VARIABLES,
+  configs: USE_VARIABLES,
+  extends: "use YAML anchors",
+  volumes_from: "mount the volumes by name",
+};
+
+const DEFAULTS: Omit<JobContainer, "name" | "image" | "hostname"> = {
+  command: [],
+  environment: [],
+  mounts: [],
+  ports: [],
+  privileged: false,
+  network: "",
+  capAdd: [],
+  capDrop: [],
+  devices: [],
+  dns: [],
+  dnsSearch: [],
+  extraHosts: [],
+  memoryBytes: 0,
+  cpus: 0,
+};
+
+/**
+ * Parses a job: the keys of one Compose service, or a Compose file with a single service. The result is meaningful
+ * only if no error was recorded and all values were known.
+ */
+export function parseJob(root: Field, target: JobTarget): Job {
+  return root.mapping((file) => {
+    const [first, second] = file.get("services").entries();
+    if (first === undefined) return parseService(file, target);
+    second?.[0].error(`services can have only one entry: ${USE_SPACES}`);
+    file.ignore({
+      version: "it is obsolete",
+      name: "the space has a name",
+      networks: "a named network must already exist",
+    });
+    target.volumes.parseVolumes(file.get("volumes"));
+    return first[1].mapping((service) => parseService(service, target));
+  });
+}
+
+function parseService(job: Mapping, { spaceId, name, volumes }: JobTarget): Job {
+  const { mounts, tmpfs } = new MountParser(volumes, spaceId).parse(job);
+  const labels = job.get("labels").pairs(/^([^=]+)=?(.*)$/s).map((
+    [key, value],
+  ) => [key.read(LABEL_NAME), value.read(STRING)]);
+  const container = {
+    name: containerName(job.get("container_name").optional(STRING)) ?? containerName(name) ?? spaceId,
+    image: job.get("image").required(IMAGE) ?? "",
+    hostname: spaceId,
+    ...DEFAULTS,
+    ...withoutUnset({
+      mounts,
+      tmpfs,
+      extraLabels: Object.fromEntries(labels),
+      ...parseProcess(job),
+      ...parseNetworking(job),
+      ...parseSecurity(job),
+      ...parseResources(job),
+    }),
+    ...parseEntrypoint(job.get("entrypoint")),
+  };
+  const pull = job.get("pull", "pull_policy").optional(PULL_POLICY) ?? "missing";
+  const [username = "", password = ""] = job.get("auth")
+    .mapping((auth) => [auth.get("username").optional(STRING), auth.get("password").optional(STRING)]);
+  job.ignore(IGNORED);
+  job.reject(UNSUPPORTED);
+  return {
+    pull: pull === "if_not_present" ? "missing" : pull,
+    ...(username + password !== "" && { login: { username, password } }),
+    container,
+  };
+}
+
+/** Removes undefined values and empty collections. */
+function withoutUnset(settings: Partial<JobContainer>): Partial<JobContainer> {
+  const isSet = (value: unknown) => value instanceof Object ? Object.keys(value).length > 0 : value !== undefined;
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => isSet(value)));
+}
+
+/** Replaces the characters that engines reject. Returns undefined if too few remain. */
+function containerName(name = ""): string | undefined {
+  const valid = name.replace(/[^\w.-]+/g, "-").replace(/^[^a-z\d]+/i, "").slice(0, CONTAINER_NAME_CHARACTERS_MAX);
+  return valid.length < 2 ? undefined : valid;
+}

@@ -1,0 +1,128 @@
+/**
+ * Validates a template text by rendering and parsing it exactly as a start does, with sample values. Several trials
+ * with different samples cover the template's branches.
+ */
+import { createHash } from "node:crypto";
+import { documentRoot } from "./job/document.ts";
+import { FINDINGS_MAX, type ParseContext } from "./job/field.ts";
+import { parseJob } from "./job/parse_job.ts";
+import { VolumeSet } from "./job/volumes.ts";
+import { sampleRootValue } from "./job_values.ts";
+import { literalsIn } from "./language/literals.ts";
+import type { LineMessage } from "./language/render.ts";
+import { locate, locateYamlError, type Rendering, renderWithPlaceholders } from "./rendering.ts";
+import { readYamlTree } from "./yaml_text.ts";
+
+const TRIALS_MAX = 48;
+/** No further trial starts after this much rendering work, about 10 ms. */
+const WORK_MAX = 200_000;
+/** Parsing a character costs about as much as this many units of rendering work. */
+const PARSE_WORK = 8;
+const SAMPLE_ID = "01900000-0000-7000-8000-000000000000";
+/** Values whose shape is the same for all spaces, so that their use can be checked in advance. */
+const KNOWN_VALUES: Readonly<Record<string, string>> = {
+  ".space.id": SAMPLE_ID,
+  ".user.id": SAMPLE_ID,
+  ".template.id": SAMPLE_ID,
+  ".user.email": "developer@example.com",
+  ".server.url": "https://knot.example.com",
+};
+/** Matches a line whose own text depends on conditions. */
+const INLINE_CONDITION = /\$\{\{-?\s*(?:if|else|with|range|template|\$\w)/;
+
+/** How to validate a text. */
+export interface ValidationOptions {
+  /** `yaml` checks only the syntax of the result, and `text` only the template itself. */
+  readonly format: "job" | "volumes" | "yaml" | "text";
+  /** For a job: the `paths` that validating the volume definition found. */
+  readonly paths?: readonly string[];
+}
+
+/** The result of validating a text. */
+export interface TextValidation {
+  readonly errors: readonly LineMessage[];
+  readonly warnings: readonly LineMessage[];
+  /** The `paths` entries of a volume definition, as written. */
+  readonly paths: readonly string[];
+  /** The variables and custom fields that the text reads, such as `.var.registry`. */
+  readonly references: readonly string[];
+}
+
+interface Trial extends Omit<TextValidation, "references"> {
+  /** Errors that other values may avoid. */
+  readonly conditional: readonly LineMessage[];
+}
+
+const PASSED: Trial = { errors: [], warnings: [], conditional: [], paths: [] };
+
+/** Validates a job or volume definition in bounded time. */
+export function validateText(template: string, options: ValidationOptions): TextValidation {
+  const candidates = [...new Set(["1", "", ...literalsIn(template)])];
+  const trials = new Map<string, Trial>(), references = new Set<string>();
+  for (let round = 0, work = 0; round < TRIALS_MAX && work < WORK_MAX; round++) {
+    const sample = (name: string) => {
+      if (/^\.(?:var|custom)\.\w+$/.test(name)) references.add(name);
+      return KNOWN_VALUES[name] ?? pickSample(candidates, { name, round });
+    };
+    const rendering = renderWithPlaceholders(template, sampleRootValue({ sample, firstBoot: round % 2 === 0 }));
+    if (rendering.kind === "broken") return { errors: rendering.errors, warnings: [], paths: [], references: [] };
+    work += rendering.work + template.length;
+    const key = rendering.placeholders.redact(rendering.text);
+    if (trials.has(key)) continue;
+    trials.set(key, runTrial(rendering, options));
+    work += rendering.text.length * PARSE_WORK;
+    if (!template.includes("${{")) break;
+  }
+  return { ...combine([...trials.values()], template.split("\n")), references: [...references] };
+}
+
+/** The first rounds give all values the same candidate. Later rounds mix them, to reach nested branches. */
+function pickSample(candidates: readonly string[], { name, round }: { name: string; round: number }): string {
+  if (round < candidates.length) return candidates[round];
+  return candidates[createHash("sha1").update(`${round}${name}`).digest().readUInt16BE() % candidates.length];
+}
+
+function runTrial(rendering: Rendering, { format, paths = [] }: ValidationOptions): Trial {
+  if (format === "text") return PASSED;
+  const read = readYamlTree(rendering.text);
+  if (read.kind === "broken") {
+    const errors = [locateYamlError(rendering, read)];
+    return read.reason.startsWith("duplicated") ? { ...PASSED, conditional: errors } : { ...PASSED, errors };
+  }
+  if (format === "yaml") return PASSED;
+  const { placeholders } = rendering;
+  const context: ParseContext = { placeholders, isKnown: (name) => name in KNOWN_VALUES, errors: [], warnings: [] };
+  const root = documentRoot(read.tree, context), volumes = new VolumeSet([SAMPLE_ID]);
+  for (const path of paths) volumes.paths.set(path, path);
+  if (format === "job") parseJob(root, { spaceId: SAMPLE_ID, name: "", volumes });
+  else volumes.parseDefinition(root);
+  return {
+    errors: locate(rendering, context.errors.filter(({ isConditional }) => !isConditional)),
+    conditional: locate(rendering, context.errors.filter(({ isConditional }) => isConditional)),
+    warnings: locate(rendering, context.warnings),
+    paths: [...volumes.paths.keys()],
+  };
+}
+
+/** An error that depends on the branches taken is only a warning, unless no trial avoids it. */
+function combine(trials: readonly Trial[], lines: readonly string[]): Omit<TextValidation, "references"> {
+  const isUnavoidable = ({ line, message }: LineMessage) =>
+    trials.every(({ errors, conditional }) =>
+      [...errors, ...conditional].some((other) => other.line === line || other.message === message)
+    );
+  const isInline = ({ line }: LineMessage) => INLINE_CONDITION.test(lines[line - 1] ?? "");
+  const errors = distinct(trials.flatMap((trial) => trial.errors));
+  const conditional = distinct([...errors.filter(isInline), ...trials.flatMap((trial) => trial.conditional)]);
+  const avoidable = conditional.filter((error) => !isUnavoidable(error))
+    .map(({ line, message }) => ({ message: `with some values, the start fails: ${message}`, line }));
+  return {
+    errors: distinct([...errors.filter((error) => !isInline(error)), ...conditional.filter(isUnavoidable)]),
+    warnings: distinct([...trials.flatMap((trial) => trial.warnings), ...avoidable]),
+    paths: trials.flatMap((trial) => trial.paths),
+  };
+}
+
+function distinct(messages: readonly LineMessage[]): LineMessage[] {
+  const unique = new Map(messages.map((entry) => [`${entry.line} ${entry.message}`, entry]));
+  return [...unique.values()].sort((a, b) => a.line - b.line).slice(0, FINDINGS_MAX);
+}
