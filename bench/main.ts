@@ -12,7 +12,8 @@ const USAGE = `Usage: deno task bench [cluster]
        deno task bench cli
        deno task bench latency [PATH…]
        deno task bench spaces
-       deno task bench peers`;
+       deno task bench catch-up [slow-link|udp-only]
+       deno task bench peers [writes]`;
 
 if (import.meta.main) Deno.exitCode = await main(Deno.args);
 
@@ -20,7 +21,8 @@ async function main([name = "cluster", ...args]: readonly string[]): Promise<num
   if (name === "membership") return await benchMembership(args);
   // Only here: these need more rights, and real processes.
   if (name === "replication") return await (await import("./replication.ts")).benchReplication(args);
-  if (name === "peers" && args.length === 0) return await (await import("./peers.ts")).benchPeers();
+  if (name === "peers") return await (await import("./peers.ts")).benchPeers({ writesOnly: args[0] === "writes" });
+  if (name === "catch-up") return await (await import("./catch_up.ts")).benchCatchUp(args);
   if (name === "cli" && args.length === 0) return await (await import("./cli.ts")).benchCli();
   if (name === "latency") return await (await import("./latency.ts")).benchLatency(args);
   if (name === "http") return await (await import("./http.ts")).benchHttp(args);

@@ -1,6 +1,7 @@
 /**
  * Measures this program beside the best of its kind, in one run on one machine: writes beside etcd, failure detection beside serf. What
- * counts are the ratios. Needs root, and Debian's packages etcd-server, serf and nftables. Usage: `deno task bench peers`.
+ * counts are the ratios. Needs root, and Debian's packages etcd-server, serf and nftables. Usage: `deno task bench peers [writes]`.
+ * `writes` alone needs only etcd, which `ETCD_BINARY` may name.
  */
 import { whyNoNamespaces } from "../tests/e2e/netns/mod.ts";
 import type { Comparison } from "./peers/comparison.ts";
@@ -11,8 +12,8 @@ import { stopRequest } from "./stop_request.ts";
 const PACKAGES = ["etcd-server", "serf"] as const;
 
 /** Prints the table. Exit code: 0 when all was measured, 1 when not. */
-export async function benchPeers(): Promise<number> {
-  const whyNot = await whyNoNamespaces() ?? await whyNoPeers();
+export async function benchPeers({ writesOnly }: { writesOnly: boolean }): Promise<number> {
+  const whyNot = writesOnly ? undefined : await whyNoNamespaces() ?? await whyNoPeers();
   if (whyNot !== undefined) {
     console.error(`Cannot bench peers: it ${whyNot}`);
     return 1;
@@ -20,7 +21,7 @@ export async function benchPeers(): Promise<number> {
   using stop = stopRequest();
   console.log(line("what", "knot", "peer", "ratio"));
   try {
-    for (const compare of [compareWrites, compareCrashes]) {
+    for (const compare of writesOnly ? [compareWrites] : [compareWrites, compareCrashes]) {
       for await (const { what, peer, ours, theirs, unit } of compare(stop.signal)) {
         console.log(line(what, figure(ours, unit), `${peer} ${figure(theirs, unit)}`, (ours / theirs).toFixed(2)));
       }

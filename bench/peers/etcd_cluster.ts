@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { freePorts, KnotProcess, until } from "../../tests/e2e/mod.ts";
 
-const ETCD = "/usr/bin/etcd";
+const ETCD = Deno.env.get("ETCD_BINARY") ?? "/usr/bin/etcd";
 const START_TIMEOUT_MS = 30_000;
 
 /** An etcd cluster with its defaults, on loopback. */

@@ -88,6 +88,15 @@ export class NetworkLab implements AsyncDisposable {
     }));
   }
 
+  /** Limits a server's link in both directions, behind a queue of up to two seconds. */
+  async throttle(index: number, { kilobitsPerSecond }: { kilobitsPerSecond: number }): Promise<void> {
+    const shaper = `root tbf rate ${kilobitsPerSecond}kbit burst 16k latency 2s`;
+    await shell([
+      `tc -n ${this.#router} qdisc replace dev ${port(index + 1)} ${shaper}`,
+      `tc -n ${this.places[index].namespace} qdisc replace dev lab0 ${shaper}`,
+    ]);
+  }
+
   /** From now on no cable carries packets of more than `bytes`, IP header included. */
   async narrow(bytes: number): Promise<void> {
     await shell(this.places.flatMap(({ namespace }, index) => [
