@@ -7,7 +7,9 @@ const VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"].flatMap
  * An HTTP client that goes where it is told to, whatever the proxies of the environment: for this machine and for the servers of a cluster.
  * `NO_PROXY` has to go, too: for its hosts the runtime passes over a `proxy` of the options.
  */
-export function directClient(options: Deno.CreateHttpClientOptions): Deno.HttpClient {
+export function directClient(
+  options: Deno.CreateHttpClientOptions & Partial<Deno.TlsCertifiedKeyPem>,
+): Deno.HttpClient {
   const before = VARIABLES.map((name) => [name, Deno.env.get(name)] as const).filter(([, value]) =>
     value !== undefined
   );

@@ -1,6 +1,6 @@
 import { ClusterSecret } from "../accounts/mod.ts";
 import type { Logger } from "../base/mod.ts";
-import { type JobValues, renderJob, YamlReader } from "../templates/mod.ts";
+import { type JobValues, renderJob, renderNomadJob, YamlReader } from "../templates/mod.ts";
 import { Collection } from "./collection.ts";
 import { watchConflicts } from "./conflict_watch.ts";
 import { Creations } from "./creations.ts";
@@ -53,9 +53,13 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
     /** What a space is made of, or why it cannot be made. */
     renderJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
       renderJob(template, values, parts.yaml),
+    /** Renders a template whose job is Nomad HCL. */
+    renderNomadJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
+      renderNomadJob(template, values, parts.yaml),
     templateFiles: new TemplateFiles({
       ...collections,
       yaml: parts.yaml,
+      drivers: () => parts.node.status().members.flatMap(({ metadata }) => metadata?.services?.drivers ?? []),
       variableNames: () => Object.keys(variableValues({ ...parts, sealer: parts.accounts.sealer })),
     }),
     close(): void {

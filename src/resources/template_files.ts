@@ -96,6 +96,8 @@ interface TemplateFilesDeps {
   readonly templates: Collection<Template>;
   readonly groups: Collection<Group>;
   readonly yaml: YamlReader;
+  /** Lists the drivers that the cluster's servers announce. */
+  readonly drivers: () => readonly string[];
   /** Returns the names of the variables that apply on this server. */
   readonly variableNames: () => readonly string[];
 }
@@ -113,13 +115,15 @@ export class TemplateFiles {
   readonly #templates: Collection<Template>;
   readonly #groups: Collection<Group>;
   readonly #yaml: YamlReader;
+  readonly #drivers: TemplateFilesDeps["drivers"];
   readonly #variableNames: () => readonly string[];
 
-  constructor({ templates, groups, yaml, variableNames }: TemplateFilesDeps) {
+  constructor({ templates, groups, yaml, drivers, variableNames }: TemplateFilesDeps) {
     this.#variableNames = variableNames;
     this.#templates = templates;
     this.#groups = groups;
     this.#yaml = yaml;
+    this.#drivers = drivers;
   }
 
   /** Exports a template as YAML. Returns undefined without Manage Templates, because a job may hold secrets. */
@@ -161,6 +165,7 @@ export class TemplateFiles {
   async validate(principal: Principal, input: unknown): Promise<TemplateReview> {
     const { errors, warnings, references } = await validateSpecificationInput(input, {
       yaml: this.#yaml,
+      schedulers: this.#drivers(),
       userId: principal.userId,
     });
     const template = isObject(input) ? input : {};

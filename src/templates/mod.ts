@@ -6,13 +6,21 @@ export {
   type ContainerOptions,
   type JobContainer,
   type Mount,
-  optionKeys,
   type PublishedPort,
   type RegistryLogin,
 } from "./container_spec.ts";
 export { healthTarget } from "./health_target.ts";
+export type { NomadVolume } from "./job/nomad_volumes.ts";
 export type { JobValues } from "./job_values.ts";
-export { type RenderedJob, type RenderedText, renderJob, renderText } from "./render_job.ts";
+export {
+  type HclValue,
+  type NomadJob,
+  type RenderedJob,
+  type RenderedNomadJob,
+  renderJob,
+  renderNomadJob,
+} from "./render_job.ts";
+export { type SchedulerName, SCHEDULERS, unsupportedKeys } from "./scheduler_support.ts";
 export {
   describeIssue,
   isContainerJob,

@@ -1,5 +1,6 @@
 import { documentRoot } from "./job/document.ts";
 import type { Field, ParseContext } from "./job/field.ts";
+import { type NomadVolume, parseNomadVolumes } from "./job/nomad_volumes.ts";
 import { type Job, parseJob } from "./job/parse_job.ts";
 import { VolumeSet } from "./job/volumes.ts";
 import { type JobValues, rootValue } from "./job_values.ts";
@@ -7,7 +8,7 @@ import type { LineMessage } from "./language/render.ts";
 import type { PlacedValue } from "./placeholders.ts";
 import { locate, locateYamlError, renderWithPlaceholders } from "./rendering.ts";
 import type { SpecificationIssue } from "./specification.ts";
-import { type JobVolume, volumeOwner } from "./volume_identity.ts";
+import type { JobVolume } from "./volume_identity.ts";
 import type { YamlReader } from "./yaml_reader.ts";
 
 /** The errors that prevent rendering. */
@@ -72,37 +73,54 @@ function broken(field: string, errors: readonly LineMessage[]): Broken {
   return { kind: "broken", problems: errors.map((error) => ({ field, ...error })) };
 }
 
-/** A text in which unguessable alphanumeric placeholders stand for all values, or the errors that prevent it. */
-export type RenderedText =
+/** A template value in an HCL job. */
+export type HclValue = Pick<PlacedValue, "name" | "text">;
+
+/** A Nomad job in HCL. Its values are kept apart from its text, because only Nomad can parse it. */
+export interface NomadJob {
+  readonly kind: "nomad";
+  readonly hcl: ReadonlyArray<string | HclValue>;
+  readonly volumes: readonly NomadVolume[];
+}
+
+/** The counterpart of {@link RenderedJob} for HCL. */
+export type RenderedNomadJob =
   | {
-    readonly kind: "rendered";
-    readonly text: string;
-    /** Replaces the placeholders in a parsed string with their values. */
-    substitute(parsed: string): string;
-    /** Lists the values that `substitute` inserts. */
-    valuesIn(parsed: string): readonly PlacedValue[];
-    /** Replaces placeholders with `${{ .name }}`, for messages, which must not reveal values. */
-    redact(parsed: string): string;
-    /** Identifies the volume that a parsed string names. */
-    volume(parsed: string): JobVolume;
+    readonly kind: "ready";
+    readonly nomad: NomadJob;
+    readonly volumes: readonly JobVolume[];
+    readonly paths?: readonly string[];
   }
   | Broken;
 
-/** Renders a text that the caller parses, such as Nomad HCL. Parse it first, then substitute, so values stay data. */
-export function renderText(field: "job" | "volumes", template: string, values: JobValues): RenderedText {
-  const rendering = renderWithPlaceholders(template, rootValue(values));
-  if (rendering.kind === "broken") return broken(field, rendering.errors);
-  const { text, placeholders } = rendering;
-  const substitute = (text: string) => placeholders.substitute({ text, hadEscapes: true });
+/** Renders an HCL job and its list of host and CSI volumes for one space. */
+export async function renderNomadJob(
+  template: Readonly<Record<"job" | "volumes", string>>,
+  values: JobValues,
+  yaml: YamlReader,
+): Promise<RenderedNomadJob> {
+  const set = new VolumeSet([values.space.id, values.user.id, values.template.id]);
+  const { errors, result: volumes } = await parseDocument(
+    template.volumes,
+    { values, yaml },
+    (root) => parseNomadVolumes(root, set),
+  );
+  if (volumes === undefined || errors.length > 0) return broken("volumes", errors);
+  const rendering = renderWithPlaceholders(template.job, rootValue(values));
+  if (rendering.kind === "broken") return broken("job", rendering.errors);
+  const hcl: Array<string | HclValue> = [];
+  let end = 0;
+  for (
+    const { name, text, at, length } of rendering.placeholders.valuesIn({ text: rendering.text, hadEscapes: true })
+  ) {
+    hcl.push(rendering.text.slice(end, at), { name, text });
+    end = at + length;
+  }
+  hcl.push(rendering.text.slice(end));
   return {
-    kind: "rendered",
-    text,
-    substitute,
-    valuesIn: (text) => placeholders.valuesIn({ text, hadEscapes: true }),
-    redact: (text) => placeholders.redact(text),
-    volume(text) {
-      const key = placeholders.identity(text);
-      return { name: substitute(text), key, owner: volumeOwner(key) };
-    },
+    kind: "ready",
+    nomad: { kind: "nomad", hcl, volumes },
+    volumes: set.volumes,
+    paths: [...set.paths.values()],
   };
 }

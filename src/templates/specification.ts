@@ -41,6 +41,8 @@ export interface Validation {
 interface ValidationDeps {
   readonly yaml: YamlReader;
   readonly userId: string;
+  /** The schedulers that the cluster's servers use. */
+  readonly schedulers?: readonly string[];
 }
 
 const Input = z.object({ platform: z.enum(PLATFORMS), job: jobText.default(""), volumes: jobText.default("") });
@@ -53,7 +55,8 @@ export function isContainerJob(job: string): boolean {
 
 /** Tells whether two platforms accept the same jobs and volume definitions. */
 export function shareJobFormat(one: string, other: string): boolean {
-  return one === other || (CONTAINER_PLATFORMS.includes(one) && CONTAINER_PLATFORMS.includes(other));
+  return one === other ||
+    [one, other].every((platform) => platform !== "kubernetes" && CONTAINER_PLATFORMS.includes(platform));
 }
 
 /** Validates an unchecked request body that holds a {@link Specification}. */
@@ -67,7 +70,7 @@ export async function validateSpecificationInput(input: unknown, deps: Validatio
 /** Validates a job and its volume definition. An empty job is accepted, so that a draft can be saved. */
 export async function validateSpecification(
   specification: Specification,
-  { yaml, userId }: ValidationDeps,
+  { yaml, userId, schedulers }: ValidationDeps,
 ): Promise<Validation> {
   const errors: SpecificationIssue[] = [], warnings: SpecificationIssue[] = [];
   const references: Array<Validation["references"][number]> = [];
@@ -75,7 +78,9 @@ export async function validateSpecification(
   for (const field of ["volumes", "job"] as const) {
     const format = formatOf(specification, field);
     if (format === undefined || specification[field].trim() === "") continue;
-    const read = await yaml.read(userId, specification[field], { validate: { format, paths } });
+    const read = await yaml.read(userId, specification[field], {
+      validate: { format, paths, platform: specification.platform, schedulers },
+    });
     if (read.kind === "busy") {
       errors.push({ field, message: `was not validated: ${read.reason}. Try again shortly`, line: 0 });
       return { errors, warnings, references, unavailable: read.reason };
@@ -94,7 +99,7 @@ function formatOf({ platform, job }: Specification, field: "job" | "volumes"): V
   if (CONTAINER_PLATFORMS.includes(platform)) return field;
   if (platform !== "nomad") return undefined;
   if (isContainerJob(job)) return field;
-  return field === "job" ? "text" : "yaml";
+  return field === "job" ? "text" : "nomad_volumes";
 }
 
 /** Joins the issues of each field into one message. */

@@ -4,13 +4,15 @@
  */
 import { createHash } from "node:crypto";
 import { documentRoot } from "./job/document.ts";
-import { FINDINGS_MAX, type ParseContext } from "./job/field.ts";
-import { parseJob } from "./job/parse_job.ts";
+import { type Field, FINDINGS_MAX, type ParseContext } from "./job/field.ts";
+import { parseNomadVolumes } from "./job/nomad_volumes.ts";
+import { type Job, parseJob } from "./job/parse_job.ts";
 import { VolumeSet } from "./job/volumes.ts";
 import { sampleRootValue } from "./job_values.ts";
 import { literalsIn } from "./language/literals.ts";
 import type { LineMessage } from "./language/render.ts";
 import { locate, locateYamlError, type Rendering, renderWithPlaceholders } from "./rendering.ts";
+import { SCHEDULERS, unsupportedKeys } from "./scheduler_support.ts";
 import { readYamlTree } from "./yaml_text.ts";
 
 const TRIALS_MAX = 48;
@@ -32,10 +34,14 @@ const INLINE_CONDITION = /\$\{\{-?\s*(?:if|else|with|range|template|\$\w)/;
 
 /** How to validate a text. */
 export interface ValidationOptions {
-  /** `yaml` checks only the syntax of the result, and `text` only the template itself. */
-  readonly format: "job" | "volumes" | "yaml" | "text";
+  /** `text` checks only the template itself. */
+  readonly format: "job" | "volumes" | "nomad_volumes" | "text";
   /** For a job: the `paths` that validating the volume definition found. */
   readonly paths?: readonly string[];
+  /** For a job: its platform. Keys that this scheduler cannot honor are errors. */
+  readonly platform?: string;
+  /** For a `container` job: the schedulers that may run it. Keys that one cannot honor are warnings. */
+  readonly schedulers?: readonly string[];
 }
 
 /** The result of validating a text. */
@@ -82,19 +88,20 @@ function pickSample(candidates: readonly string[], { name, round }: { name: stri
   return candidates[createHash("sha1").update(`${round}${name}`).digest().readUInt16BE() % candidates.length];
 }
 
-function runTrial(rendering: Rendering, { format, paths = [] }: ValidationOptions): Trial {
+function runTrial(rendering: Rendering, options: ValidationOptions): Trial {
+  const { format, paths = [] } = options;
   if (format === "text") return PASSED;
   const read = readYamlTree(rendering.text);
   if (read.kind === "broken") {
     const errors = [locateYamlError(rendering, read)];
     return read.reason.startsWith("duplicated") ? { ...PASSED, conditional: errors } : { ...PASSED, errors };
   }
-  if (format === "yaml") return PASSED;
   const { placeholders } = rendering;
   const context: ParseContext = { placeholders, isKnown: (name) => name in KNOWN_VALUES, errors: [], warnings: [] };
   const root = documentRoot(read.tree, context), volumes = new VolumeSet([SAMPLE_ID]);
   for (const path of paths) volumes.paths.set(path, path);
-  if (format === "job") parseJob(root, { spaceId: SAMPLE_ID, name: "", volumes });
+  if (format === "job") checkSchedulers(root, parseJob(root, { spaceId: SAMPLE_ID, name: "", volumes }), options);
+  else if (format === "nomad_volumes") parseNomadVolumes(root, volumes);
   else volumes.parseDefinition(root);
   return {
     errors: locate(rendering, context.errors.filter(({ isConditional }) => !isConditional)),
@@ -102,6 +109,20 @@ function runTrial(rendering: Rendering, { format, paths = [] }: ValidationOption
     warnings: locate(rendering, context.warnings),
     paths: [...volumes.paths.keys()],
   };
+}
+
+function checkSchedulers(root: Field, job: Job, { platform, schedulers = [] }: ValidationOptions): void {
+  const keys = root.kind === "map" ? root.entries().map(([key]) => key) : [];
+  for (const scheduler of SCHEDULERS) {
+    for (const unsupported of unsupportedKeys(scheduler, job)) {
+      const key = keys.find(({ raw }) => raw === unsupported.split(" ")[0]) ?? root;
+      const message = `the ${scheduler} driver does not support ${unsupported}`;
+      if (platform === scheduler) key.error(message);
+      else if (platform === "container" && schedulers.includes(scheduler)) {
+        key.warn(`${message}, so spaces cannot start there`);
+      }
+    }
+  }
 }
 
 /** An error that depends on the branches taken is only a warning, unless no trial avoids it. */

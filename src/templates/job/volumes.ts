@@ -32,10 +32,14 @@ export class VolumeSet {
   parseDefinition(root: Field): void {
     root.mapping((definition) => {
       this.parseVolumes(definition.get("volumes"));
-      const paths = definition.get("paths");
-      const entries = paths.kind === "map" ? paths.entries().map(([key]) => key) : paths.list({ allowScalar: true });
-      for (const entry of entries) this.paths.set(entry.source, entry.read(HOST_PATH) ?? "");
+      this.parsePaths(definition.get("paths"));
     });
+  }
+
+  /** Parses the host directories of a volume definition. */
+  parsePaths(paths: Field): void {
+    const entries = paths.kind === "map" ? paths.entries().map(([key]) => key) : paths.list({ allowScalar: true });
+    for (const entry of entries) this.paths.set(entry.source, entry.read(HOST_PATH) ?? "");
   }
 
   /** Parses a mapping of volume names to their options. */
