@@ -5,7 +5,7 @@ import type { Check } from "./deadline.ts";
 import { freePorts } from "./free_ports.ts";
 import { KnotProcess } from "./knot_process.ts";
 import { ProgressWatch } from "./progress_watch.ts";
-import { clusterAddress, type ClusterTransport, Server } from "./server.ts";
+import { clusterAddress, type ClusterTransport, Server, type ServerSettings } from "./server.ts";
 
 /** The first server's zone, the second's, … */
 export const ZONES = ["au", "gb", "us", "de", "jp", "br", "za", "in", "ca"] as const;
@@ -35,6 +35,8 @@ export interface ClusterOptions {
   readonly transport: ClusterTransport;
   /** The executable; default: what the environment says, else the source. */
   readonly binary?: string;
+  /** A container engine that all servers share. */
+  readonly engine?: ServerSettings["engine"];
   /** Returns additional flags for a server, given its position and HTTP port. */
   readonly serverArgs?: (index: number, port: number) => readonly string[];
   /** Who sets it up; default: {@link ADMIN}. */
@@ -113,6 +115,7 @@ export class Cluster implements AsyncDisposable {
         httpClient,
         progress,
         binary,
+        engine: options.engine,
         args: options.serverArgs?.(index, at(index).port),
       })
     );

@@ -32,6 +32,8 @@ export interface ServerSettings {
     readonly key: string;
     readonly peers: readonly string[];
   };
+  /** A container engine to write into knot.toml. */
+  readonly engine?: { readonly name: string; readonly host: string };
   readonly certificates?: Certificates;
   readonly httpClient?: Deno.HttpClient;
   /** Shared by servers that wait for each other; default: one of its own. */
@@ -139,7 +141,7 @@ export class Server {
   }
 
   toml(): string {
-    const { zone, hostname = "", port, cluster, certificates } = this.settings;
+    const { zone, hostname = "", port, cluster, certificates, engine } = this.settings;
     const text = (value: string) => JSON.stringify(value);
     const lines = [
       "[server]",
@@ -149,8 +151,7 @@ export class Server {
       `hostname = ${text(hostname)}`,
       `data_dir = ${text(this.dataDir)}`,
       // Never discover the user's engines. Tests that start their own pass --docker-host or --podman-host.
-      'docker.host = ""',
-      'podman.host = ""',
+      ...["docker", "podman"].map((name) => `${name}.host = ${text(engine?.name === name ? engine.host : "")}`),
     ];
     if (cluster !== undefined) {
       const address = clusterAddress(port, cluster.clusterPort, cluster.transport);
