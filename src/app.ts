@@ -12,6 +12,8 @@ import {
   systemClock as clock,
   systemEntropy as entropy,
 } from "./base/mod.ts";
+import { BackupSchedule, createBackup } from "./backup/mod.ts";
+import { type CertificateFiles, startAcme, watchCertificate } from "./certificates/mod.ts";
 import { clusterMode, type KnotConfig, parseHostPort } from "./config/mod.ts";
 import { openEngine } from "./drivers/mod.ts";
 import { LinkEndpoint, Links } from "./links/mod.ts";
@@ -30,7 +32,15 @@ import {
 } from "./node/mod.ts";
 import { createResources } from "./resources/mod.ts";
 import { createSpaces } from "./spaces/mod.ts";
-import { checkDatabaseFile, DATABASE_FILE, type Identity, openKvStore, type RecordStore } from "./storage/mod.ts";
+import { SingleSignOn } from "./sso/mod.ts";
+import {
+  checkDatabaseFile,
+  DATABASE_FILE,
+  type Identity,
+  openKvStore,
+  type RecordStore,
+  type SnapshotStore,
+} from "./storage/mod.ts";
 import {
   hostPortTransport,
   noWebsocketClusterAnswer,
@@ -95,7 +105,15 @@ export async function startServer(
   await using parts = new AsyncDisposableStack();
   const former = options.fresh && await setAside(config, options.fresh);
   const store = parts.use(await openKvStore({ dataDir, log: logger("storage"), clock }));
-  const web = openWeb(config);
+  const { server } = config;
+  const certificate = server.acme.enabled
+    ? parts.use(
+      await startAcme({ server, caCerts: authorities(config), clock, log: logger("acme"), signal: options.signal }),
+    )
+    : server.tls.certFile === ""
+    ? undefined
+    : server.tls;
+  const web = openWeb(config, certificate);
   parts.defer(() => web.shutdown());
   const url = config.server.url.replace(/:0$/, `:${web.port}`);
   const identity = await openServerIdentity(store, { entropy, wallMs: clock.wallMs() });
@@ -132,10 +150,20 @@ export async function startServer(
   parts.defer(() => spaces.close());
 
   serveAuditLog(links, accounts.audit);
+  if (certificate !== undefined) {
+    const onExpiry = (certificateExpiresAtMs: number) => node.announceServices({ certificateExpiresAtMs });
+    parts.use(watchCertificate({ files: certificate, reload: web.renewCertificate, onExpiry, clock, log }));
+  }
+  const backups = parts.use(scheduleBackups(config, node, store));
+
   const common = { node, links, accounts, resources, spaces, version: VERSION, zone, url, clock };
-  const api = apiRoutes({ ...common, log: logger("api") });
+  const api = apiRoutes({ ...common, backups, log: logger("api") });
   parts.defer(() => api.close());
-  const ui = uiRoutes({ ...common, log: logger("ui") });
+  const ssoDeps = { ...common, config: server.oidc, timezone: server.timezone, entropy, log: logger("sso") };
+  const sso = server.oidc.issuer === ""
+    ? undefined
+    : parts.use(new SingleSignOn({ ...ssoDeps, caCerts: authorities(config) }));
+  const ui = uiRoutes({ ...common, sso, log: logger("ui") });
   parts.defer(() => ui.close());
   web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app));
   links.start();
@@ -148,6 +176,7 @@ export async function startServer(
         accounts,
         resources,
         check: () => checkDatabase(store),
+        backup: () => backUp(config, store),
         stop: () => exit.resolve(0),
         cluster: clusterKey && {
           key: () => clusterKey.present,
@@ -249,13 +278,13 @@ function containerEngines({ server: { docker, podman, localContainers } }: KnotC
 }
 
 function services(config: KnotConfig, { node, url, store }: { node: ClusterNode; url: string; store: RecordStore }) {
-  const { dataDir, encrypt, authIpRateLimiting, totp, zone, timezone, auditRetentionDays } = config.server;
+  const { dataDir, encrypt, authIpRateLimiting, totp, oidc, zone, timezone, auditRetentionDays } = config.server;
   const accounts = createAccounts({
     node,
     clock,
     entropy,
     log: logger("accounts"),
-    config: { dataDir, url, encrypt, timezone, ipRateLimiting: authIpRateLimiting, totp },
+    config: { dataDir, url, encrypt, timezone, ipRateLimiting: authIpRateLimiting, totp, oidc },
     audit: { store: new AuditRows(store), zone, retentionDays: auditRetentionDays },
   });
   const resources = createResources({ node, clock, entropy, accounts, zone, timezone, log: logger("resources") });
@@ -391,13 +420,13 @@ function starting(transport: Transport | undefined): Hono {
   );
 }
 
-function openWeb({ server: { listen, tls, trustedProxies } }: KnotConfig): WebServer {
+function openWeb({ server: { listen, trustedProxies } }: KnotConfig, tls: CertificateFiles | undefined): WebServer {
   const { host, port } = parseHostPort(listen)!; // Checked when the configuration was read.
   return serveWeb(starting(undefined), {
     listen,
     host,
     port,
-    tls: tls.certFile === "" ? undefined : tls,
+    tls,
     trustedProxies,
     clock,
     log: logger("server"),
@@ -406,4 +435,33 @@ function openWeb({ server: { listen, tls, trustedProxies } }: KnotConfig): WebSe
 
 function hex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+/** Streams a backup of a stopped server. @throws {Error} if the database cannot be opened */
+export async function* backUpOffline(config: KnotConfig): AsyncGenerator<Uint8Array> {
+  await configureLog({ level: "warn", format: config.log.format });
+  await using store = await openKvStore({
+    dataDir: config.server.dataDir,
+    readOnly: true,
+    log: logger("storage"),
+    clock,
+  });
+  yield* backUp(config, store);
+}
+
+function backUp({ server: { encrypt, hostname } }: KnotConfig, store: SnapshotStore): AsyncIterable<Uint8Array> {
+  const sealer = createSealer(encrypt, entropy);
+  return createBackup({ store, sealer, hostname, version: VERSION, clock, log: logger("backup") });
+}
+
+function scheduleBackups(config: KnotConfig, node: ClusterNode, store: SnapshotStore): BackupSchedule | undefined {
+  if (config.server.backup.dir === "") return undefined;
+  return new BackupSchedule({
+    config: config.server.backup,
+    nodeId: node.status().nodeId,
+    createBackup: () => backUp(config, store),
+    isReady: () => node.status().readiness.kind === "ready",
+    clock,
+    log: logger("backup"),
+  });
 }

@@ -17,6 +17,7 @@ import { ADDRESS_LIMITS, SignIn } from "./sign_in_service.ts";
 import { SshKeys } from "./ssh_keys.ts";
 import { TokenStore } from "./token_store.ts";
 import { UserAccess } from "./user_access.ts";
+import { SignInLinks } from "./sign_in_links.ts";
 
 /** The part of the configuration that people touch. */
 export interface AccountsConfig {
@@ -31,6 +32,8 @@ export interface AccountsConfig {
   /** Sign-in attempts are limited by client address. */
   readonly ipRateLimiting: boolean;
   readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
+  /** Single sign-on is off if this is absent or its issuer is empty. */
+  readonly oidc?: { readonly issuer: string; readonly ssoOnly: boolean };
 }
 
 /** What the module is built of. */
@@ -91,11 +94,14 @@ export function createAccounts(parts: AccountsParts): Accounts {
     tokens,
     addresses: config.ipRateLimiting ? addresses : undefined,
     totp: config.totp,
+    ssoOnly: config.oidc?.ssoOnly,
   });
   if (config.totp.enabled) warnOfForeignSeals({ node, sealer, log });
   return {
     sessions: createSessionService({ store, access, audit }),
     signIn,
+    signInLinks: new SignInLinks({ clock, entropy, url }),
+    oidcIssuer: config.oidc?.issuer || undefined,
     setup,
     audit,
     access,

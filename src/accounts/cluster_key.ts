@@ -5,7 +5,7 @@ import { ClusterSecret } from "./cluster_secret.ts";
 import type { Sealer } from "./sealer.ts";
 
 /** The one record of its kind; absent until the key is changed for the first time. */
-const RECORD = { kind: "cluster", id: "key" } as const;
+export const CLUSTER_KEY_RECORD = { kind: "cluster", id: "key" } as const;
 
 /** What {@link ClusterKey} is made of. */
 export interface ClusterKeyParts {
@@ -32,7 +32,7 @@ export class ClusterKey {
     this.#present = parts.configured;
     this.#look();
     parts.node.onChange(({ kind, id }) => {
-      if (kind === RECORD.kind && id === RECORD.id) this.#look();
+      if (kind === CLUSTER_KEY_RECORD.kind && id === CLUSTER_KEY_RECORD.id) this.#look();
     });
   }
 
@@ -51,7 +51,7 @@ export class ClusterKey {
     const fields = { key: sealer.seal(key) };
     const sets = { members: this.#insiders(before) };
     return node.write([
-      { op: before === undefined ? "create" : "update", ...RECORD, fields, sets },
+      { op: before === undefined ? "create" : "update", ...CLUSTER_KEY_RECORD, fields, sets },
       ...(newSecret ? [new ClusterSecret({ node, entropy }).renewal()] : []),
     ]);
   }
@@ -82,6 +82,6 @@ export class ClusterKey {
   }
 
   get #record(): RecordView | undefined {
-    return this.#parts.node.get(RECORD.kind, RECORD.id);
+    return this.#parts.node.get(CLUSTER_KEY_RECORD.kind, CLUSTER_KEY_RECORD.id);
   }
 }

@@ -8,6 +8,7 @@ import type { SignIn } from "./sign_in_service.ts";
 import type { SshKeys } from "./ssh_keys.ts";
 import type { TokenStore } from "./token_store.ts";
 import type { UserAccess } from "./user_access.ts";
+import type { SignInLinks } from "./sign_in_links.ts";
 
 /** A place somebody is signed in at. */
 export interface Session {
@@ -51,6 +52,8 @@ export type SignInOutcome =
   }
   /** Wrong email, password or code, no such user, deactivated or in conflict: deliberately one answer. */
   | { readonly kind: "rejected" }
+  /** Password sign-in is disabled on this server. */
+  | { readonly kind: "sso_required" }
   | { readonly kind: "rate_limited"; readonly retryAfterSeconds: number }
   | { readonly kind: "unavailable"; readonly reason: string };
 
@@ -79,6 +82,9 @@ export type SetupOutcome =
 export interface Accounts {
   readonly sessions: ReturnType<typeof createSessionService>;
   readonly signIn: SignIn;
+  readonly signInLinks: SignInLinks;
+  /** Issuer of the OpenID Connect provider; undefined without single sign-on. */
+  readonly oidcIssuer: string | undefined;
   readonly setup: Setup;
   readonly audit: AuditService;
   /** What lets users in, for those who manage them. */

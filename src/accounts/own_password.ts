@@ -1,8 +1,9 @@
 import type { Clock } from "../base/mod.ts";
-import { readFields, type RecordView } from "../records/mod.ts";
+import type { RecordView } from "../records/mod.ts";
 import { AttemptLimiter } from "./attempt_limiter.ts";
 import type { Refusal } from "./outcome.ts";
 import { BUSY, type Passwords } from "./password.ts";
+import { passwordHashOf } from "./imported_password.ts";
 
 /** Wrong tries of somebody who is signed in: ten at once, then one each 30 s. */
 const LIMITS = { burst: 10, refillMs: 30_000 };
@@ -22,12 +23,13 @@ export class OwnPassword {
 
   /** Why `password` does not prove that the user is asking; undefined where it does. */
   async refusal(user: RecordView, password: string): Promise<Refusal | undefined> {
+    if (passwordHashOf(user) === "") return wrong("is not set for this account: ask an administrator for this change");
     if (password === "") return wrong("is required for this change");
     const retryAfterSeconds = this.#tries.take(user.id);
     if (retryAfterSeconds > 0) {
       return { kind: "rate_limited", reason: "The present password was wrong too often", retryAfterSeconds };
     }
-    const right = await this.#hasher.verify(password, readFields(user, { password_hash: "" }).password_hash);
+    const right = await this.#hasher.verify(password, passwordHashOf(user));
     if (right !== false) this.#tries.giveBack(user.id);
     if (right === "busy") return BUSY;
     return right ? undefined : wrong("is wrong");

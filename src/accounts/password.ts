@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { scrypt, type ScryptOptions, timingSafeEqual } from "node:crypto";
 import type { Entropy } from "../base/mod.ts";
+import { isBcryptHash, verifyBcrypt } from "./imported_password.ts";
 
 /** OWASP Password Storage Cheat Sheet, scrypt: N = 2^15, r = 8, p = 3 (32 MiB). */
 const COST = { logN: 15, r: 8, p: 3 } as const;
@@ -62,6 +63,12 @@ export class PasswordHasher implements Passwords {
   ): Promise<boolean | "busy"> {
     const parsed = parseHash(stored);
     const queue = stranger ? this.#strangers : this.#known;
+    if (stored !== undefined && isBcryptHash(stored)) {
+      // The concurrent scrypt hides from the response time that the user exists.
+      const verify = () =>
+        Promise.all([derive(password, new Uint8Array(SALT_BYTES), COST), verifyBcrypt(password, stored)]);
+      return await queue.run(async () => (await verify())[1]);
+    }
     const key = await queue.run(() =>
       derive(password, parsed?.salt ?? new Uint8Array(SALT_BYTES), parsed?.cost ?? COST)
     );

@@ -2,7 +2,7 @@ import { type PermissionInfo, type PermissionNumber, PERMISSIONS } from "./permi
 import type { Principal } from "./principal.ts";
 
 /** Known to the original's clients. What they name does not exist here, so that such a token can do nothing but say whose it is. */
-const FOREIGN_SCOPES = ["methods", "mcp", "tunnels"];
+export const FOREIGN_SCOPES: readonly string[] = ["methods", "mcp", "tunnels"];
 
 /** All that a token may be narrowed to. `read`: every GET, without secrets. None: everything its user may do. */
 export const SCOPES: readonly string[] = [

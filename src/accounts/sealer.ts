@@ -42,3 +42,8 @@ export function createSealer(encrypt: string, entropy: Entropy): Sealer {
     },
   };
 }
+
+/** Reports whether a value is encrypted. {@link Sealer.open} passes other values through, so check untrusted input first. */
+export function isSealed(value: string): boolean {
+  return value.startsWith(SEALED);
+}

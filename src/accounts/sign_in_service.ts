@@ -17,6 +17,7 @@ import { secretHash } from "./secret.ts";
 import { SentSignIns } from "./sent_sign_ins.ts";
 import { SESSION_MS, type SessionStore, type StoredSession } from "./session_store.ts";
 import type { TokenStore } from "./token_store.ts";
+import { isBcryptHash, passwordHashOf } from "./imported_password.ts";
 
 /** How long signing in waits for the other live servers, so that a load balancer may send the next request to any of them. */
 const SIGN_IN_WAIT_MS = 250;
@@ -42,6 +43,7 @@ export interface SignInParts {
   /** Undefined where addresses are not limited. */
   readonly addresses: AttemptLimiter | undefined;
   readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
+  readonly ssoOnly?: boolean;
 }
 
 /** The secret that a request presents. */
@@ -54,6 +56,8 @@ interface Secrets {
 export class SignIn {
   /** One-time codes are asked for on this server. */
   readonly usesTotp: boolean;
+  /** Password sign-in is disabled on this server. */
+  readonly ssoOnly: boolean;
   readonly #parts: SignInParts;
   readonly #accounts: AttemptLimiter;
   readonly #opened: AttemptLimiter;
@@ -67,6 +71,7 @@ export class SignIn {
   constructor(parts: SignInParts) {
     this.#parts = parts;
     this.usesTotp = parts.totp.enabled;
+    this.ssoOnly = parts.ssoOnly ?? false;
     this.#accounts = new AttemptLimiter(ACCOUNT_LIMITS, () => parts.clock.monotonicMs());
     this.#opened = new AttemptLimiter(OPENED_LIMITS, () => parts.clock.monotonicMs());
     this.#sent = new SentSignIns(parts.clock);
@@ -74,12 +79,23 @@ export class SignIn {
   }
 
   async signIn(input: SignInInput, caller: Caller): Promise<SignInOutcome> {
+    if (this.ssoOnly) return { kind: "sso_required" };
     if (!input.request) return await this.#judge(input, caller);
     const outcome = await this.#sent.once(input, () => this.#judge(input, caller));
     if (outcome.kind !== "signed_in") return outcome;
     const { sessionToken } = outcome;
     // Else signed out since then, and back by the browser's history.
     return this.authenticate({ sessionToken, ...caller }) ? outcome : await this.#judge(input, caller);
+  }
+
+  /** Opens a session for a user whom the caller has authenticated by `method`, which the audit log records. */
+  async signInVerified(userId: string, caller: Caller, method: string): Promise<SignInOutcome> {
+    const user = this.#parts.node.get("user", userId);
+    if (!user || !isActive(user)) return { kind: "rejected" };
+    const retryAfterSeconds = this.#opened.take(user.id);
+    if (retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds };
+    this.#parts.log.info("Signed in", { userId, ip: caller.ip, method });
+    return await this.#open(user, caller, { kind: "right", fields: {}, method });
   }
 
   async #judge({ email, password, totpCode = "" }: SignInInput, caller: Caller): Promise<SignInOutcome> {
@@ -96,7 +112,7 @@ export class SignIn {
     const tries = this.#takeTry({ account, place, address: addressKey(caller.ip) });
     if (tries.retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds: tries.retryAfterSeconds };
 
-    const stored = asked && readFields(asked, { password_hash: "" }).password_hash;
+    const stored = asked && passwordHashOf(asked);
     const right = await hasher.verify(password, stored, { stranger: place === undefined });
     if (right === "busy") {
       tries.giveBack();
@@ -105,7 +121,7 @@ export class SignIn {
     const user = asked && node.get("user", asked.id); // Anew: it may have changed while the hash was worked out.
     const userId = user?.id;
     if (!asked) return this.#reject(caller, { reason: "no user has this email" });
-    if (!right || !user || readFields(user, { password_hash: "" }).password_hash !== stored) {
+    if (!right || !user || user.fields.password_hash !== asked.fields.password_hash) {
       return this.#reject(caller, { userId, reason: "wrong password" });
     }
     if (!isActive(user)) return this.#reject(caller, { userId, reason: "the user is not active" });
@@ -121,7 +137,9 @@ export class SignIn {
     }
     tries.giveBack();
     log.info("Signed in", { userId: user.id, ip: caller.ip });
-    return await this.#open(user, caller, code);
+    const rehashed = isBcryptHash(passwordHashOf(user)) ? await hasher.hash(password) : undefined;
+    if (rehashed === undefined || rehashed === "busy") return await this.#open(user, caller, code);
+    return await this.#open(user, caller, { ...code, fields: { ...code.fields, imported_password_hash: rehashed } });
   }
 
   /**
@@ -239,7 +257,12 @@ export class SignIn {
     const found = useOfCode(codes, typed);
     if (found === undefined || this.#usedCodes.has(found.use)) return { kind: "wrong" };
     this.#usedCodes.add(found.use);
-    return { kind: "right", fields: { [found.field]: found.use }, codesLeft: codes.size - 1 };
+    return {
+      kind: "right",
+      fields: { [found.field]: found.use },
+      codesLeft: codes.size - 1,
+      method: "a recovery code",
+    };
   }
 
   async #open(user: RecordView, caller: Caller, code: CodeCheck & { kind: "right" }): Promise<SignInOutcome> {
@@ -261,7 +284,7 @@ export class SignIn {
     } else await sessions.trim(user.id);
     const { username: actor } = readFields(user, { username: "" });
     const properties = { ip: caller.ip, user_agent: caller.userAgent };
-    const details = `${actor} signed in${code.codesLeft === undefined ? "" : " with a recovery code"}`;
+    const details = `${actor} signed in${code.method === undefined ? "" : ` with ${code.method}`}`;
     audit.record({ actor, actorType: "User", event: "Login Success", details, properties });
     const label = String(user.fields.email ?? "");
     return {
@@ -285,6 +308,7 @@ type CodeCheck =
     readonly fields: Readonly<Record<string, string | number>>;
     readonly enrolled?: string;
     readonly codesLeft?: number;
+    readonly method?: string;
   };
 
 /** It was opened with the present password, and not before a reset. */

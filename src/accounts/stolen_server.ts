@@ -1,5 +1,6 @@
 import type { Node, Write } from "../node/mod.ts";
 import { readFields, type RecordKind } from "../records/mod.ts";
+import { passwordHashOf } from "./imported_password.ts";
 
 /** Records deleted by one write: a commit takes a thousand rows. */
 const DELETED_AT_ONCE = 500;
@@ -21,7 +22,7 @@ export function exposureOf(node: Node): Exposure {
   const users = node.list("user");
   const having = (field: string) => users.filter((user) => readFields(user, { [field]: "" })[field] !== "").length;
   return {
-    passwords: having("password_hash"),
+    passwords: users.filter((user) => passwordHashOf(user) !== "").length,
     oneTimeCodes: having("totp_secret"),
     servicePasswords: having("service_password"),
     variables: node.list("template_variable").map((variable) => readFields(variable, { name: "" }).name).sort(),

@@ -4,6 +4,7 @@ import { readFields, type RecordView } from "../records/mod.ts";
 import { OwnedIds } from "./owned_ids.ts";
 import { accessEpochOf } from "./rights.ts";
 import { newSecret, secretHash } from "./secret.ts";
+import { updated, type UpdateOutcome } from "./outcome.ts";
 
 /** Begins every token, so that scanners for leaked secrets can know one. */
 const BEARER_PREFIX = "knot_";
@@ -87,6 +88,11 @@ export class TokenStore {
   /** Deletes all of a user's. */
   async deleteAllOf(userId: string): Promise<void> {
     await Promise.all(this.#owned.of(userId).map((id) => this.#node.write([{ op: "delete", kind: "api_token", id }])));
+  }
+
+  /** Replaces a token's secret with one that a client generated, and of which the server knows only the hash. */
+  async replaceHash(id: string, hash: string): Promise<UpdateOutcome> {
+    return updated(await this.#node.write([{ op: "update", kind: "api_token", id, fields: { token_hash: hash } }]));
   }
 
   close(): void {

@@ -14,6 +14,7 @@ import { newSecret } from "./secret.ts";
 import type { Sealer } from "./sealer.ts";
 import type { SessionStore } from "./session_store.ts";
 import type { TokenStore } from "./token_store.ts";
+import { passwordHashOf } from "./imported_password.ts";
 
 const NO_PERMISSION = { kind: "forbidden", reason: "This needs the permission Manage Users" } as const;
 const OUTRANKED = { kind: "forbidden", reason: "This user holds a permission that you lack" } as const;
@@ -111,7 +112,7 @@ export class UserAccess {
 
   /** Whether a password is the user's; one that cannot be checked now counts as theirs. */
   async hasPassword(user: RecordView, password: string): Promise<boolean> {
-    return await this.#parts.hasher.verify(password, readFields(user, { password_hash: "" }).password_hash) !== false;
+    return await this.#parts.hasher.verify(password, passwordHashOf(user)) !== false;
   }
 
   /** Why a present password does not prove that the user is asking; undefined where it does. */

@@ -52,6 +52,8 @@ export const CALLS = {
   },
   /** Takes the one-time-code secret of the user with this id, username or email away: the next sign-in enrols anew. */
   resetTotp: { input: text, outcome: z.discriminatedUnion("kind", [updatedUser, notFound, failed]) },
+  /** Creates a single-use sign-in link for the user with this ID, username or email. */
+  createSignInLink: { input: text, outcome: z.discriminatedUnion("kind", [ending("created", { url: text }), failed]) },
   /** The cluster as this server sees it. Looked at from far: it is only shown, and a newer server may say more. */
   members: {
     input: nothing,

@@ -103,6 +103,12 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       const outcome = updatedOutcome(await accounts.access.resetTotp(OPERATOR, found.id), found.username);
       return outcome.kind === "invalid" ? failed("The user cannot be changed") : outcome;
     },
+    createSignInLink(name) {
+      const user = users.get(OPERATOR, name);
+      if (!user?.active) return Promise.resolve(failed("no active user has this email or username"));
+      note("Sign-in Link", `Created a sign-in link for ${user.username}`, { id: user.id });
+      return Promise.resolve({ kind: "created", url: accounts.signInLinks.create(user.id) });
+    },
     members: () => Promise.resolve(node.status()),
     peerViews: () => node.peerViews(),
     forgetMember(name) {

@@ -13,6 +13,8 @@ const BODY_BYTES_MAX = 64 * 1024;
 export interface AdminRoutesParts extends LocalAdminParts {
   /** Begins a graceful stop of this process; must return at once. */
   readonly stop?: () => void;
+  /** Streams a backup of the database. */
+  readonly backup?: () => AsyncIterable<Uint8Array>;
   readonly log?: Logger;
 }
 
@@ -20,7 +22,7 @@ export interface AdminRoutesParts extends LocalAdminParts {
  * The routes of the admin socket, one for each of {@link CALLS}. Each outcome is the answer, with status 200 whatever its kind; other statuses mean that
  * there is no outcome: `{error}` says why. Nobody signs in here: who may open the socket may do everything.
  */
-export function adminRoutes({ stop, log = silentLogger, ...parts }: AdminRoutesParts): Hono {
+export function adminRoutes({ stop, backup, log = silentLogger, ...parts }: AdminRoutesParts): Hono {
   const admin = localAdmin(parts);
   const routes = new Hono();
   routes.use(
@@ -33,6 +35,7 @@ export function adminRoutes({ stop, log = silentLogger, ...parts }: AdminRoutesP
       return c.json(outcome instanceof Map ? [...outcome] : outcome);
     });
   }
+  if (backup) routes.post("/backup", (c) => c.body(ReadableStream.from(backup())));
   if (stop) {
     routes.post("/stop", (c) => {
       stop();

@@ -17,6 +17,8 @@ export interface AdminClient extends AsyncDisposable {
   readonly pid: number;
   /** Asks the server to stop gracefully; resolves when it has begun. */
   stop(): Promise<void>;
+  /** Streams a backup of the server's database. */
+  backup(): Promise<AsyncIterable<Uint8Array>>;
 }
 
 /**
@@ -44,6 +46,12 @@ export async function connectAdmin(dataDir: string): Promise<AdminClient | undef
       pid,
       admin: Object.fromEntries(admin),
       stop: async () => void await call(send("stop"), z.object({})),
+      async backup() {
+        await checkOwner({ path, dataDir });
+        const response = await fetch(send("backup"), { client });
+        if (response.ok) return response.body!;
+        throw new AdminError(`${errorOf(await response.json())}. Stop the server to back it up offline`);
+      },
       [Symbol.asyncDispose]() {
         client.close();
         return Promise.resolve();

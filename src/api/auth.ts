@@ -27,6 +27,11 @@ export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
         return outcome;
       case "rejected":
         throw new ApiError(401, "invalid email, password or TOTP code");
+      case "sso_required":
+        throw new ApiError(
+          403,
+          'Password sign-in is disabled. Use single sign-on ("knot connect --browser") or an API token',
+        );
       case "rate_limited":
         throw new ApiError(429, "Too many failed attempts: wait a little, then try again", outcome);
       case "unavailable":
@@ -53,6 +58,10 @@ export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
     clearSessionCookie(c, publicUrl);
     return answer(c, { status: true });
   });
-  routes.get("/using-totp", gate.open, (c) => answer(c, { using_totp: accounts.signIn.usesTotp }));
+  routes.get(
+    "/using-totp",
+    gate.open,
+    (c) => answer(c, { using_totp: accounts.signIn.usesTotp, ...(accounts.oidcIssuer && { using_sso: true }) }),
+  );
   return routes;
 }

@@ -6,6 +6,7 @@ import { RECORD_KINDS } from "../records/mod.ts";
 import type { Gate } from "./gate.ts";
 import { addLinkMetrics } from "./link_metrics.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
+import { addOperationGauges } from "./operation_metrics.ts";
 
 /** Methods that are counted by name; strangers may invent others, each of which would be a series for ever. */
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
@@ -31,6 +32,7 @@ export function createMetrics(parts: ApiParts): Metrics {
   });
   addProcessGauges(registry, parts);
   addStoreGauges(registry, parts);
+  addOperationGauges(registry, parts);
   addRecordGauges(registry, parts);
   addMemberGauges(registry, parts);
   if (parts.links) addLinkMetrics(registry, parts.links);

@@ -19,6 +19,8 @@ export interface ApiParts {
   readonly zone: string;
   /** `server.url`: cookies are Secure where it is https; its origin counts as our own behind a proxy. */
   readonly url: string;
+  /** Absent unless scheduled backups are configured. */
+  readonly backups?: { readonly lastSuccessMs: number };
   readonly clock: Clock;
   readonly log: Logger;
 }

@@ -8,6 +8,9 @@ import { adminSetPasswordCommand } from "./admin_set_password.ts";
 import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { addConfigOptions, readServerConfig } from "./settings.ts";
+import { adminBackupCommand } from "./admin_backup.ts";
+import { adminRestoreCommand } from "./admin_restore.ts";
+import { adminSignInLinkCommand } from "./admin_sign_in_link.ts";
 
 /** `knot admin …`: what the operator of the machine may do without signing in. */
 export function adminCommand(io: Io, seats: AdminSeats): Command {
@@ -29,6 +32,9 @@ export function adminCommand(io: Io, seats: AdminSeats): Command {
     .addCommand(addConfigOptions(adminCreateUserCommand(io, atSeat), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminSetPasswordCommand(io, atSeat), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminResetTotpCommand(atSeat), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminSignInLinkCommand(io, seats), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminBackupCommand(io, seats), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminRestoreCommand(io), ["server.data_dir", "server.encrypt", "server.zone"]))
     .addCommand(addConfigOptions(adminCheckCommand(io, seats), ["server.data_dir"]));
   for (const [name, instead] of Object.entries(IN_PLACE_OF)) {
     const refuse = () => {
@@ -44,13 +50,10 @@ export function adminCommand(io: Io, seats: AdminSeats): Command {
 
 /** What to do here in place of commands that only the original has. */
 const IN_PLACE_OF = {
-  backup: "stop the server, copy its data folder (server.data_dir), and start it",
-  restore: "stop the server, put a copy of its data folder (server.data_dir) in place, and start it",
   "rename-zone": "change server.zone, and start the server again",
 };
 
 const NOTES = `
-Back up, restore: copy the data folder (server.data_dir) while the server is stopped.
 Rename a zone: change server.zone, and start the server again.
 
 Example:

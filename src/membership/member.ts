@@ -54,6 +54,8 @@ export interface MemberServices {
   readonly sshAddress?: string;
   /** Domain under which the member serves web ports. */
   readonly wildcardDomain?: string;
+  /** Expiry of the member's TLS certificate, in milliseconds since the epoch. */
+  readonly certificateExpiresAtMs?: number;
 }
 
 /** Checks whether the member supports protocol 3, that is, runs knot 0.3 or later. */

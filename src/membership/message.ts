@@ -92,6 +92,7 @@ const metadata: Field<NodeMetadata> = object({
     drivers: optional(list(text, RUNTIMES_MAX)),
     sshAddress: optional(text),
     wildcardDomain: optional(text),
+    certificateExpiresAtMs: optional(uint),
   })),
 });
 

@@ -1,4 +1,4 @@
-import type { Mutation, RecordStore, RowKey } from "../storage/mod.ts";
+import type { Mutation, RecordStore, Row, RowKey } from "../storage/mod.ts";
 
 const AUDIT: RowKey = ["audit"];
 
@@ -15,7 +15,7 @@ export class AuditRows {
 
   /** @throws {StoreError} when the disk does not take them; then none is stored */
   async add(rows: ReadonlyArray<{ readonly id: string; readonly text: string }>): Promise<void> {
-    await this.#commit(rows.map(({ id, text }) => ({ key: [...AUDIT, id], value: encoder.encode(text) })));
+    await this.#commit(rows.map(auditRow));
   }
 
   /** In id order, which is that of time, damaged ones without text. @throws {StoreError} when they cannot be read */
@@ -38,4 +38,9 @@ export class AuditRows {
   async #commit(mutations: readonly Mutation[]): Promise<void> {
     if (mutations.length > 0) await this.#store.commit(mutations);
   }
+}
+
+/** Encodes an audit entry as a database row. */
+export function auditRow({ id, text }: { readonly id: string; readonly text: string }): Row {
+  return { key: [...AUDIT, id], value: encoder.encode(text) };
 }

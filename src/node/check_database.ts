@@ -22,7 +22,7 @@ export interface DatabaseCheck {
 }
 
 /** Reads every row of the store and judges whether it holds what its key says. @throws {StoreError} if it cannot be read */
-export async function checkDatabase(store: RecordStore): Promise<DatabaseCheck> {
+export async function checkDatabase(store: Pick<RecordStore, "list">): Promise<DatabaseCheck> {
   const counts = new Map<string, number>();
   const problems: Array<{ row: string; reason: string }> = [];
   let rows = 0, problemCount = 0;

@@ -1,6 +1,6 @@
 /** Runs the protocol on real time, storage and transport; the only place that awaits for it. */
 export type * from "./contract.ts";
-export { AuditRows } from "./audit_log.ts";
+export { auditRow, AuditRows } from "./audit_log.ts";
 export { checkDatabase, type DatabaseCheck } from "./check_database.ts";
 export { forgetFormer, type FreshStart, FreshStartError, type SetAside, setLocalDataAside } from "./fresh_start.ts";
 export { openServerIdentity } from "./identity.ts";
@@ -11,3 +11,4 @@ export { ClusterNode, type ForgetOutcome } from "./node.ts";
 export type { NodeOptions } from "./node_options.ts";
 export { otherPeers } from "./other_peers.ts";
 export { SealedMessenger, type SealedMessengerOptions } from "./sealed_messenger.ts";
+export { commitRows } from "./rows.ts";

@@ -37,7 +37,7 @@ const EMAIL_AND_USERNAME = { email: { anyCase: true, isAddress: true }, username
 
 const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindDefinition>([
   // Usernames ignore case too: `Ann` beside `ann` would help only someone who wants to be taken for another.
-  ["user", { number: 0, sets: ["roles", "groups"], uniqueNames: EMAIL_AND_USERNAME }],
+  ["user", { number: 0, sets: ["roles", "groups"], uniqueNames: { ...EMAIL_AND_USERNAME, oidc_key: {} } }],
   ["role", { number: 1, sets: [], uniqueNames: { name: {} } }],
   ["group", { number: 2, sets: [], uniqueNames: { name: {} } }],
   ["template", { number: 3, sets: ["groups", "zones"], allowlists: ["groups", "zones"], uniqueNames: { name: {} } }],

@@ -10,6 +10,9 @@ export const TIMESTAMP_BYTES = 24;
 /** Wall clocks that are past the year 2100 count as this: what they write can still be changed for thousands of years. */
 const WALL_MS_MAX = Date.UTC(2100, 0);
 
+/** The timestamp that every other one wins over. */
+export const LOWEST_TIMESTAMP: Timestamp = "0".repeat(2 * TIMESTAMP_BYTES);
+
 const TIMESTAMP_PATTERN = /^[0-9a-f]{48}$/;
 const NODE_PATTERN = /^[0-9a-f]{32}$/;
 

@@ -24,7 +24,8 @@ export function viewRecord(state: RecordState, version: Version): RecordView {
     fields,
     sets,
     timestampOf: (field) => state.fields.get(field)?.timestamp ?? "",
-    createdAtMs: madeAtMs(state.id) ?? Math.min(...timestampsOf(state).map(timestampMs)),
+    createdAtMs: madeAtMs(state.id) ??
+      Math.min(updatedAtMs, ...timestampsOf(state).map(timestampMs).filter((ms) => ms > 0)),
     updatedAtMs,
   };
 }

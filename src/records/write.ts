@@ -3,7 +3,7 @@ import { FormatError } from "../codec/mod.ts";
 import { edit } from "./edit.ts";
 import type { RecordKind, RecordState, Value, Version } from "./record.ts";
 import { bytesOf, checkNames, sizeProblem } from "./record_check.ts";
-import { type Author, newestTimestamp, timestampAfter } from "./timestamp.ts";
+import { type Author, LOWEST_TIMESTAMP, newestTimestamp, timestampAfter } from "./timestamp.ts";
 
 /** What a client had read before it edited: only fields that differ from it count as changed. */
 export interface WriteBase {
@@ -19,6 +19,8 @@ export type Write =
     readonly id: string;
     readonly fields: Readonly<Record<string, Value>>;
     readonly sets?: Readonly<Record<string, readonly string[]>>;
+    /** Makes every edit win over this creation, for a record that several servers may create under one ID. */
+    readonly lowestTimestamp?: true;
   }
   | {
     readonly op: "update";
@@ -64,7 +66,9 @@ export function applyWrite(current: RecordState | undefined, write: Write, autho
 
 function edited(current: RecordState, write: Write & { op: "create" | "update" }, author: Author): WriteResult {
   const isNew = write.op === "create";
-  const timestamp = timestampAfter(isNew ? undefined : newestTimestamp(current), author);
+  const timestamp = isNew && write.lowestTimestamp
+    ? LOWEST_TIMESTAMP
+    : timestampAfter(isNew ? undefined : newestTimestamp(current), author);
   if (timestamp === undefined) return SPOILED;
   try {
     const state = edit(current, write, timestamp);

@@ -19,8 +19,9 @@ import { holdLockFile, type LockFile } from "./lock_file.ts";
 import { makePrivateFile } from "./private_file.ts";
 import { checkKey, compareKeys } from "./row_key.ts";
 import { openSchema } from "./schema.ts";
-import { type ListOptions, type Mutation, type RecordStore, type Row, type RowKey, StoreError } from "./store.ts";
+import { type ListOptions, type Mutation, type Row, type RowKey, type SnapshotStore, StoreError } from "./store.ts";
 import { isFileFailure, isTorn, storeFailure } from "./store_failure.ts";
+import { Snapshots } from "./snapshot.ts";
 
 /** Rows of one page: as fast as Deno KV's most, 1,000, and of fewer the collector takes hardly any for what stays. */
 const PAGE_ROWS = 250;
@@ -50,7 +51,7 @@ export interface KvStoreOptions {
  */
 export async function openKvStore(
   { dataDir, readOnly = false, log = silentLogger, clock = systemClock }: KvStoreOptions,
-): Promise<RecordStore> {
+): Promise<SnapshotStore> {
   const path = resolve(dataDir, DATABASE_FILE);
   let lock: LockFile | undefined;
   let kv: Deno.Kv | undefined;
@@ -91,12 +92,13 @@ async function removeGarbage({ large, path, log }: { large: LargeValues; path: s
   }
 }
 
-class KvStore implements RecordStore {
+class KvStore implements SnapshotStore {
   readonly #kv: Deno.Kv;
   readonly #path: string;
   readonly #lock: LockFile;
   readonly #large: LargeValues;
   readonly #queue: CommitQueue;
+  readonly #snapshots = new Snapshots();
   /** Undefined for a store that is only read. */
   readonly #files: FileWatch | undefined;
   /** What was found wrong with the file; undefined while it takes what it is given. */
@@ -196,6 +198,10 @@ class KvStore implements RecordStore {
     }
   }
 
+  snapshot(options?: ListOptions): AsyncIterable<Mutation> {
+    return this.#snapshots.read(this.list([], options), () => this.#queue.push([]));
+  }
+
   async commit(mutations: readonly Mutation[]): Promise<void> {
     if (this.#closing) throw this.#failure("write to", new Error("the store is closed"));
     if (this.#files === undefined) throw this.#failure("write to", new Error("it was opened to be read"));
@@ -247,6 +253,7 @@ class KvStore implements RecordStore {
         else atomic.set(rowKey(key), generation ? splitRow(generation) : inlineRow(value));
       }
       await atomic.commit();
+      this.#snapshots.capture(batch);
       for (const [id, { key }] of batch) this.#large.committed(key, split.get(id));
     } catch (cause) {
       if (isTorn(cause)) this.#torn = cause; // Small commits may still get through: those are no comfort.

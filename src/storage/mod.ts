@@ -10,4 +10,13 @@ export { checkDatabaseFile } from "./file_check.ts";
 export { type Identity, NODE_ID_KEY, openIdentity, renewIdentity } from "./identity.ts";
 export { type KvStoreOptions, openKvStore } from "./kv_store.ts";
 export { type MemoryStore, memoryStore } from "./memory_store.ts";
-export { type ListOptions, type Mutation, type RecordStore, type Row, type RowKey, StoreError } from "./store.ts";
+export {
+  type ListOptions,
+  type Mutation,
+  type RecordStore,
+  type Row,
+  type RowKey,
+  type SnapshotStore,
+  StoreError,
+} from "./store.ts";
+export { assertNoDatabase, createDatabase } from "./create_database.ts";

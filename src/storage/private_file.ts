@@ -12,6 +12,11 @@ export async function makePrivateFile(path: string): Promise<void> {
     if (error instanceof Deno.errors.AlreadyExists) return;
     throw error;
   }
+  await inheritOwner(path);
+}
+
+/** Gives a file the owner of its directory, if this process runs as root. */
+export async function inheritOwner(path: string): Promise<void> {
   if (Deno.uid() !== 0) return;
   const { uid, gid } = await Deno.stat(dirname(path));
   try {

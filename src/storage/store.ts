@@ -59,3 +59,9 @@ export interface RecordStore extends AsyncDisposable {
 export class StoreError extends Error {
   override readonly name = "StoreError";
 }
+
+/** A store that can be backed up while it accepts writes. */
+export interface SnapshotStore extends RecordStore {
+  /** Yields mutations that, applied in order, give the store's contents at one moment during the iteration. */
+  snapshot(options?: ListOptions): AsyncIterable<Mutation>;
+}

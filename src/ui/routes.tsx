@@ -33,6 +33,7 @@ import type { SignedIn, Site, UiParts } from "./site.ts";
 import { spaceRoutes } from "./space_routes.ts";
 import { UsageWatch } from "./usage_watch.ts";
 import { permit, signedIn } from "./visitor.ts";
+import { ssoRoutes } from "./pages/sso.tsx";
 
 /** The pages, ready to be mounted. */
 export interface Ui {
@@ -65,6 +66,7 @@ export function uiRoutes(parts: UiParts): Ui {
   });
   app.route("/setup", setupRoutes(site));
   app.route("/", signInRoutes(site));
+  app.route("/", ssoRoutes(site));
   app.route("/", pagesBehindSignIn(site, events));
   app.all("*", (c) => notFoundPage(c, site));
   app.onError((error, c) => {

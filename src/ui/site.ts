@@ -7,6 +7,7 @@ import type { Spaces } from "../spaces/mod.ts";
 import type { Assets } from "./assets.ts";
 import type { PeerViewWatch } from "./peer_view_watch.ts";
 import type { UsageWatch } from "./usage_watch.ts";
+import type { SingleSignOn } from "../sso/mod.ts";
 
 /** What the pages are built of. */
 export interface UiParts {
@@ -22,6 +23,8 @@ export interface UiParts {
   readonly zone: string;
   /** `server.url`: where people reach this server; its origin counts as our own behind a proxy. */
   readonly url: string;
+  /** Absent unless single sign-on is configured. */
+  readonly sso?: SingleSignOn;
   readonly clock: Clock;
   readonly log: Logger;
 }

@@ -10,6 +10,8 @@ const SHUTDOWN_MS_MAX = 2_500;
 export interface WebOptions {
   /** As configured, for messages. */
   readonly listen: string;
+  /** Name of the setting that `listen` came from. Default: `server.listen`. */
+  readonly configKey?: string;
   /** "" for every address. */
   readonly host: string;
   /** 0 for a free one. */
@@ -50,7 +52,10 @@ export interface WebServer {
  *
  * @throws {Error} when the address or the port cannot be had
  */
-export function serveWeb(first: Hono, { listen, host, port, tls, trustedProxies, clock, log }: WebOptions): WebServer {
+export function serveWeb(
+  first: Hono,
+  { listen, configKey = "server.listen", host, port, tls, trustedProxies, clock, log }: WebOptions,
+): WebServer {
   let warned = false;
   const door = openDoor({
     trustedProxies,
@@ -82,7 +87,7 @@ export function serveWeb(first: Hono, { listen, host, port, tls, trustedProxies,
   try {
     listeners = host === "" ? listenEverywhere(port, listenOn) : [listenOn(host, port)];
   } catch (error) {
-    throw new Error(`Cannot listen on "${listen}" (server.listen): ${reasonOf(error, port)}`, { cause: error });
+    throw new Error(`Cannot listen on "${listen}" (${configKey}): ${reasonOf(error, port)}`, { cause: error });
   }
   const [{ address }] = listeners;
   if (isLoopback(address) && !isLoopback(host)) { // Debian, for one, gives a host's own name the address 127.0.1.1.

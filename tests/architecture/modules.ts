@@ -20,13 +20,16 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   drivers: ["base", "templates"],
   spaces: ["base", "records", "node", "accounts", "templates", "resources", "drivers"],
   connect: ["base", "records", "node", "accounts", "resources", "channels", "agent", "drivers", "spaces", "links"],
+  backup: ["base", "config", "records", "storage", "node", "accounts", "templates", "resources", "spaces"],
+  certificates: ["base", "config", "web"],
+  sso: ["base", "config", "records", "node", "accounts"],
   admin: ["base", "records", "accounts", "resources", "node"],
   web: ["base"],
   editor: ["base", "connect"],
   proxy: ["base", "node", "accounts", "resources", "channels", "spaces", "connect", "editor", "web"],
   api: ["base", "records", "accounts", "resources", "drivers", "spaces", "node", "web", "links", "audit"],
-  ui: ["base", "records", "accounts", "templates", "resources", "spaces", "node", "web", "links", "audit"],
-  cli: ["base", "config", "resources", "admin", "app"],
+  ui: ["sso", "base", "records", "accounts", "templates", "resources", "spaces", "node", "web", "links", "audit"],
+  cli: ["base", "config", "resources", "admin", "backup", "app"],
 };
 
 /** The modules that the simulator runs as they ship: no time, no chance, no waiting of their own. */

@@ -97,7 +97,8 @@ export class MemoryNode implements Node {
     const author = { nodeId: this.#status.nodeId, wallMs: this.#clock.wallMs() };
     const after: RecordState[] = [];
     for (const write of writes) {
-      const result = applyWrite(this.states.get(`${write.kind}\0${write.id}`), write, author);
+      const pending = after.findLast(({ kind, id }) => kind === write.kind && id === write.id);
+      const result = applyWrite(pending ?? this.states.get(`${write.kind}\0${write.id}`), write, author);
       if (result.kind === "refused") return { kind: "unavailable", reason: result.reason };
       if (result.kind !== "applied") return { kind: result.kind, id: write.id };
       const isStale = write.op === "update" && write.version !== undefined &&

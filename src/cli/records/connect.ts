@@ -6,9 +6,11 @@ import { printJson } from "../print_json.ts";
 import { type Connection, keepConnection, keptConnection, readAuthority, serverIn } from "./connection.ts";
 import { readText } from "./given_fields.ts";
 import { remoteOf } from "./remote.ts";
+import { signInWithBrowser } from "./browser_sign_in.ts";
 
 interface ConnectOptions {
   readonly email?: string;
+  readonly browser?: true;
   readonly caFile?: string;
   readonly json?: true;
 }
@@ -25,31 +27,28 @@ export function connectCommand(io: Io): Command {
     .description("sign in to a server, and keep a token for spaces, users, templates and the like")
     .argument("<URL>", "any server of the cluster")
     .option("--email <EMAIL>", "what you sign in with; asked for otherwise")
+    .option("--browser", "sign in through a browser; the default in a terminal if the server uses single sign-on")
     .option("--ca-file <FILE>", "certificates in PEM of a private authority to trust [KNOT_CA_FILE]")
     .option("--json", "print server, email and the token's file as JSON")
     .addHelpText("after", HELP)
-    .action(async (url: string, { email, caFile = io.env.KNOT_CA_FILE, json }: ConnectOptions) => {
+    .action(async (url: string, { email, browser, caFile = io.env.KNOT_CA_FILE, json }: ConnectOptions) => {
       const server = serverIn(url);
       const ca = caFile ? readAuthority(io, caFile) : undefined;
       const tried = `Cannot connect to ${server}`;
-      const stranger = remoteOf(io, { server, ca });
-      const { using_totp: usesCodes } = await stranger.read({ path: "/api/auth/using-totp", tried });
+      const anonymous = remoteOf(io, { server, ca });
+      const { using_totp: usesCodes, using_sso: usesSso } = await anonymous.read({
+        path: "/api/auth/using-totp",
+        tried,
+      });
       if (isOpenToListeners(server)) {
         io.stderr(`knot: warning: ${server} is not encrypted: others on the way can read your password\n`);
       }
-      const credentials = await readCredentials(io, { email, usesCodes: usesCodes === true, tried });
-      const session = await stranger.read<{ token: string; totp_secret?: string }>({
-        method: "POST",
-        path: "/api/auth",
-        json: credentials,
-        tried,
-      });
-      if (session.totp_secret) {
-        io.stderr(`Add this secret to your authenticator. It is shown only now: ${printable(session.totp_secret)}\n`);
-      }
-      const file = await exchange(io, { server, ca, token: session.token }, tried);
-      if (json) printJson(io, { server, email: credentials.email, file });
-      else io.stdout(`Connected to ${server} as ${credentials.email}. The token is in "${file}"\n`);
+      const useBrowser = browser || (usesSso === true && email === undefined && io.stdinIsTerminal);
+      const connected = useBrowser
+        ? await connectWithBrowser(io, { server, ca }, tried)
+        : await connectWithPassword(io, { server, ca }, { email, usesCodes: usesCodes === true, tried });
+      if (json) printJson(io, { server, ...connected });
+      else io.stdout(`Connected to ${server} as ${printable(connected.email)}. The token is in "${connected.file}"\n`);
     });
 }
 
@@ -61,31 +60,66 @@ Examples:
   knot connect https://knot1.example.com
   pass show knot/ann | knot connect https://knot1.example.com --email ann@example.com`;
 
-/** Takes a token for the session, which ends, and keeps it. The token of an earlier connection goes. */
-async function exchange(io: Io, session: Connection, tried: string): Promise<string> {
-  const signedIn = remoteOf(io, session);
-  const name = `knot connect on ${io.hostname()}`;
-  const { token_id: token } = await signedIn.read<{ token_id: string }>({
+type Endpoint = Omit<Connection, "token">;
+
+/** The signed-in user, and the file that holds their token. */
+interface Connected {
+  readonly email: string;
+  readonly file: string;
+}
+
+async function connectWithBrowser(io: Io, endpoint: Endpoint, tried: string): Promise<Connected> {
+  const { token, email } = await signInWithBrowser(io, endpoint);
+  return { email, file: await saveToken(io, { ...endpoint, token }, tried) };
+}
+
+/** Signs in, exchanges the session for an API token, and signs out. */
+async function connectWithPassword(
+  io: Io,
+  endpoint: Endpoint,
+  options: { email?: string; usesCodes: boolean; tried: string },
+): Promise<Connected> {
+  const { tried } = options;
+  const credentials = await readCredentials(io, options);
+  const session = await remoteOf(io, endpoint).read<{ token: string; totp_secret?: string }>({
     method: "POST",
-    path: "/api/tokens",
-    json: { name },
+    path: "/api/auth",
+    json: credentials,
     tried,
   });
+  if (session.totp_secret) {
+    io.stderr(`Add this secret to your authenticator. It is shown only now: ${printable(session.totp_secret)}\n`);
+  }
+  const signedIn = remoteOf(io, { ...endpoint, token: session.token });
   try {
-    const before = earlierToken(io, session.server);
-    const file = keepConnection(io, { ...session, token });
-    if (before !== undefined) await forgetToken(before);
+    const json = { name: `knot connect on ${io.hostname()}` };
+    const { token_id: token } = await signedIn.read<{ token_id: string }>({
+      method: "POST",
+      path: "/api/tokens",
+      json,
+      tried,
+    });
+    return { email: credentials.email, file: await saveToken(io, { ...endpoint, token }, tried) };
+  } finally {
+    await signedIn.call({ method: "POST", path: "/api/auth/logout", tried }).catch(() => {}); // It also expires.
+  }
+}
+
+/** Saves a new token and revokes the one it replaces. Returns the file's path. */
+async function saveToken(io: Io, connection: Connection, tried: string): Promise<string> {
+  // A token that cannot be revoked expires 14 days after its last use.
+  const revoke = (token: string) =>
+    remoteOf(io, connection).call({ method: "DELETE", path: `/api/tokens/${encodeURIComponent(token)}`, tried }).catch(
+      () => {},
+    );
+  try {
+    const previous = earlierToken(io, connection.server);
+    const file = keepConnection(io, connection);
+    if (previous !== undefined) await revoke(previous);
     return file;
   } catch (error) {
-    await forgetToken(token);
+    await revoke(connection.token);
     throw error;
-  } finally {
-    await signedIn.call({ method: "POST", path: "/api/auth/logout", tried }).catch(() => {}); // It ends by itself, too.
-  }
-
-  /** One that stays behind ends 14 days after its last use. */
-  async function forgetToken(id: string): Promise<void> {
-    await signedIn.call({ method: "DELETE", path: `/api/tokens/${encodeURIComponent(id)}`, tried }).catch(() => {});
   }
 }
 

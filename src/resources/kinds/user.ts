@@ -87,6 +87,11 @@ export const user = defineKind({
     }),
     github_username: textField("GitHub username", { rule: line.max(GITHUB_NAME_CHARACTERS_MAX) }),
     ssh_public_key: textField("SSH public keys", { control: "code", rule: sshPublicKey, hint: "One key a line." }),
+    oidc_subject: textField("SSO subject", {
+      rule: z.string().trim().max(255),
+      only: "edit",
+      hint: "The “sub” claim of the identity that may sign in as this user. Empty disables single sign-on.",
+    }),
     /** Pages that the user keeps at the top of the menu, in their order. */
     starred: wordsField(
       "Starred",

@@ -2,6 +2,7 @@ import {
   activeAdmins,
   covers,
   isNarrowed,
+  oidcIdentityFields,
   OneAtATime,
   Permission,
   type Principal,
@@ -39,6 +40,7 @@ type Given = {
   active: boolean;
   email: string;
   timezone: string;
+  oidc_subject: string;
   password: string;
   current_password: string;
   service_password: string;
@@ -47,7 +49,7 @@ type Given = {
 };
 
 /** Who changes which users, and what of them. */
-export function userRules({ node, timezone, accounts: { access, members, sealer } }: ResourceParts) {
+export function userRules({ node, timezone, accounts: { access, members, oidcIssuer, sealer } }: ResourceParts) {
   const turn = new OneAtATime();
 
   /** One admin who can act always stays. */
@@ -71,6 +73,12 @@ export function userRules({ node, timezone, accounts: { access, members, sealer 
     return Object.fromEntries(changed.map((name) => [name, sealer.seal(given[name] ?? "")]));
   };
 
+  const linkProblem = (subject: string): string | undefined => {
+    if (oidcIssuer === undefined) return "requires server.oidc.issuer on this server";
+    const owner = node.findByName("user", "oidc_key", oidcIdentityFields(oidcIssuer, subject).oidc_key);
+    return owner && `is already linked to the user "${owner.fields.username}"`;
+  };
+
   return {
     access: (principal, task, record) =>
       task === "update" && isOwn(principal, record) && !isNarrowed(principal)
@@ -83,6 +91,8 @@ export function userRules({ node, timezone, accounts: { access, members, sealer 
       if (!principal.can(Permission.ManageUsers) && foreign.length > 0) {
         return { kind: "forbidden", reason: `Changing ${foreign.join(", ")} needs the permission Manage Users` };
       }
+      const unlinkable = given.oidc_subject ? linkProblem(given.oidc_subject) : undefined;
+      if (unlinkable !== undefined) return { kind: "invalid", fields: { oidc_subject: unlinkable } };
       if (given.ssh_private_key && !seesSecrets(change)) return NOT_YOUR_KEY;
       if (isOwn(principal, record) && given.active === false) {
         return { kind: "invalid", fields: { active: "cannot be taken from yourself" } };
@@ -98,13 +108,15 @@ export function userRules({ node, timezone, accounts: { access, members, sealer 
         return { values: { ...open, timezone: open.timezone || timezone, ...made.fields } };
       }
       const own = isOwn(principal, record);
-      const isGuarded = own && (password !== undefined || given.email !== undefined);
+      const isGuarded = own &&
+        (password !== undefined || given.email !== undefined || given.oidc_subject !== undefined);
       const unproved = isGuarded ? await access.proofRefusal(record, current_password) : undefined;
       if (unproved) return unproved;
       const changed = password === undefined ? undefined : await access.newPassword(password, { isOwn: own });
       if (changed !== undefined && changed.kind !== "hashed") return changed;
       const secrets = sealed(record, given, { seesSecrets: seesSecrets(change) });
-      const values = { ...open, ...secrets, ...changed?.fields };
+      const link = given.oidc_subject === undefined ? {} : oidcIdentityFields(oidcIssuer ?? "", given.oidc_subject);
+      const values = { ...open, ...link, ...secrets, ...changed?.fields };
       return { values: { ...values, ...sshKeyFields(record, values) } };
     },
     /** Changes that could take the last admin are made in turn, each looking anew; all others do not wait for them. */

@@ -1,6 +1,6 @@
 import { type Context, Hono } from "hono";
 import type { FC } from "hono/jsx";
-import type { Principal, Refusal, UpdateOutcome } from "../../accounts/mod.ts";
+import { passwordHashOf, type Principal, type Refusal, type UpdateOutcome } from "../../accounts/mod.ts";
 import type { User } from "../../resources/mod.ts";
 import { contested } from "../contested.ts";
 import { setFlash } from "../flash.ts";
@@ -16,6 +16,8 @@ import { SshKeysCard } from "./account_ssh_keys.tsx";
 import { tokenRoutes, TokensCard } from "./account_tokens.tsx";
 import { notFoundPage } from "./not_found.tsx";
 import { Preferences, readPreferences, USER_LABELS, userInput } from "./user_form.tsx";
+import { authorizeCliRoutes } from "./authorize_cli.tsx";
+import { beginLinking } from "./sso.tsx";
 
 const PASSWORD_LABELS = {
   current_password: "Present password",
@@ -25,7 +27,7 @@ const PASSWORD_LABELS = {
 
 /** What the last form on this page said, shown in place of what is stored. */
 interface Attempt {
-  readonly form: "profile" | "password" | "codes";
+  readonly form: "profile" | "password" | "codes" | "sso";
   readonly complaint: Complaint;
   readonly values?: Input;
   readonly base?: string;
@@ -37,7 +39,11 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.get("/", (c) => accountPage(c, site));
   // Where a refused form stands, for those who open the address again.
-  routes.get("/:form{profile|password|codes|recovery-codes|tokens}", (c) => c.redirect("/account", 303));
+  routes.on(
+    "GET",
+    ["/profile", "/password", "/codes", "/recovery-codes", "/tokens", "/sso"],
+    (c) => c.redirect("/account", 303),
+  );
   routes.post("/profile", async (c) => {
     const form = await readForm(c, { bytesMax: users.kind.bodyBytesMax });
     const sent = { email: form.line("email"), ...readPreferences(form) };
@@ -91,9 +97,22 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
     if (outcome.kind === "codes") return accountPage(c, site, undefined, outcome.codes);
     return accountPage(c, site, { form: "codes", complaint: complaintOf(outcome, "user") });
   });
+  routes.post("/sso", (c) => linkAccount(c, site));
+  routes.route("/cli", authorizeCliRoutes(site));
   routes.route("/tokens", tokenRoutes(site));
   routes.post("/sessions/:session/delete", (c) => endSession(c, site, "/account"));
   return routes;
+}
+
+/** Linking adds a permanent way to sign in, so an unattended session must not be enough for it. */
+async function linkAccount(c: Context<SignedIn>, site: Site): Promise<Response> {
+  const form = await readForm(c);
+  const { userId, credential } = c.var.principal;
+  const user = site.node.get("user", userId);
+  if (site.sso === undefined || user === undefined) return await notFoundPage(c, site);
+  const rejection = await site.accounts.access.proofRefusal(user, form.text("current_password"));
+  if (rejection === undefined) return await beginLinking(c, site, site.sso, credential.id);
+  return await accountPage(c, site, { form: "sso", complaint: complaintOf(rejection, "user") });
 }
 
 async function changePassword(site: Site, principal: Principal, form: FormBody): Promise<UpdateOutcome> {
@@ -128,6 +147,7 @@ function accountPage(
   const { principal } = c.var;
   const user = site.resources.users.get(principal, principal.userId);
   if (user === undefined) return notFoundPage(c, site, "Your user was deleted a moment ago.");
+  const hasPassword = passwordHashOf(site.node.get("user", user.id)!) !== "";
   const head = {
     title: "My account",
     active: "/account",
@@ -139,7 +159,10 @@ function accountPage(
       <PageTitle title="My account" />
       <div class="stack">
         <ProfileCard user={user} attempt={attempt?.form === "profile" ? attempt : undefined} />
-        <PasswordCard user={user} attempt={attempt?.form === "password" ? attempt : undefined} />
+        {hasPassword && <PasswordCard user={user} attempt={attempt?.form === "password" ? attempt : undefined} />}
+        {site.sso && (
+          <SsoCard provider={site.sso.name} user={user} attempt={attempt?.form === "sso" ? attempt : undefined} />
+        )}
         {user.has_totp && site.accounts.signIn.usesTotp
           ? <CodesCard attempt={attempt?.form === "codes" ? attempt : undefined} codes={recoveryCodes} />
           : null}
@@ -249,6 +272,34 @@ function PasswordCard({ user, attempt }: { user: User; attempt?: Attempt }) {
         <NewPasswordFields labels={PASSWORD_LABELS} errors={errors} />
       </div>
       <button class="button primary" type="submit">Change password</button>
+    </form>
+  );
+}
+
+function SsoCard({ provider, user, attempt }: { provider: string; user: User; attempt?: Attempt }) {
+  const errors = attempt?.complaint.errors ?? {};
+  return (
+    <form method="post" action="/account/sso" class="card">
+      <h2>Single sign-on</h2>
+      {user.oidc_subject !== ""
+        ? (
+          <p>
+            Linked to {provider} as <code>{user.oidc_subject}</code>.
+          </p>
+        )
+        : (
+          <>
+            <p class="quiet">Link this account to sign in with {provider}.</p>
+            <ErrorSummary
+              message={attempt?.complaint.message}
+              errors={errors}
+              labels={PASSWORD_LABELS}
+              ids={{ current_password: "sso-password" }}
+            />
+            <PresentPassword id="sso-password" errors={errors} />
+            <button class="button" type="submit">Link {provider}</button>
+          </>
+        )}
     </form>
   );
 }

@@ -56,7 +56,10 @@ export function setupRoutes(site: Site): Hono {
     const outcome = await site.accounts.setup.setUp({ ...filled, password }, callerOf(c));
     if (outcome.kind === "set_up" || outcome.kind === "already_set_up") { // Perhaps by the first of two clicks.
       const { email, token } = filled;
-      const signedIn = await site.accounts.signIn.signIn({ email, password, request: token }, callerOf(c));
+      const { signIn } = site.accounts;
+      const signedIn = outcome.kind === "set_up" && signIn.ssoOnly
+        ? await signIn.signInVerified(outcome.userId, callerOf(c), "the setup link")
+        : await signIn.signIn({ email, password, request: token }, callerOf(c));
       if (signedIn.kind === "signed_in") return openSession(c, site, signedIn, "/");
       const isMade = outcome.kind === "set_up";
       setFlash(

@@ -140,6 +140,23 @@ function signInPage(
       <RequestKey />
       <input type="hidden" name="next" value={next} />
       {kept === undefined ? null : <textarea name="kept" hidden>{escapedText(`\n${JSON.stringify(kept)}`)}</textarea>}
+      {site.sso && (
+        <a class="button primary" href={`/auth/oidc/login?next=${encodeURIComponent(next)}`} target={kept && "_blank"}>
+          Sign in with {site.sso.name}
+        </a>
+      )}
+      {site.sso && kept && (
+        <p class="small quiet">Single sign-on opens a new tab. Afterwards, reload this one to submit your form.</p>
+      )}
+      {!site.accounts.signIn.ssoOnly && <PasswordFields site={site} email={email} />}
+    </form>
+  );
+  return gatePage(c, site, { title: "Sign in", status }, content);
+}
+
+function PasswordFields({ site, email }: { site: Site; email: string }) {
+  return (
+    <>
       <TextField
         name="email"
         label="Email"
@@ -171,11 +188,10 @@ function signInPage(
           />
         )
         : null}
-      <button class="button primary" type="submit">Sign in</button>
+      <button class={site.sso ? "button" : "button primary"} type="submit">Sign in</button>
       <p class="small quiet">Forgotten? An administrator can set a new password.</p>
-    </form>
+    </>
   );
-  return gatePage(c, site, { title: "Sign in", status }, content);
 }
 
 function failureOf(
@@ -189,6 +205,8 @@ function failureOf(
         status: 401,
         message: `Email${site.accounts.signIn.usesTotp ? ", password or one-time code" : " or password"} is wrong.`,
       };
+    case "sso_required":
+      return { status: 401, message: "Password sign-in is disabled. Use single sign-on." };
     case "rate_limited":
       c.header("Retry-After", String(outcome.retryAfterSeconds));
       return { status: 429, message: `Too many attempts. Try again in ${durationText(outcome.retryAfterSeconds)}.` };

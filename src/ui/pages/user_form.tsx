@@ -25,6 +25,7 @@ export function readUser(form: FormBody, user: User | undefined): Input {
     ...(user === undefined || password !== "" ? { password } : {}),
     // Not on the form of one's own user; a form that does not offer them must not change them either.
     ...(form.flag("sign_in_offered") ? {} : { email: undefined, active: undefined }),
+    oidc_subject: form.flag("sso_offered") ? form.text("oidc_subject") : undefined,
   };
 }
 
@@ -34,7 +35,7 @@ export function readPreferences(form: FormBody): Input {
 }
 
 /** The form of one user. */
-export const UserForm: FC<{ view: FormView<User> }> = ({ view }) => {
+export const UserForm: FC<{ view: FormView<User>; usesSso: boolean }> = ({ view, usesSso }) => {
   const { values, errors, item, principal } = view;
   const self = item?.id === principal.userId;
   return (
@@ -81,6 +82,12 @@ export const UserForm: FC<{ view: FormView<User> }> = ({ view }) => {
             <CheckField name="active" label={USER_LABELS.active} checked={values.active === true} errors={errors} />
           </>
         )}
+      {usesSso && item !== undefined && !self && (
+        <>
+          <input type="hidden" name="sso_offered" value="true" />
+          <Control name="oidc_subject" field={FIELDS.oidc_subject} view={view} />
+        </>
+      )}
       <Controls fields={FIELDS} names={["roles", "groups"]} view={view} />
       <Preferences values={values} errors={errors} />
       <TitledPart part={FIELDS.max_spaces.part!}>

@@ -27,7 +27,7 @@ export function userPages(site: Site): OwnPages<User> {
     ],
     inputOf: userInput,
     read: readUser,
-    form: (view) => <UserForm view={view} />,
+    form: (view) => <UserForm usesSso={site.sso !== undefined} view={view} />,
     conflict: (lost) =>
       lost.includes("email") ? "Nobody can sign in as this user meanwhile." : "Give one of them another username.",
     extras: (user, principal) => <Access site={site} user={user} principal={principal} />,

@@ -18,6 +18,7 @@ const NEEDS_SHOWN_MAX = 20;
 /** What is wrong with the servers, the worst first. A server that is catching up needs nobody. */
 export function clusterNeeds({ store, members, damagedRows }: NodeStatus, nowMs: number): Need[] {
   const needs = members.flatMap((member) => needOf(member, nowMs) ?? []);
+  needs.push(...members.flatMap((member) => certificateWarning(member, nowMs) ?? []));
   if (store.kind === "refusing") {
     needs.push({
       tone: "bad",
@@ -33,6 +34,21 @@ export function clusterNeeds({ store, members, damagedRows }: NodeStatus, nowMs:
     });
   }
   return needs.toSorted((a, b) => a.tone.localeCompare(b.tone));
+}
+
+/** Automated renewals run about a month before expiry, so less than this means that they fail. */
+const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
+
+function certificateWarning(member: MemberStatus, nowMs: number): Need | undefined {
+  const expiresAtMs = member.metadata?.services?.certificateExpiresAtMs;
+  if (expiresAtMs === undefined || expiresAtMs - nowMs > CERTIFICATE_WARNING_MS) return undefined;
+  const hasExpired = expiresAtMs <= nowMs;
+  const date = new Date(expiresAtMs).toISOString().slice(0, 10);
+  return {
+    tone: hasExpired ? "bad" : "warn",
+    title: `The TLS certificate of ${serverName(member)} ${hasExpired ? "expired" : "expires"} on ${date}`,
+    detail: "Replace its certificate files, or check its log for ACME errors.",
+  };
 }
 
 function needOf(member: MemberStatus, nowMs: number): Need | undefined {

@@ -1,0 +1,131 @@
+import type { z } from "zod";
+import { check } from "../../base/mod.ts";
+import { applyWrite, normaliseName, type RecordState, type Value } from "../../records/mod.ts";
+import type { Field } from "../../resources/mod.ts";
+import type { RestoreNote, RestoreTarget } from "../restore_plan.ts";
+import type { UpstreamEntry } from "./file.ts";
+
+/** An upstream record that is not deleted and whose essential fields are valid. */
+export interface Candidate<T> {
+  readonly id: string;
+  /** How the report refers to the record: `group "backend"`. */
+  readonly label: string;
+  readonly data: T;
+  readonly entry: UpstreamEntry;
+}
+
+/** Rules for a name that is unique here but need not be in upstream. */
+export interface NameRules<T> {
+  readonly kind: string;
+  readonly field: string;
+  readonly schema: z.ZodType<string>;
+  /** Proposes a valid replacement. `attempt` counts from 1, and each attempt must give a different name. */
+  readonly propose: (name: string, attempt: number) => string;
+  /** The scopes within which the name must be unique. Default: the whole kind. */
+  readonly scopes?: (data: T) => readonly string[];
+  readonly ignoreCase?: boolean;
+}
+
+/** Accumulator for the records and report of an upstream import. */
+export class Importer {
+  readonly notes: RestoreNote[] = [];
+  readonly #records = new Map<string, RecordState>();
+
+  constructor(readonly target: RestoreTarget, readonly nodeId: string) {}
+
+  get records(): RecordState[] {
+    return [...this.#records.values()];
+  }
+
+  has(kind: string, id: string): boolean {
+    return this.#records.has(`${kind}/${id}`);
+  }
+
+  note(kind: RestoreNote["kind"], label: string, detail: string): void {
+    this.notes.push({ kind, message: `${label}: ${detail}` });
+  }
+
+  /**
+   * Selects the entries to import, oldest first, and reports the others. `schema` covers the fields that decide
+   * access: a record with an unreadable restriction is skipped rather than imported without it.
+   */
+  select<T>(entries: readonly UpstreamEntry[], noun: string, idField: string, schema: z.ZodType<T>): Candidate<T>[] {
+    const candidates: Candidate<T>[] = [];
+    for (const [id, copies] of Map.groupBy(entries, (entry) => entry[idField] || entry)) {
+      const entry = copies.reduce((a, b) => Number(b.updated_at) > Number(a.updated_at) ? b : a);
+      const label = `${noun} "${entry.name ?? entry.username ?? ""}"`;
+      const checked = check(schema, entry);
+      if (copies.some((copy) => copy.is_deleted || copy.is_deleting)) {
+        this.note("skipped", label, "deleted in upstream");
+      } else if (typeof id !== "string") this.note("skipped", label, `${idField} is missing`);
+      else if (!checked.ok) this.note("skipped", label, describeErrors(checked.fields));
+      else candidates.push({ id, label, data: checked.value, entry });
+    }
+    return candidates.sort((a, b) => a.id < b.id ? -1 : 1);
+  }
+
+  /** Assigns unique, valid names by record ID. Valid names go first, so a replacement never displaces one. */
+  assignNames<T>(candidates: readonly Candidate<T>[], rules: NameRules<T>): Map<string, string> {
+    const { kind, field, schema, propose, scopes = () => [""], ignoreCase } = rules;
+    const names = new Map<string, string>();
+    const taken = new Set<string>();
+    const claim = ({ id, data }: Candidate<T>, name: string): boolean => {
+      const key = normaliseName(kind, field, ignoreCase ? name.toLowerCase() : name);
+      const claims = scopes(data).map((scope) => `${scope}\n${key}`);
+      if (schema.safeParse(name).data !== name || claims.some((one) => taken.has(one))) return false;
+      for (const one of claims) taken.add(one);
+      names.set(id, name);
+      return true;
+    };
+    const original = ({ entry }: Candidate<T>) => String(entry[field] ?? "");
+    for (const candidate of candidates.filter((one) => !claim(one, original(one)))) {
+      const name = original(candidate);
+      let attempt = 1;
+      while (!claim(candidate, propose(name, attempt))) attempt++;
+      const cause = schema.safeParse(name).data === name ? "a duplicate" : "reserved or invalid";
+      this.note("renamed", candidate.label, `${field} "${name}" is ${cause}; now "${names.get(candidate.id)}"`);
+    }
+    return names;
+  }
+
+  /** Reads the named fields by their definitions. An invalid value is reported and replaced by the default. */
+  readFields(
+    { entry, label }: Candidate<unknown>,
+    definitions: Readonly<Record<string, Pick<Field, "rule" | "default">>>,
+    names: readonly string[],
+  ): Record<string, Value> {
+    return Object.fromEntries(names.map((name) => {
+      const { rule, default: fallback } = definitions[name];
+      if ((entry[name] ?? "") === "") return [name, fallback];
+      const checked = check(rule, entry[name]);
+      if (checked.ok) return [name, checked.value];
+      this.note("changed", label, `${name} was reset to its default: it ${Object.values(checked.fields)[0]}`);
+      return [name, fallback];
+    }));
+  }
+
+  /** Returns the IDs that refer to imported records, and reports the others. */
+  existing(label: string, kind: string, ids: readonly string[]): string[] {
+    for (const id of ids.filter((id) => !this.has(kind, id))) {
+      this.note("changed", label, `refers to the deleted or missing ${kind} ${id}, which grants nothing`);
+    }
+    return ids.filter((id) => this.has(kind, id));
+  }
+
+  /** Adds a record, or reports why it cannot be stored. */
+  add(
+    kind: string,
+    { id, label }: Pick<Candidate<unknown>, "id" | "label">,
+    fields: Readonly<Record<string, Value>>,
+    sets?: Readonly<Record<string, readonly string[]>>,
+  ): void {
+    const author = { nodeId: this.nodeId, wallMs: this.target.nowMs };
+    const result = applyWrite(undefined, { op: "create", kind, id, fields, sets }, author);
+    if (result.kind === "applied") this.#records.set(`${kind}/${id}`, result.state);
+    else this.note("skipped", label, "reason" in result ? result.reason : result.kind);
+  }
+}
+
+function describeErrors(fields: Readonly<Record<string, string>>): string {
+  return Object.entries(fields).map(([name, problem]) => `${name} ${problem}`).join("; ");
+}

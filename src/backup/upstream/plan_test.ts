@@ -1,0 +1,131 @@
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import {
+  UPSTREAM_BACKUP_FILE,
+  UPSTREAM_SERVER_KEY,
+  upstreamBackup,
+} from "../../../tests/fixtures/upstream_backup/mod.ts";
+import { createSealer } from "../../accounts/mod.ts";
+import { systemEntropy } from "../../base/mod.ts";
+import { unpackStored, viewRecord } from "../../records/mod.ts";
+import { parseUpstreamBackup } from "./file.ts";
+import { planUpstreamImport } from "./plan.ts";
+
+const sample = upstreamBackup();
+const [deletedUser, , ann, bob] = sample.Users;
+
+function importBackup(backup: object, encrypt = UPSTREAM_SERVER_KEY) {
+  const sealer = createSealer(encrypt, systemEntropy);
+  const server = { dataDir: "", encrypt, zone: "au", totp: { enabled: true, window: 1, issuer: "" } };
+  const target = { server, sealer, entropy: systemEntropy, nowMs: Date.UTC(2026, 11, 26) };
+  const { rows, notes } = planUpstreamImport(
+    parseUpstreamBackup(Buffer.from(JSON.stringify(backup)), undefined),
+    target,
+  );
+  const list = (kind: string) =>
+    rows.filter(({ key }) => key[0] === "record" && key[1] === kind).map(({ value }) =>
+      viewRecord(unpackStored(value).state, "")
+    );
+  return {
+    rows,
+    list,
+    values: (kind: string, field = "name") => list(kind).map(({ fields }) => fields[field]),
+    find: (kind: string, name: string) => list(kind).find(({ fields }) => (fields.name ?? fields.username) === name)!,
+    open: (value: unknown) => sealer.open(String(value))!,
+    report: notes.map(({ kind, message }) => `${kind} ${message}`).join("\n"),
+  };
+}
+
+Deno.test("an upstream backup keeps its IDs, secrets, shares and volumes", () => {
+  const { rows, list, find, open, report } = importBackup(sample);
+  const kinds = ["user", "group", "role", "template", "template_variable", "local_variable", "api_token", "space"];
+  assert.deepEqual(kinds.map((kind) => list(kind).length), [4, 2, 2, 3, 4, 1, 3, 4]);
+  assert.equal(rows.filter(({ key }) => key[0] === "audit").length, 37);
+  const user = find("user", "ann");
+  assert.equal(user.id, ann.User.user_id);
+  assert.equal(open(user.fields.totp_secret), "2RAUHLDQ3X4CON4S");
+  assert.match(createHash("sha256").update(open(user.fields.ssh_private_key)).digest("hex"), /^4f85b5476d71e9cf/);
+  assert.equal(open(find("template_variable", "db_password").fields.protected_value), "invented-db-secret");
+  const space = find("space", "web-shop");
+  assert.deepEqual(space.sets.shares, [`${user.id}/user/${bob.User.user_id}`]);
+  assert.deepEqual(Object.keys(space.fields.volume_data!), [`${space.id}-home`]);
+  for (
+    const expected of [
+      /skipped "welcome" in Scripts/,
+      /skipped standalone volume "datasets"/,
+      /"web-shop": was running/,
+    ]
+  ) {
+    assert.match(report, expected);
+  }
+  assert.doesNotMatch(report, /^(renamed|changed)/m);
+  assert.ok(!rows.some(({ value }) => Buffer.from(value).includes(ann.Tokens[0].token_id)));
+});
+
+Deno.test("deleted and malformed upstream records grant no access", () => {
+  const backup = upstreamBackup();
+  backup.Groups[0].is_deleted = true;
+  backup.Roles[1].is_deleted = true;
+  backup.Templates[1].groups = "backend";
+  delete backup.Templates[0].with_run_command;
+  backup.Users[3].User.max_spaces = 50_000;
+  backup.Users[3].Tokens[0].scopes = ["users"];
+  backup.Users[2].Tokens[0].is_deleted = true;
+  backup.Users[0].Tokens = [{ ...ann.Tokens[0], token_id: "orphan", user_id: deletedUser.User.user_id }];
+  backup.Users[2].Spaces[0].user_id = deletedUser.User.user_id;
+  const { find, values, report } = importBackup(backup);
+  assert.deepEqual(find("template", "Database").sets.groups, [backup.Groups[0].group_id]);
+  assert.partialDeepStrictEqual(find("template", "Database").fields, {
+    with_run_command: false,
+    run_command_enforced: true,
+  });
+  assert.deepEqual(find("user", "ann").sets, { roles: [], groups: [] });
+  assert.equal(find("user", "bob").fields.max_spaces, 10_000);
+  assert.deepEqual(values("api_token"), ["automation", "assistant"]);
+  assert.deepEqual(find("api_token", "assistant").fields.scopes, ["upstream:users"]);
+  assert.match(report, /skipped template "Debian": groups/);
+  assert.match(report, /skipped space "db": its owner is deleted.*-data/);
+});
+
+Deno.test("duplicate, reserved and invalid names are replaced without displacing valid ones", () => {
+  const named = (idField: string, names: string[]) => names.map((name, index) => ({ [idField]: `id${index}`, name }));
+  const { values, report } = importBackup({
+    Groups: named("group_id", ["dev", "Dev", "dev (2)", " ", "a\u202eb"]),
+    Roles: named("role_id", ["Admin"]),
+    TemplateVars: named("templatevar_id", ["image", "image", "1-x"]),
+    Templates: null,
+    Users: [null, { User: ann.User, Tokens: null, Spaces: [{ ...ann.Spaces[0], name: "create" }] }, {
+      User: { ...bob.User, username: "ANN", email: "Ann@example.com", timezone: "Mars/Base" },
+    }],
+  });
+  assert.deepEqual(values("group"), ["dev", "Dev (3)", "dev (2)", "unnamed", "a b"]);
+  assert.deepEqual(values("role"), ["Admin (2)"]);
+  assert.deepEqual(values("template_variable"), ["image", "image_2", "var_1_x"]);
+  assert.deepEqual(values("user", "username"), ["ann", "ANN-2"]);
+  assert.deepEqual(values("user", "email"), ["ann@example.com", "Ann-2@imported.invalid"]);
+  assert.deepEqual(values("space"), ["create-2"]);
+  assert.equal(report.match(/^renamed/gm)?.length, 9);
+  assert.match(report, /timezone was reset/);
+  assert.match(report, /No active admin/);
+});
+
+Deno.test("encrypted upstream fields open with server.encrypt, and are reported without it", () => {
+  const backup = upstreamBackup();
+  backup.TemplateVars[0].value = ann.User.ssh_private_key;
+  const { find, open } = importBackup(backup);
+  assert.match(open(find("template_variable", "db_password").fields.protected_value), /PRIVATE KEY/);
+  assert.match(
+    importBackup(backup, "").report,
+    /private key of user "ann": cannot be decrypted.*"db_password".*looks encrypted/s,
+  );
+});
+
+Deno.test("an unreadable upstream backup is rejected with its cause", () => {
+  const encrypted = Deno.readFileSync(UPSTREAM_BACKUP_FILE);
+  assert.throws(() => parseUpstreamBackup(encrypted, undefined), /pass --encrypt-key/);
+  assert.throws(() => parseUpstreamBackup(encrypted, "short"), /key is wrong.*this one has 5/);
+  assert.throws(() => parseUpstreamBackup(Buffer.from('{"Users": [{'), undefined), /truncated/);
+  assert.throws(() => parseUpstreamBackup(Buffer.from('{"name": 1}'), undefined), /not a backup/);
+  assert.throws(() => parseUpstreamBackup(Buffer.from('{"Users": 1}'), undefined), /malformed at Users/);
+});
