@@ -152,13 +152,12 @@ export class TemplateFiles {
     if (file.errors.length > 0) return { kind: "invalid", fields: issuesByField(file.errors) };
     const { fields } = file, options = { write, by: "import" };
     const existing = typeof fields.name === "string" ? this.#templates.get(principal, fields.name) : undefined;
-    const outcome = existing === undefined ? await this.#templates.create(principal, fields, options) : {
-      ...await this.#templates.update(principal, existing.id, { ...DEFAULTS, ...fields }, options),
-      id: existing.id,
-    };
+    const outcome = existing === undefined
+      ? await this.#templates.create(principal, fields, options)
+      : await this.#templates.update(principal, existing.id, { ...DEFAULTS, ...fields }, options);
     if (outcome.kind !== "created" && outcome.kind !== "updated") return outcome;
     const { warnings } = await this.validate(principal, { ...DEFAULTS, ...fields });
-    return { ...outcome, warnings: [...file.warnings, ...warnings] };
+    return { id: existing?.id ?? "", ...outcome, warnings: [...file.warnings, ...warnings] };
   }
 
   /** Validates `platform`, `job` and `volumes`, and warns about other fields of `input` that would have no effect. */
