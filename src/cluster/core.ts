@@ -28,19 +28,19 @@ const ASLEEP_MS = 250;
 /** Remembered members that a starting server asks for their list; probes find out what all of these do not know. */
 const START_EXCHANGES = 3;
 
-/** All that one core is made of. Everything that could differ between two runs is an argument. */
+/** Options of {@link Core}, including every source of nondeterminism. */
 export interface CoreOptions {
   readonly nodeId: NodeId;
   readonly metadata: Omit<NodeMetadata, "clusterId" | "isJoining" | "saidAt">;
-  /** Configured peers. Without any, and without members, this is a server on its own. */
+  /** Addresses of the configured peers. */
   readonly peers: readonly string[];
   readonly random: Random;
   readonly config: MembershipConfig;
-  /** Plain bytes of a message that fit one packet. */
+  /** Maximum plaintext bytes per packet. */
   readonly packetBytesMax: number;
   /** False where packets share the stream: websockets, and `tcp_only`. */
   readonly hasDatagrams: boolean;
-  /** What is on disk; the core's from now on. */
+  /** The state loaded from disk. The core takes ownership of it. */
   readonly remembered: {
     readonly clusterId: string | undefined;
     readonly isJoining: boolean;
@@ -50,8 +50,8 @@ export interface CoreOptions {
 }
 
 /**
- * One server's protocol: takes events with the time they happened at, gives effects, does nothing else. The same events in the same
- * order with the same seed give the same effects.
+ * One server's deterministic protocol state machine. It takes timestamped events and returns effects, without
+ * performing any.
  *
  * @example
  * const core = new Core(options);
@@ -86,7 +86,7 @@ export class Core implements MembershipObserver {
     });
   }
 
-  /** When {@link step} wants a `timer` event, in monotonic milliseconds; undefined: not before another event. */
+  /** Monotonic time at which the next `timer` event is due, if any. */
   get nextTimerMs(): number | undefined {
     return this.#timers.nextMs;
   }
@@ -95,7 +95,7 @@ export class Core implements MembershipObserver {
     return this.#replication.table;
   }
 
-  /** Whose records are here; undefined while the server is empty. */
+  /** The cluster's ID, or undefined while the server is empty. */
   get clusterId(): string | undefined {
     return this.#replication.peers.clusterId;
   }
@@ -105,15 +105,12 @@ export class Core implements MembershipObserver {
     return this.#replication.stale.has(kind, id);
   }
 
-  /** No commit is under way or waits. */
+  /** True if no commit is in flight or queued. */
   get isIdle(): boolean {
     return this.#replication.commits.isIdle;
   }
 
-  /**
-   * What the time is by most servers' clocks, when ours says `wallMs`; both in milliseconds since the Unix epoch. Undefined when no two
-   * agree.
-   */
+  /** Converts local wall time to the time that most servers agree on. Returns undefined if no two clocks agree. */
   agreedWallMs(wallMs: number): number | undefined {
     return agreedWallMs(wallMs, this.#replication.peers);
   }
@@ -138,7 +135,7 @@ export class Core implements MembershipObserver {
     return effects;
   }
 
-  /** Where this server stands before it has data. */
+  /** Whether this server is ready, joining or waiting for setup. */
   get readiness(): Readiness {
     const { tried } = this.#peers;
     if (this.#replication.joining.isJoining) {

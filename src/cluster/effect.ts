@@ -17,7 +17,7 @@ import {
 } from "../replication/mod.ts";
 import { message, type MessagesOf } from "../codec/mod.ts";
 
-/** All that servers say to each other. Everything travels sealed. */
+/** All messages between servers. They are always encrypted. */
 export const MESSAGES = {
   ...MEMBERSHIP_MESSAGES,
   ...REPLICATION_MESSAGES,
@@ -28,10 +28,10 @@ export const MESSAGES = {
 /** Any of {@link MESSAGES}. */
 export type Message = MessagesOf<typeof MESSAGES>;
 
-/** What happened outside of the core. */
+/** An input to the core. */
 export type Event =
   | { readonly kind: "started" }
-  /** A planned time has come, see {@link Core.nextTimerMs}. */
+  /** A timer is due; see {@link Core.nextTimerMs}. */
   | { readonly kind: "timer" }
   /** An authenticated message came in; `replyTo` is the socket address or the stream's peer. */
   | {
@@ -41,11 +41,11 @@ export type Event =
     readonly replyTo: Destination;
     readonly channel: Channel;
   }
-  /** No stream to this address could be opened, or it was refused; `reason` is for people. */
+  /** A connection attempt failed. `reason` is shown to operators. */
   | { readonly kind: "unreachable"; readonly to: Destination; readonly reason: string }
-  /** A stream that we opened led back to this very process. */
+  /** An outgoing connection reached this process itself. */
   | { readonly kind: "own_address"; readonly address: string }
-  /** Somebody at this address has the id of a member, and another key pair: it was refused. */
+  /** A peer was rejected for using a member's ID with a different key pair. */
   | { readonly kind: "impostor"; readonly id: NodeId; readonly address: string }
   /** Part of a comparison's data has been transferred from or to this member. */
   | { readonly kind: "progress"; readonly id: NodeId; readonly direction: "received" | "sent" }
@@ -59,28 +59,28 @@ export type Event =
     /** First-run setup: becomes the cluster's id together with the writes. */
     readonly newClusterId?: string;
   }
-  /** The commit under way is on disk, or was refused: then nothing of it is. */
+  /** The commit in flight has ended. With `refusal`, nothing was stored. */
   | { readonly kind: "committed"; readonly refusal?: string }
-  /** The server stops, for now or for good: announce it, take no more writes. */
+  /** The server is stopping, or leaving the cluster permanently. */
   | { readonly kind: "leaving"; readonly forGood: boolean }
-  /** This server has something new to say of itself. */
+  /** This server's metadata has changed. */
   | { readonly kind: "metadata_changed"; readonly metadata: Partial<ChangingMetadata> }
-  /** Remove a member everywhere and for ever. */
+  /** Remove a member permanently. */
   | { readonly kind: "forget"; readonly id: NodeId }
-  /** This server's disk began, or ceased, to refuse writes. */
+  /** The health of the local disk has changed. */
   | { readonly kind: "disk"; readonly health: DiskHealth }
   /** A new sample of the host's available memory. */
   | { readonly kind: "memory"; readonly freeMib: number }
-  /** Ask every live member what it thinks of the others; answers come as `views` effects with this number. */
+  /** Request every live member's peer views. Responses become `views` effects with the same request number. */
   | { readonly kind: "ask_views"; readonly request: number };
 
-/** What the core wants done outside. */
+/** A side effect requested by the core. */
 export type Effect =
   | MembershipEffect
   | ReplicationEffect
-  /** This member is gone: connections to it are of no use any more. */
+  /** Close all connections to a member that is down or removed. */
   | { readonly kind: "disconnect"; readonly id: NodeId }
-  /** An answer to `ask_views`. */
+  /** A response to `ask_views`. */
   | { readonly kind: "views"; readonly from: NodeId; readonly request: number; readonly views: readonly PeerView[] }
   | {
     readonly kind: "log";

@@ -1,4 +1,7 @@
-/** The protocol of one server: events in, effects out, over membership and replication. Pure. */
+/**
+ * The protocol state machine of one server, combining membership and replication. Events go in and effects come out.
+ * Pure.
+ */
 export { Core, type CoreOptions } from "./core.ts";
 export { type Effect, type Event, type Message, MESSAGES } from "./effect.ts";
 export type * from "./standing.ts";

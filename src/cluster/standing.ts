@@ -1,12 +1,12 @@
 import { type Contact, isLive, type MemberState, type NodeId, type NodeMetadata } from "../membership/mod.ts";
 
-/** A configured peer, and what came of asking it. */
+/** A configured peer and the result of the last attempt to reach it. */
 export interface TriedPeer {
   readonly address: string;
   readonly result: string;
 }
 
-/** Where this server stands before it has data. */
+/** Whether a server can serve requests yet. */
 export type Readiness =
   /** Has a cluster id and serves. */
   | { readonly kind: "ready" }
@@ -14,7 +14,7 @@ export type Readiness =
   | {
     readonly kind: "joining";
     readonly tried: readonly TriedPeer[];
-    /** Records that have come, of so many that the cluster holds; absent before the first copy begins. */
+    /** Progress of the initial sync, once it has started. */
     readonly progress?: { readonly received: number; readonly expected?: number };
   }
   /** Empty among empty servers, or alone: offers the setup page. */
@@ -34,21 +34,21 @@ export interface MemberStatus {
   readonly records: number | undefined;
   /** Available memory on the member's host. Unknown for members that are down, relayed or on knot 0.2. */
   readonly freeMemoryMib?: number;
-  /** Its roots equal ours, at its last word; undefined when unknown. */
+  /** Whether its last reported digests matched this server's. */
   readonly inSync: boolean | undefined;
-  /** The end of its id that no other member's id has, for people to tell and to type. */
+  /** A unique suffix of the ID, for display and as a command argument. */
   readonly shortId: string;
-  /** Its zone where that is its alone, else zone and short id. */
+  /** Its zone, followed by the short ID if the zone has several members. */
   readonly label: string;
-  /** What is wrong with it, for people; undefined when nothing is. */
+  /** A description of its current problems, if any. */
   readonly problem: string | undefined;
-  /** It holds another data set: records are not exchanged with it. */
+  /** It belongs to another cluster, so no records are exchanged. */
   readonly isForeign: boolean;
-  /** Answers come over the stream only, datagrams are blocked. */
+  /** It responds over the stream only, because UDP is blocked. */
   readonly packetsBlocked: boolean;
-  /** Datagrams are answered, and no stream to it can be opened. */
+  /** It responds over UDP, but no stream can be opened. */
   readonly streamsBlocked: boolean;
-  /** It cannot be reached from here at all: others vouch for it, and data flows through them. */
+  /** It is reachable only through other members. */
   readonly relayed: boolean;
   /** Its wall clock minus ours, milliseconds. */
   readonly clockOffsetMs: number | undefined;
@@ -60,13 +60,13 @@ type Reach = Pick<
   "lastContactMs" | "roundTripMs" | "packetsBlocked" | "streamsBlocked" | "relayed" | "clockOffsetMs"
 >;
 
-/** What this server itself has in place of a contact. */
+/** Returns the connectivity fields for this server's own entry. */
 export function ownReach(wallMs: number): Reach {
   const nothing = { packetsBlocked: false, streamsBlocked: false, relayed: false };
   return { lastContactMs: wallMs, roundTripMs: 0, ...nothing, clockOffsetMs: 0 };
 }
 
-/** What is known of a contact. Of who is gone there is no path any more, and no round trip. */
+/** Returns a peer's connectivity fields. Only live members have a path and a round-trip time. */
 export function contactReach(
   { lastContactMs, roundTrip, path, clockOffsetMs }: Contact,
   { state, hasDatagrams, isUnreachable }: { state: MemberState; hasDatagrams: boolean; isUnreachable: boolean },
@@ -85,7 +85,7 @@ export function contactReach(
 /** So much of an id is shown at least: shorter ends are soon another's. */
 const SHORT_ID_UNITS = 6;
 
-/** For each of the ids the end of it that none of the others has, {@link SHORT_ID_UNITS} at least. */
+/** Computes a unique suffix of at least {@link SHORT_ID_UNITS} characters for each ID. */
 export function shortIds(ids: readonly NodeId[]): Map<NodeId, string> {
   const short = new Map<NodeId, string>();
   const byEnd = ids.toSorted((a, b) => endsFirst(a, b));
@@ -108,7 +108,7 @@ function sharedEnd(a: string, b = ""): number {
   return shared;
 }
 
-/** Names that tell members apart, by their ids: the zone alone where nobody else is there, else with the short id. */
+/** Computes a unique label for each member: its zone, plus the short ID if the zone is shared. */
 export function labels(
   members: ReadonlyArray<Pick<MemberStatus, "id" | "metadata">>,
   short: ReadonlyMap<NodeId, string>,

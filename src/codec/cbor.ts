@@ -6,14 +6,14 @@ const OPTIONS = { useRecords: false, mapsAsObjects: true, variableMapSize: true,
 const encoder = new Encoder(OPTIONS);
 const decoder = new Decoder(OPTIONS);
 
-/** `value` as CBOR (RFC 8949), without tags and with definite lengths. It holds nothing but what CBOR has by itself. */
+/** Encodes a plain value as CBOR (RFC 8949), without tags and with definite lengths. */
 export function encodeCbor(value: unknown): Uint8Array {
   // A copy: the encoder returns part of a larger buffer, which a kept value would keep too.
   return new Uint8Array(encoder.encode(value));
 }
 
 /**
- * The value of CBOR bytes from anywhere. Byte strings may be views of `bytes`; integers past 32 bits may be `bigint`.
+ * Decodes untrusted CBOR. Byte strings may be views of `bytes`; integers beyond 32 bits may be `bigint`.
  *
  * @throws {FormatError} if `bytes` is not exactly one value as {@link encodeCbor} writes it
  */

@@ -1,8 +1,8 @@
 import { FormatError } from "./format_error.ts";
 
-/** Deepest nesting: ours has four levels, and decoders recurse. */
+/** Maximum nesting depth. Messages use four levels, and decoders recurse. */
 export const CBOR_DEPTH_MAX = 32;
-/** Most items: one byte of CBOR can become an object of many. */
+/** Maximum number of items, because one byte of CBOR can decode to a much larger object. */
 export const CBOR_ITEMS_MAX = 100_000;
 
 /** CBOR's major types (RFC 8949, §3.1). */
@@ -14,8 +14,8 @@ const FALSE = 20, NULL = 22, FLOAT16 = 25, FLOAT64 = 27;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Proves, without decoding, that `bytes` is exactly one CBOR item that a decoder can be given: definite lengths, no tags, valid UTF-8,
- * text keys in maps and integers that a double holds exactly.
+ * Validates, without decoding, that `bytes` is exactly one CBOR item with definite lengths, no tags, valid UTF-8,
+ * string map keys and safe integers.
  *
  * @throws {FormatError} if it is not
  */

@@ -2,9 +2,9 @@ import { assert } from "../base/mod.ts";
 import { bytesOfHex, hexOfBytes } from "./hex.ts";
 import { FormatError } from "./format_error.ts";
 
-/** How values of one type lie in a message: as what CBOR has by itself, and back from what nobody vouches for. */
+/** An encoder and validating decoder for one type of message field. */
 export interface Field<T> {
-  /** @throws {AssertionError} when our own code made a value over its limit */
+  /** @throws {AssertionError} if the value exceeds the field's limit */
   encode(value: T): unknown;
   /** @throws {FormatError} */
   decode(plain: unknown): T;
@@ -16,7 +16,7 @@ export type ValueOf<F> = F extends Field<infer T> ? T : never;
 /** Longest text in a message, in UTF-16 units: addresses, names, ids of unusual form. */
 const TEXT_UNITS_MAX = 1_024;
 
-/** A whole number of 0 … 2^53 − 1. */
+/** A non-negative safe integer. */
 export const uint: Field<number> = {
   encode: (value) => value,
   decode(plain) {
@@ -45,7 +45,7 @@ export const boolean: Field<boolean> = {
   },
 };
 
-/** A text of up to {@link TEXT_UNITS_MAX} units. */
+/** A string of up to {@link TEXT_UNITS_MAX} UTF-16 code units. */
 export const text: Field<string> = {
   encode(value) {
     assert(value.length <= TEXT_UNITS_MAX, `Cannot encode text of ${value.length} units: "${value.slice(0, 80)}"`);
@@ -62,7 +62,7 @@ const UUID_PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{
 const DIGEST_PATTERN = /^[0-9a-f]{16}$/;
 const UUID_BYTES = 16, DIGEST_BYTES = 8;
 
-/** An id, digest or version: texts in memory, half as long in messages. UUIDs take 16 bytes, 16 hex digits take 8; others go as text. */
+/** An ID, digest or version. UUIDs are encoded in 16 bytes, 16 hex digits in 8, and anything else as a string. */
 export const id: Field<string> = {
   encode(value) {
     if (UUID_PATTERN.test(value)) return bytesOfHex(value.replaceAll("-", ""));
@@ -77,7 +77,7 @@ export const id: Field<string> = {
   },
 };
 
-/** Bytes of their own, not a view of the message. */
+/** Declares a byte string. Decoding copies it out of the message. */
 export function bytes(lengthMax: number): Field<Uint8Array> {
   return {
     encode: (value) => value,
@@ -89,7 +89,7 @@ export function bytes(lengthMax: number): Field<Uint8Array> {
   };
 }
 
-/** One of `values`, by its place among them: append only. */
+/** Declares an enum that is encoded by index, so `values` is append-only. */
 export function oneOf<const T extends string>(values: readonly T[]): Field<T> {
   return {
     encode: (value) => values.indexOf(value),
@@ -101,7 +101,7 @@ export function oneOf<const T extends string>(values: readonly T[]): Field<T> {
   };
 }
 
-/** As {@link oneOf} for those that are known, and as text for all others. */
+/** Declares an open enum: known values are encoded by index, others as strings. */
 export function named(known: readonly string[]): Field<string> {
   const place = oneOf(known);
   return {
@@ -110,7 +110,7 @@ export function named(known: readonly string[]): Field<string> {
   };
 }
 
-/** A value that may be missing. */
+/** Declares a value that may be absent. */
 export function optional<T>(field: Field<T>): Field<T | undefined> {
   return {
     encode: (value) => value === undefined ? null : field.encode(value),
@@ -118,7 +118,7 @@ export function optional<T>(field: Field<T>): Field<T | undefined> {
   };
 }
 
-/** Up to `countMax` values. */
+/** Declares a list of up to `countMax` values. */
 export function list<T>(item: Field<T>, countMax: number): Field<readonly T[]> {
   return {
     encode(values) {
@@ -144,7 +144,10 @@ export type ObjectOf<S extends Shape> =
   & { readonly [K in Exclude<keyof S, OptionalNames<S>>]: ValueOf<S[K]> }
   & { readonly [K in OptionalNames<S>]?: ValueOf<S[K]> };
 
-/** An object as the list of its values; what is missing at the end is left out, and what a newer version appended is ignored. */
+/**
+ * Declares an object that is encoded as an array. Trailing absent fields are omitted, and unknown trailing fields are
+ * ignored.
+ */
 export function object<S extends Shape>(shape: S): Field<ObjectOf<S>> {
   return {
     encode: (value) => encodeShape(shape, value),

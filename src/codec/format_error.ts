@@ -1,10 +1,9 @@
 /**
- * Why bytes from outside could not be read. `unknown_kind`: well formed, but a message of a newer version; ignore and count it.
- * `too_large`: over a limit. `malformed`: anything else.
+ * Why input could not be decoded. `unknown_kind` is a well-formed message from a newer version and should be ignored.
  */
 export type FormatProblem = "malformed" | "too_large" | "unknown_kind";
 
-/** Bytes or values that are not what they should be: hostile, damaged, or past a limit. The only error that decoding throws. */
+/** Malformed or oversized input. The only error that decoding throws. */
 export class FormatError extends Error {
   override readonly name = "FormatError";
 

@@ -2,7 +2,7 @@ import { freshBytes } from "../base/mod.ts";
 
 const DIGITS = new TextEncoder().encode("0123456789abcdef");
 
-/** Lower-case hex digits of `bytes`, two for each. Made at once: a text that grew by pieces keeps them all in memory. */
+/** Encodes bytes as lower-case hex, in one allocation: a concatenated string would retain all of its pieces. */
 export function hexOfBytes(bytes: Uint8Array): string {
   const digits = new Array<number>(2 * bytes.length);
   for (let i = 0; i < bytes.length; i++) {
@@ -12,7 +12,7 @@ export function hexOfBytes(bytes: Uint8Array): string {
   return String.fromCharCode.apply(undefined, digits);
 }
 
-/** Bytes of `hex`, which the caller knows to be lower-case hex digits, an even number of them. */
+/** Decodes lower-case hex without validating it. */
 export function bytesOfHex(hex: string): Uint8Array {
   const bytes = freshBytes(hex.length / 2);
   for (let i = 0; i < bytes.length; i++) bytes[i] = digit(hex, 2 * i) << 4 | digit(hex, 2 * i + 1);

@@ -11,13 +11,13 @@ export interface MessageDeclaration<S extends Shape = Shape> {
 /** Messages by kind. */
 export type MessageDeclarations = Readonly<Record<string, MessageDeclaration>>;
 
-/** Any of the messages that are declared, told apart by `kind`. */
+/** The union of the declared messages, tagged by `kind`. */
 export type MessagesOf<D extends MessageDeclarations> = {
   [K in keyof D]: { readonly kind: K } & ObjectOf<D[K]["shape"]>;
 }[keyof D];
 
 /**
- * Declares a kind of message. Its type, reading, writing and bounds follow.
+ * Declares a message. Its type, encoding and limits are derived from the shape.
  *
  * @example
  * const MESSAGES = { push_ack: message(9, { sequence: uint }) };
@@ -27,16 +27,16 @@ export function message<S extends Shape>(tag: number, shape: S): MessageDeclarat
   return { tag, shape };
 }
 
-/** A message as the list of its tag and its values. */
+/** Encodes a message as an array of its tag and field values. */
 export function encodeMessage<D extends MessageDeclarations>(declared: D, message: MessagesOf<D>): unknown[] {
   const { tag, shape } = declared[message.kind as string];
   return [tag, ...encodeShape(shape, message)];
 }
 
 /**
- * Reads what {@link encodeMessage} made.
+ * Decodes the output of {@link encodeMessage}.
  *
- * @throws {FormatError} whatever it is; `unknown_kind` for the tag of a newer version
+ * @throws {FormatError} on invalid input; `unknown_kind` for a tag from a newer version
  */
 export function decodeMessage<D extends MessageDeclarations>(declared: D, plain: readonly unknown[]): MessagesOf<D> {
   const [tag, ...values] = plain;

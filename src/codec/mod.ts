@@ -1,4 +1,4 @@
-/** Messages and values as CBOR: each message is declared once, and what comes in is checked before it is believed. Pure. */
+/** CBOR encoding of messages and values. Each message is declared once, and all input is validated. Pure. */
 export { decodeCbor, encodeCbor } from "./cbor.ts";
 export { CBOR_DEPTH_MAX, CBOR_ITEMS_MAX, checkCbor } from "./cbor_check.ts";
 export {

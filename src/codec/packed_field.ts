@@ -1,7 +1,7 @@
 import type { Field } from "./field.ts";
 import { FormatError } from "./format_error.ts";
 
-/** Whole numbers of two or three bytes each. */
+/** Declares a packed list of two-byte or three-byte integers. */
 export function numbers(bytesEach: 2 | 3, countMax: number): Field<readonly number[]> {
   return {
     encode(values) {
@@ -33,8 +33,8 @@ const SORTED_UNITS_MAX = 64;
 const BEGINS = 0x80;
 
 /**
- * ASCII texts that mostly begin like the one before (front coding): for each a byte that says how many characters it shares with that
- * one, then its own.
+ * Declares a front-coded list of ASCII strings: each is stored as the length of the prefix shared with its
+ * predecessor, then its suffix.
  */
 export function sortedTexts(countMax: number): Field<readonly string[]> {
   return {

@@ -7,22 +7,25 @@ import { RoundTrip } from "./round_trip.ts";
 /** What others told of their time before a pause of this process is heard for so long after it, in milliseconds. */
 const BACKLOG_MS = 1_000;
 
-/** What this server noticed of one other by talking with it. */
+/** This server's measurements of one peer. */
 export interface Contact {
   readonly roundTrip: RoundTrip;
   /** Wall clock, milliseconds since the Unix epoch. */
   lastContactMs: number | undefined;
-  /** How its last answers came: by datagram, only over the stream, or only through others. */
+  /** The route of its latest probe responses. */
   path: Path | undefined;
   /** Whether a stream to the member has delivered a message and is still open. */
   hasStream: boolean;
-  /** What its wall clock said when our monotonic clock began, in milliseconds: it stays when our own wall clock is set. */
+  /**
+   * The peer's wall clock at local monotonic time zero, in milliseconds. Unaffected by changes to the local wall
+   * clock.
+   */
   clockStartMs: number | undefined;
   /** Its wall clock minus ours, in milliseconds. */
   readonly clockOffsetMs: number | undefined;
   /** Monotonic milliseconds of the last exchange of member lists. */
   exchangedMs: number;
-  /** Monotonic milliseconds of its last answer by datagram, and of its last answer without a helper. */
+  /** Monotonic times of its last response by datagram, and of its last direct response. */
   packetMs: number;
   directMs: number;
 }

@@ -1,41 +1,41 @@
-/** UUIDv7 of a server, made once for its data folder, in text form. */
+/** A server's UUIDv7, generated once per data directory. */
 export type NodeId = string;
 
 /** 16 hex digits, fresh for each process start. */
 export type BootId = string;
 
-/** SWIM's states and the two that leaving adds. `left` is final: only a new node id comes back. */
+/** SWIM's states, plus `leaving` for a graceful stop and `left` for permanent removal. */
 export type MemberState = "alive" | "suspect" | "dead" | "leaving" | "left";
 
-/** How a member is reached. `relayed`: neither by datagram nor over a stream of our own, others vouch for it. */
+/** The route to a member. `relayed` means that only indirect probes succeed. */
 export type Path = "packets" | "stream" | "relayed";
 
-/** What a member says of itself; travels whole when it changed. */
+/** A member's self-description, gossiped in full whenever it changes. */
 export interface NodeMetadata {
   /** The advertised address. */
   readonly address: string;
   readonly zone: string;
   readonly hostname: string;
   readonly version: string;
-  /** `server.url`: where people and API clients reach it. */
+  /** The member's `server.url`. */
   readonly apiEndpoint: string;
   readonly bootId: BootId;
   /** Wall clock of the process start, milliseconds since the Unix epoch. */
   readonly startedAtMs: number;
-  /** Of its own key pair, base64url. Never changes for one id; "" where it is not known yet. */
+  /** Base64url public key, fixed for the lifetime of the ID; "" if unknown. */
   readonly publicKey: string;
-  /** Of the cluster key that it lets new servers in with. */
+  /** ID of the cluster key with which the member admits new servers. */
   readonly clusterKeyId: string;
-  /** Least and greatest wire protocol spoken. */
+  /** Range of supported protocol versions. */
   readonly protocolMin: number;
   readonly protocolMax: number;
-  /** Of the cluster whose records it holds, or "" while it has none. */
+  /** ID of the member's cluster, or "" before it has joined one. */
   readonly clusterId: string;
-  /** The member's incarnation when it said so: of two versions of its metadata the later one counts, whatever else is believed. */
+  /** The incarnation at which this metadata was announced. The greater one wins, regardless of member state. */
   readonly saidAt: number;
-  /** Set while it receives the cluster's records for the first time: writes are sent to it, nobody joins through it. */
+  /** Set during the initial sync. The member receives pushes, but no server joins through it. */
   readonly isJoining?: true;
-  /** Container engines that run spaces there, the preferred one first; left out for none. */
+  /** Available container engines in order of preference. */
   readonly runtimes?: readonly string[];
   /** Absent on knot 0.2, and until the member has announced any. */
   readonly services?: MemberServices;
@@ -82,15 +82,15 @@ export function mergeMetadata(
   return restoresServices ? { ...known, services: received.services, servicesAt: known.saidAt } : known;
 }
 
-/** What a running server may say anew. */
+/** The metadata that can change while a server runs. */
 export type ChangingMetadata = Pick<NodeMetadata, "clusterKeyId" | "runtimes" | "services">;
 
-/** One statement about one member; greater incarnations win, within one the graver state. */
+/** A gossiped update about one member. The greater incarnation wins, then the more severe state. */
 export interface MemberUpdate {
   readonly id: NodeId;
   readonly incarnation: number;
   readonly state: MemberState;
-  /** Who says so, where that counts (suspect: for confirmations). */
+  /** The originator, used to count independent confirmations of a suspicion. */
   readonly by?: NodeId;
   readonly metadata?: NodeMetadata;
 }
@@ -108,7 +108,9 @@ export interface Member {
 /** Within one incarnation the graver statement wins (SWIM §4.2, with leaving on top: only the member itself says it). */
 const GRAVITY: Readonly<Record<MemberState, number>> = { alive: 0, suspect: 1, dead: 2, leaving: 3, left: 4 };
 
-/** Whether a statement replaces what is believed. Equal statements do not: repeating news must not spread it again. */
+/**
+ * Checks whether an update overrides the known state. An equal update does not, so duplicates are not gossiped again.
+ */
 export function supersedes(
   update: Pick<MemberUpdate, "incarnation" | "state">,
   known: Pick<Member, "incarnation" | "state">,
@@ -119,22 +121,22 @@ export function supersedes(
   return GRAVITY[update.state] > GRAVITY[known.state];
 }
 
-/** A member's entry as a statement. */
+/** Converts a member's entry to an update. */
 export function asUpdate({ id, incarnation, state, metadata }: Member): MemberUpdate {
   return { id, incarnation, state, ...(metadata === undefined ? {} : { metadata }) };
 }
 
-/** Whether the member is expected to answer: it is probed, counted in majorities and sent writes. */
+/** Checks whether a member in this state is probed and receives pushes. */
 export function isLive(state: MemberState): boolean {
   return state === "alive" || state === "suspect";
 }
 
-/** Whether the member has said goodbye, for now or for good: nobody calls for it. */
+/** Checks whether a member stopped gracefully or was removed. Such members are not redialed. */
 export function hasLeft(state: MemberState): boolean {
   return state === "leaving" || state === "left";
 }
 
-/** Whether `member` is live, known by more than its name, and not `self`. */
+/** Checks whether `member` is a live peer with known metadata. */
 export function isOtherLive({ id, state, metadata }: Member, self: NodeId): boolean {
   return id !== self && metadata !== undefined && isLive(state);
 }

@@ -20,13 +20,13 @@ export type Applied =
   /** The statement is believed from now on. `before` is undefined for a new member. */
   | { readonly kind: "believed"; readonly member: Member; readonly before: MemberState | undefined };
 
-/** Members remembered at most: a bound against a peer that invents them, far above the 1,000 that we are built for. */
+/** Bounds the member table against a misbehaving peer. Clusters are designed for 1,000 members. */
 export const MEMBERS_MAX = 4_096;
 
 /** Members drawn blindly for each that is wanted; then all are looked at. */
 const DRAWS_EACH_MAX = 4;
 
-/** Every member that this server has heard of, itself included. */
+/** All known members, including this server. */
 export class MemberTable {
   readonly #members = new Map<NodeId, Member>();
   /** The same, to draw from. */
@@ -52,12 +52,12 @@ export class MemberTable {
     return this.#liveCount;
   }
 
-  /** The live members, in an order that is the same on all servers that know the same, and as good as random. */
+  /** The live members in a pseudo-random order that all servers agree on. */
   get circle(): readonly Member[] {
     return this.#circle ??= this.#list.filter(({ state }) => isLive(state)).sort(byLastDigits);
   }
 
-  /** Takes over a statement where it supersedes what is known; metadata are judged apart, by when the member said them. */
+  /** Applies an update if it supersedes the known state. Metadata is merged separately, by its own version. */
   apply(update: MemberUpdate, nowMs: number): Applied {
     const applied = this.#apply(update, nowMs);
     if ("member" in applied && applied.member.state === "left") forgetKey(applied.member);
@@ -108,7 +108,7 @@ export class MemberTable {
     return this.#members.delete(left[0]);
   }
 
-  /** 16 hex digits over (id, incarnation, state, age of the metadata) of all members, in id order; who left counts by id alone. */
+  /** A hash of every member's ID, incarnation, state and metadata version. Removed members contribute only their ID. */
   get digest(): string {
     if (this.#digest === undefined) {
       const lines: string[] = [];
@@ -120,7 +120,7 @@ export class MemberTable {
     return this.#digest;
   }
 
-  /** Up to `count` random members that pass `accept`, each at most once. */
+  /** Picks up to `count` distinct random members that pass `accept`. */
   sample(count: number, random: Random, accept: (member: Member) => boolean): Member[] {
     return this.#draw(count, random, accept) ?? this.#choose(count, random, accept);
   }

@@ -34,7 +34,7 @@ const NOTED_SLEEP_MS = 1_000;
 /** Members told directly in each wave; the rest hears it from them. */
 const LEAVE_FANOUT_MAX = 64;
 
-/** SWIM with Lifeguard, as one state machine: takes messages in, and probes. */
+/** The SWIM and Lifeguard state machine. */
 export class Membership {
   readonly health: LocalHealth;
   readonly survey: Survey;
@@ -96,23 +96,23 @@ export class Membership {
     return this.#beliefs.own;
   }
 
-  /** Takes its place among the members remembered from disk, and begins to probe. */
+  /** Restores the stored members and starts probing. */
   start(place: Parameters<Beliefs["begin"]>[0]): void {
     this.#beliefs.begin(place);
     this.#prober.start();
   }
 
-  /** What is known of talking with `id`. */
+  /** Returns the measurements of a peer. */
   contact(id: NodeId): Contact {
     return this.#contacts.get(id);
   }
 
-  /** Says something new of itself; the incarnation grows, so everybody takes it over. */
+  /** Changes this server's metadata and gossips it under a new incarnation. */
   updateMetadata(metadata: Partial<NodeMetadata>): void {
     this.#beliefs.restate(metadata);
   }
 
-  /** Tells one member what this server says of itself, for what is sent to it next over the same way to be understood. */
+  /** Sends this server's metadata to one member, ahead of messages that depend on it. */
   introduce({ id, metadata }: Member, channel: Channel): void {
     if (metadata === undefined) return;
     this.#send({ id, address: metadata.address }, channel, { kind: "gossip", updates: [asUpdate(this.own)] });
@@ -124,25 +124,25 @@ export class Membership {
     if (address !== undefined) this.#ping({ id, address }, this.#prober.sequence(), "stream");
   }
 
-  /** Tells the others that this server leaves, for now or for good. From here on it neither probes nor refutes. */
+  /** Announces a graceful stop or permanent departure. This server then neither suspects nor refutes. */
   leave({ forGood }: { forGood: boolean }): void {
     this.#beliefs.leave(forGood ? "left" : "leaving");
     this.#leaveWave();
   }
 
-  /** Removes a member everywhere and for ever: if it comes back, it needs a new id. */
+  /** Removes a member permanently from the whole cluster. It needs a new ID to rejoin. */
   forget(id: NodeId): void {
     this.#beliefs.forget(id);
   }
 
-  /** Tells whoever answers at `destination` our member list, and asks for its own. */
+  /** Sends the full member list and, with `answer`, requests the recipient's. */
   exchange(destination: Destination, { answer }: { answer: boolean }): void {
     const members = [asUpdate(this.own)];
     for (const member of this.members.all()) if (member.id !== this.self) members.push(asUpdate(member));
     this.#send(destination, "stream", { kind: "members", members, status: this.observer.status(), answer });
   }
 
-  /** Another process with our id sent its member list: whose place it is gets settled, and it hears of us. */
+  /** Handles another process with this server's ID: decides which one keeps it, and responds. */
   metTwin(twin: NodeMetadata, { replyTo, answer }: { replyTo: Destination; answer: boolean }): void {
     this.#beliefs.metTwin(twin);
     if (answer) this.exchange(replyTo, { answer: false });
@@ -188,7 +188,7 @@ export class Membership {
     }
   }
 
-  /** A timer of this module is due; false when it is another's. */
+  /** Handles a timer. Returns false if it belongs to another module. */
   timer(kind: string, id: string): boolean {
     switch (kind) {
       case "probe":
@@ -222,7 +222,7 @@ export class Membership {
     }
   }
 
-  /** What this server thinks of each other member. */
+  /** Returns this server's view of every other member. */
   views(): PeerView[] {
     const views: PeerView[] = [];
     for (const member of this.members.all()) {
@@ -231,7 +231,7 @@ export class Membership {
     return views;
   }
 
-  /** This process did not run for `asleepMs`: what it believes of the others is old, and they could not answer. */
+  /** Compensates for a pause of this process, during which peers could not be heard. */
   slept(asleepMs: number): void {
     this.#prober.slept();
     this.#contacts.slept();

@@ -17,34 +17,34 @@ import {
 import { SHARED_KINDS } from "../records/mod.ts";
 import type { MemberUpdate, NodeId, NodeMetadata, Path } from "./member.ts";
 
-/** Rides on each probe and ack: what the sender's data looks like now. */
+/** The sender's status, attached to every probe and ack. */
 export interface Status {
   readonly incarnation: number;
   /** 16 hex digits over (id, incarnation, state) of all members; equal lists, equal digests. */
   readonly membersDigest: string;
-  /** 16 hex digits over all records of a kind, kinds in text order; empty kinds left out. */
+  /** A digest of the records of each non-empty kind, sorted by kind. */
   readonly digests: ReadonlyArray<{ readonly recordKind: string; readonly digest: string }>;
   /** Records and tombstones held, for display. */
   readonly recordCount: number;
   /** The sender's wall clock, milliseconds since the Unix epoch. */
   readonly wallMs: number;
-  /** The sender has forgotten sessions that were made before this day since the Unix epoch: its digest of them begins there. */
+  /** The day, counted from the Unix epoch, at which the sender's session digest starts. Older sessions are purged. */
   readonly sessionsFrom: number;
-  /** Set while the sender's disk refuses writes. */
+  /** Set while the sender's disk fails or hangs. */
   readonly diskRefuses?: true;
   /** Available memory on the sender's host. Added in protocol 3. */
   readonly freeMemoryMib?: number;
 }
 
-/** What one server thinks of one member, by its own experience. */
+/** One server's view of one member. */
 export interface PeerView {
   readonly id: NodeId;
   readonly state: MemberUpdate["state"];
-  /** How it is reached from there; undefined when not known. */
+  /** The observer's route to the member, if known. */
   readonly path?: Path;
   /** Smoothed round-trip time, milliseconds; undefined when not known. */
   readonly roundTripMs?: number;
-  /** How long ago the last message of it came in, milliseconds; undefined when never. */
+  /** Milliseconds since the member's last message, if there was one. */
   readonly silentMs?: number;
 }
 
@@ -54,13 +54,13 @@ const MEMBERS_MAX = 8_192;
 const UPDATES_MAX = 512;
 /** Container engines of one server: two are known. */
 const RUNTIMES_MAX = 16;
-/** Most kinds in a status: nine are ours, the rest is room for newer versions. */
+/** Maximum number of kinds in a status, with room for future versions. */
 export const DIGESTS_MAX = 64;
 
 /** Kinds that every server of this protocol knows. A number that it does not know would cost it the whole message. */
 const NUMBERED = 9;
 
-/** The first ones travel by their numbers, all others by name. */
+/** A record kind on the wire: the original kinds by number, all later ones by name. */
 export const recordKind = named(SHARED_KINDS.slice(0, NUMBERED));
 
 const state = oneOf(["alive", "suspect", "dead", "leaving", "left"]);
@@ -123,22 +123,22 @@ const peerView: Field<PeerView> = object({
   silentMs: optional(number),
 });
 
-/** What servers say to each other about each other. The next free tag is 32; those that are missing are used up. */
+/** The membership messages. Tags are shared with all other cluster messages; unassigned tags below 30 are retired. */
 export const MEMBERSHIP_MESSAGES = {
   ping: message(1, { sequence: uint, target: id, status, updates: list(update, UPDATES_MAX) }),
   ack: message(2, { sequence: uint, status, updates: list(update, UPDATES_MAX) }),
   /** Asks the receiver to ping `target` on the sender's behalf (SWIM §3.1). */
   ping_req: message(3, { sequence: uint, target: id, address: text, updates: list(update, UPDATES_MAX) }),
-  /** The helper had no answer from the target either (Lifeguard). */
+  /** The helper received no ack from the target either (Lifeguard). */
   nack: message(4, { sequence: uint, target: id }),
   /** The target of a `ping_req` answered the helper. */
   relayed_ack: message(5, { sequence: uint, target: id }),
   gossip: message(6, { updates: list(update, UPDATES_MAX) }),
   /** The whole member list, the sender's own entry first; `answer` asks for the receiver's. */
   members: message(7, { members: list(update, MEMBERS_MAX), status, answer: boolean }),
-  /** Asks what the receiver thinks of each member, or to ask `target` on the sender's behalf. `request` is the asker's number. */
+  /** Requests the receiver's peer views, or has it relay the request to `target`. */
   views_req: message(13, { request: uint, target: optional(id) }),
-  /** What the sender thinks of each member, or what `of` told the sender. */
+  /** The sender's peer views, or the relayed views of `of`. */
   views: message(14, { request: uint, of: optional(id), views: list(peerView, MEMBERS_MAX) }),
 };
 

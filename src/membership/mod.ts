@@ -1,4 +1,4 @@
-/** SWIM with Lifeguard: who is a member, who is alive, who says so. Pure. */
+/** Cluster membership and failure detection: SWIM with the Lifeguard extensions. Pure. */
 export type * from "./env.ts";
 export * from "./member.ts";
 export { type Contact } from "./contacts.ts";

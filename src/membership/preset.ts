@@ -1,10 +1,13 @@
-/** SWIM's and Lifeguard's knobs. One preset serves a rack and the planet: deadlines follow the round-trip time seen to each peer. */
+/**
+ * Parameters of SWIM and Lifeguard. One preset serves LAN and WAN, because deadlines adapt to each peer's round-trip
+ * time.
+ */
 export interface MembershipConfig {
   /** Milliseconds between the starts of two probe rounds of one node. Detection time and idle traffic follow it. */
   readonly probePeriodMs: number;
   /** Milliseconds after which an unanswered round suspects its target; at most 0.6 of the period. Far peers get more, see `farPeerFactor`. */
   readonly probeDeadlineMs: number;
-  /** Milliseconds between direct tries within one round, unless the round-trip time asks for more. */
+  /** Minimum interval between direct pings within one round. */
   readonly directRetryMs: number;
   /** The deadline of a round is at least this many retransmission timeouts of the target. */
   readonly farPeerFactor: number;
@@ -12,25 +15,25 @@ export interface MembershipConfig {
   readonly indirectHelpers: number;
   /** Suspicion lasts at least `suspicionFactor` × log10(members) periods, see {@link suspicionTimeoutMs}. */
   readonly suspicionFactor: number;
-  /** Without confirmations suspicion lasts so many times longer (Lifeguard's β). */
+  /** Multiplier for the timeout of an unconfirmed suspicion (Lifeguard's β). */
   readonly suspicionMaxFactor: number;
-  /** Independent confirmations that bring suspicion down to its least (Lifeguard's K). */
+  /** Independent confirmations that reduce the suspicion timeout to its minimum (Lifeguard's K). */
   readonly suspicionConfirmations: number;
-  /** Each statement is sent `retransmitFactor` × log10(members + 1) times by each node, rounded up (SWIM §4.1's λ). */
+  /** Each node retransmits an update `retransmitFactor` × log10(members + 1) times, rounded up (λ in SWIM §4.1). */
   readonly retransmitFactor: number;
-  /** Milliseconds between two waves of gossip while there is news. */
+  /** Interval between gossip rounds while updates are queued. */
   readonly gossipIntervalMs: number;
-  /** Members told in each wave. */
+  /** Recipients per gossip round. */
   readonly gossipFanout: number;
-  /** Milliseconds between tries of a dead member or a configured peer, during the first ten minutes. */
+  /** Initial interval between attempts to reach a dead member or a configured peer. */
   readonly retryFastMs: number;
-  /** And afterwards, for ever. */
+  /** Interval between attempts after `retryFastForMs`. */
   readonly retrySlowMs: number;
-  /** How long the fast tries last, in milliseconds. */
+  /** Duration of the initial retry phase. */
   readonly retryFastForMs: number;
   /** Greatest local health multiplier (Lifeguard's S). */
   readonly localHealthMax: number;
-  /** Milliseconds between two full exchanges of member lists with one peer whose fingerprint differs. */
+  /** Minimum interval between full member list exchanges with one peer whose digest differs. */
   readonly membersExchangeMs: number;
 }
 

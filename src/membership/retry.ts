@@ -7,16 +7,16 @@ const JITTER = 0.2;
 /** The first delay of a retry that begins at once, in milliseconds; it doubles from there: servers are often started together. */
 const FIRST_DELAY_MS = 250;
 
-/** When to try something again, for ever: often for the first ten minutes, then seldom, always with jitter. */
+/** An endless retry schedule with jitter: frequent for ten minutes, then infrequent. */
 export class Retry {
   readonly #startedMs: number;
   #delayMsMax: number;
 
   /**
-   * Plans the first try.
+   * Schedules the first attempt.
    *
-   * @param timer its kind and id: when it is due, try and call {@link again}
-   * @param options `soon`: others may be starting at this moment
+   * @param timer kind and ID of the timer, whose handler must call {@link again}
+   * @param options `soon` retries quickly at first, for peers that may be starting too
    */
   constructor(
     private readonly env: MembershipEnv,
@@ -29,7 +29,7 @@ export class Retry {
     this.again();
   }
 
-  /** Plans the next try. */
+  /** Schedules the next attempt. */
   again(): void {
     const { retryFastForMs, retryFastMs, retrySlowMs } = this.config;
     const isFast = this.env.now.monotonicMs - this.#startedMs < retryFastForMs;

@@ -5,7 +5,7 @@ const AUDIT: RowKey = ["audit"];
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** The rows of this server's audit log in its store, beside the records and never replicated. */
+/** Storage for this server's audit log, which is not replicated. */
 export class AuditRows {
   readonly #store: RecordStore;
 
@@ -13,12 +13,16 @@ export class AuditRows {
     this.#store = store;
   }
 
-  /** @throws {StoreError} when the disk does not take them; then none is stored */
+  /** @throws {StoreError} if the commit fails; no row is stored then */
   async add(rows: ReadonlyArray<{ readonly id: string; readonly text: string }>): Promise<void> {
     await this.#commit(rows.map(auditRow));
   }
 
-  /** In id order, which is that of time, damaged ones without text. @throws {StoreError} when they cannot be read */
+  /**
+   * Yields the rows in chronological order, corrupt ones without text.
+   *
+   * @throws {StoreError} when they cannot be read
+   */
   async *list(): AsyncIterable<{ readonly id: string; readonly text: string }> {
     const damaged: string[] = [];
     const idOf = (key: RowKey) => key[AUDIT.length] ?? "";
@@ -30,7 +34,7 @@ export class AuditRows {
     for (const id of damaged) yield { id, text: "" };
   }
 
-  /** @throws {StoreError} when the disk does not take it */
+  /** @throws {StoreError} if the commit fails */
   async remove(ids: readonly string[]): Promise<void> {
     await this.#commit(ids.map((id) => ({ key: [...AUDIT, id] })));
   }

@@ -9,19 +9,23 @@ const SET_ASIDE = "set aside as damaged";
 
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
-/** What {@link checkDatabase} found. */
+/** Result of {@link checkDatabase}. */
 export interface DatabaseCheck {
   readonly rows: number;
-  /** Rows by what they are: `user`, `group (deleted)`, `member`, `audit`, … */
+  /** Row counts by type, such as `user`, `group (deleted)`, `member` and `audit`. */
   readonly counts: Readonly<Record<string, number>>;
-  /** Rows that were found damaged at a start, and moved out of the way; among `counts`, too. */
+  /** Corrupt rows that were quarantined at startup. Included in `counts`. */
   readonly setAsideCount: number;
-  /** All problems, of which `problems` are the first. */
+  /** Total number of problems; `problems` lists the first ones. */
   readonly problemCount: number;
   readonly problems: ReadonlyArray<{ readonly row: string; readonly reason: string }>;
 }
 
-/** Reads every row of the store and judges whether it holds what its key says. @throws {StoreError} if it cannot be read */
+/**
+ * Validates every row of the store.
+ *
+ * @throws {StoreError} if it cannot be read
+ */
 export async function checkDatabase(store: Pick<RecordStore, "list">): Promise<DatabaseCheck> {
   const counts = new Map<string, number>();
   const problems: Array<{ row: string; reason: string }> = [];

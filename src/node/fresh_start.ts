@@ -4,15 +4,15 @@ import type { Node } from "./contract.ts";
 import type { ForgetOutcome } from "./node.ts";
 import { readOwnPlace } from "./rows.ts";
 
-/** Why a server that has data starts without it: to join another cluster, or to be filled again. */
+/** The reason for starting with an empty database: to join another cluster, or to be reseeded. */
 export type FreshStart = "adopt" | "reseed";
 
-/** A fresh start that makes no sense; nothing was changed. The message says why, and what to do instead. */
+/** A rejected `--adopt` or `--reseed`. Nothing was changed. */
 export class FreshStartError extends Error {
   override readonly name = "FreshStartError";
 }
 
-/** Who this data folder was. */
+/** Result of {@link setLocalDataAside}. */
 export interface SetAside {
   /** Where the database is now. */
   readonly path: string;
@@ -21,11 +21,11 @@ export interface SetAside {
 }
 
 /**
- * Moves the local database aside, so that this server starts empty, under a new id, and is filled from the cluster.
+ * Renames the local database, so that the server starts empty under a new ID and syncs from the cluster.
  *
- * @param options `peers`: the configured ones, this server's own address left out
- * @throws {FreshStartError} where nobody could fill the server, there is nothing to set aside, or nothing to adopt
- * @throws {StoreError} if another process holds the folder, or the file cannot be moved
+ * @param options `peers` are the configured peers, excluding this server
+ * @throws {FreshStartError} if there are no peers, no data, or no other cluster to adopt
+ * @throws {StoreError} if the directory is locked or the file cannot be moved
  */
 export async function setLocalDataAside({ how, dataDir, peers, clock, log }: {
   how: FreshStart;
@@ -56,10 +56,7 @@ export async function setLocalDataAside({ how, dataDir, peers, clock, log }: {
   return { path, formerNodeId };
 }
 
-/**
- * Takes the server's former id out of the cluster as soon as the others have noticed that it is gone: nobody shall wait for it any
- * more. Returns what ends the watch.
- */
+/** Removes this server's former ID from the cluster once it is reported down. Returns a function that cancels this. */
 export function forgetFormer(
   { node, formerNodeId, log }: {
     node: Pick<Node, "status" | "onStatus"> & { forget(id: string): ForgetOutcome };

@@ -3,8 +3,7 @@ import { type Identity, openIdentity, type RecordStore, renewIdentity } from "..
 import { readMember } from "./rows.ts";
 
 /**
- * The id and key pair under which this data folder takes part, and counts the start. A server that left its cluster for good, or was
- * removed from it, comes back as a new one.
+ * Loads the server's ID and key pair and counts the start. A server that left or was removed gets a new identity.
  *
  * @throws {StoreError} if the store fails
  */

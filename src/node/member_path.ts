@@ -2,12 +2,12 @@ import type { MemberStatus } from "../cluster/mod.ts";
 
 type Reached = Pick<MemberStatus, "self" | "state" | "relayed" | "packetsBlocked" | "streamsBlocked" | "metadata">;
 
-/** True of who is not expected to answer: dead, stopped or on its way out. What it does now, and since when, nobody knows. */
+/** Checks whether a member is dead, stopped or leaving. */
 export function isGone({ state }: Pick<MemberStatus, "state">): boolean {
   return state !== "alive" && state !== "suspect";
 }
 
-/** How this server reaches a member, in words; undefined for itself and for who is gone. */
+/** Describes the route to a member. Returns undefined for this server and for members that are down. */
 export function memberPath(
   { relayed, packetsBlocked, streamsBlocked, metadata, ...member }: Reached,
 ): string | undefined {
@@ -18,7 +18,7 @@ export function memberPath(
   return packetsBlocked ? "TCP only" : "direct";
 }
 
-/** True for addresses of servers that speak websocket, which has no datagrams that could be blocked. */
+/** Checks whether an address uses the WebSocket transport. */
 export function isWebsocket(address = ""): boolean {
   return /^[a-z]+:\/\//i.test(address);
 }
@@ -26,7 +26,7 @@ export function isWebsocket(address = ""): boolean {
 /** Characters of a public key that people compare. */
 const FINGERPRINT_CHARACTERS = 8;
 
-/** By what people tell a member's own key pair, and the cluster key that it speaks; undefined where it has said neither. */
+/** Returns the fingerprints of a member's public key and cluster key, if known. */
 export function keyFingerprints(
   { metadata }: Pick<MemberStatus, "metadata">,
 ): { readonly own: string; readonly cluster: string } | undefined {

@@ -1,10 +1,10 @@
 import type { Channel, Destination, Message, NodeId } from "../cluster/mod.ts";
 
-/** What a messenger reports, and what it asks. */
+/** Callbacks from a messenger into the node. */
 export interface MessengerEvents {
-  /** The public key of a member; undefined for strangers and for members that were removed. */
+  /** Returns a member's public key, or undefined for unknown and removed members. */
   publicKeyOf(id: NodeId): Uint8Array | undefined;
-  /** Somebody at this address has the id of a member, and another key pair: it was refused. */
+  /** A peer was rejected for using a member's ID with a different key pair. */
   impostor(id: NodeId, address: string): void;
   /** An authenticated, well-formed message arrived. */
   received(from: NodeId, message: Message, replyTo: Destination, channel: Channel): void;
@@ -12,21 +12,21 @@ export interface MessengerEvents {
   supportsPacing(id: NodeId): boolean;
   /** Part of a comparison's data has been transferred from or to the member. */
   progress(id: NodeId, direction: "received" | "sent"): void;
-  /** No stream to this destination could be opened; the reason is for people. */
+  /** A connection attempt failed. `reason` is shown to operators. */
   unreachable(to: Destination, reason: string): void;
-  /** A stream to this address led back to this very process. */
+  /** An outgoing connection reached this process itself. */
   metOurselves(address: string): void;
   /** The last stream to this member ended. */
   disconnected(id: NodeId): void;
 }
 
-/** Carries messages between servers: encodes, seals, and keeps the connections. */
+/** The message layer between servers: encoding, encryption and connection management. */
 export interface Messenger {
   /** Starts to listen. @throws when the address cannot be bound */
   start(): Promise<void>;
-  /** Sends when it can; loss is silent. */
+  /** Sends a message on a best-effort basis. */
   send(to: Destination, channel: Channel, message: Message): void;
-  /** Ends all talk with a member: the next message begins with a new handshake. */
+  /** Closes all connections and sessions with a member. The next message starts a new handshake. */
   disconnect(id: NodeId): void;
   close(): Promise<void>;
 }

@@ -1,4 +1,7 @@
-/** Runs the protocol on real time, storage and transport; the only place that awaits for it. */
+/**
+ * Runs the pure cluster core on a real clock, store and transport, and exposes the replicated records to the
+ * application.
+ */
 export type * from "./contract.ts";
 export { auditRow, AuditRows } from "./audit_log.ts";
 export { checkDatabase, type DatabaseCheck } from "./check_database.ts";

@@ -42,13 +42,10 @@ const GOODBYE_MS = 150;
 /** Timers are never planned further ahead than this, in milliseconds: `setTimeout` overflows at 2^31. */
 const TIMER_MS_MAX = 3_600_000;
 
-/** What became of {@link ClusterNode.forget}; only `forgotten` changed anything. */
+/** Result of {@link ClusterNode.forget}. Only `forgotten` changes anything. */
 export type ForgetOutcome = "forgotten" | "unknown" | "self" | "alive";
 
-/**
- * Runs one {@link Core}: feeds it what happens, with the time, and does what it asks for. Everything asynchronous of the protocol
- * happens here.
- */
+/** The runtime of one {@link Core}: it dispatches events and performs the resulting effects. */
 export class ClusterNode implements Node {
   readonly #options: NodeOptions;
   readonly #core: Core;
@@ -110,7 +107,11 @@ export class ClusterNode implements Node {
     });
   }
 
-  /** Reads the store into memory; damaged rows are set aside. @throws {StoreError} if it cannot be read */
+  /**
+   * Loads the store into memory and quarantines corrupt rows.
+   *
+   * @throws {StoreError} if it cannot be read
+   */
   static async open(options: NodeOptions): Promise<ClusterNode> {
     const { store, log, cluster } = options;
     await upgradeStore(store, log);
@@ -135,13 +136,13 @@ export class ClusterNode implements Node {
     this.announce({ services: { ...this.#metadata.services, ...services } });
   }
 
-  /** Tells the others what is new about this server. */
+  /** Gossips a change of this server's metadata. */
   announce(metadata: Partial<ChangingMetadata>): void {
     this.#metadata = { ...this.#metadata, ...metadata };
     this.#dispatch({ kind: "metadata_changed", metadata });
   }
 
-  /** Tells the others which cluster key this server lets new ones in with, by its id. All but `members` have to prove it anew. */
+  /** Announces a new cluster key. Peers outside `members` are disconnected and must prove the key. */
   changedKey(clusterKeyId: string, members?: ReadonlySet<NodeId>): void {
     this.announce({ clusterKeyId });
     for (const { id } of this.#core.membership.members.all()) {
@@ -150,8 +151,8 @@ export class ClusterNode implements Node {
   }
 
   /**
-   * Says goodbye, lets commits under way finish, and closes the connections; the store stays open. With `forGood` the others
-   * forget this server, and its data folder joins as a new one when it is started again.
+   * Announces the stop, drains commits and closes connections, but not the store. With `permanently`, the server
+   * leaves the cluster and gets a new ID at its next start.
    */
   async stop({ forGood = false } = {}): Promise<void> {
     if (this.#stopped) return;
@@ -167,7 +168,7 @@ export class ClusterNode implements Node {
     this.#writers.clear();
   }
 
-  /** Ends without a word, as a crash does; for tests that share a process with it. */
+  /** Stops immediately without notifying peers, like a crash. */
   abandon(): void {
     this.#stopped = true;
     this.#cancelTimer();
@@ -246,7 +247,7 @@ export class ClusterNode implements Node {
     };
   }
 
-  /** Removes a member everywhere and for ever, so that nobody waits for it any more. @param isStolen also while it lives */
+  /** Removes a member permanently from the whole cluster. A live member requires `isStolen`. */
   forget(id: NodeId, { isStolen = false } = {}): ForgetOutcome {
     const member = this.#core.memberStatuses.find((status) => status.id === id);
     if (member === undefined) return "unknown";

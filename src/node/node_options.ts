@@ -3,7 +3,7 @@ import type { MembershipConfig, NodeMetadata } from "../cluster/mod.ts";
 import type { RecordStore } from "../storage/mod.ts";
 import type { Messenger, MessengerEvents } from "./messenger.ts";
 
-/** All that a node is made of. */
+/** Options and dependencies of a node. */
 export interface NodeOptions {
   readonly nodeId: string;
   /** 16 hex digits, fresh for this start. */
@@ -18,12 +18,12 @@ export interface NodeOptions {
   readonly probeIdleStore?: boolean;
   /** Samples the available memory of the host, for Cluster Info. */
   readonly freeMemoryBytes?: () => number;
-  /** The server has no place in its cluster any more and must be stopped; the reason is for people. Called once. */
+  /** Called once if the server was removed or its ID is in use elsewhere. The server must then stop. */
   readonly onExpelled?: (reason: string) => void;
   /** Absent: cluster mode is off. */
   readonly cluster?: {
     readonly peers: readonly string[];
-    /** Plain bytes of a message that fit one datagram. */
+    /** Maximum plaintext bytes per datagram. */
     readonly packetBytesMax: number;
     /** False where packets share the stream: websockets, and `tcp_only`. */
     readonly hasDatagrams: boolean;

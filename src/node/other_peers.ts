@@ -1,4 +1,4 @@
-/** The configured peers without this server itself. */
+/** Filters this server's own address out of the configured peers. */
 export function otherPeers(peers: readonly string[], ownAddress: string): string[] {
   return peers.filter((address) => plain(address) !== plain(ownAddress));
 }

@@ -54,7 +54,7 @@ const BULK_CLASSES: Partial<Record<Message["kind"], BulkClass>> = {
   records_end: "sync",
 };
 
-/** All that a sealed messenger is made of. */
+/** Options and dependencies of a {@link SealedMessenger}. */
 export interface SealedMessengerOptions {
   readonly nodeId: NodeId;
   readonly bootId: string;
@@ -63,14 +63,16 @@ export interface SealedMessengerOptions {
   readonly compression: boolean;
   /** Never use datagrams (`server.cluster.tcp_only`). */
   readonly streamsOnly: boolean;
-  /** Keep connections open for ever (websocket mode, where there is nothing else). */
+  /** Keep idle connections open, as the WebSocket transport requires. */
   readonly keepConnections: boolean;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly log: Logger;
 }
 
-/** Sends each message sealed: small ones that may get lost as datagrams, the others on one kept stream for each peer. */
+/**
+ * A messenger that encrypts everything. Small unreliable messages use datagrams; all others use one stream per peer.
+ */
 export class SealedMessenger implements Messenger {
   readonly #options: SealedMessengerOptions;
   readonly #events: MessengerEvents;

@@ -10,7 +10,7 @@ export const RECORD_ID_ENTROPY_BYTES = 16;
 const UUID_V7_PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 
 /**
- * A new id: UUIDv7 (RFC 9562, §5.7), so that ids sort by age and rows are stored in order.
+ * Creates a UUIDv7 (RFC 9562 §5.7), so that IDs sort by age and rows are stored in order.
  *
  * @param wallMs milliseconds since the Unix epoch
  * @param entropy {@link RECORD_ID_ENTROPY_BYTES} fresh bytes from a secure source
@@ -23,12 +23,12 @@ export function recordId(wallMs: number, entropy: Uint8Array): string {
   return v7({ msecs: Math.floor(wallMs), random: entropy });
 }
 
-/** When an id was made, in milliseconds since the Unix epoch by the clock of its maker; undefined for ids of another form. */
+/** Returns the creation time of a UUIDv7 in milliseconds since the Unix epoch, or undefined for other IDs. */
 export function madeAtMs(id: string): number | undefined {
   return UUID_V7_PATTERN.test(id) ? parseInt(id.slice(0, 8) + id.slice(9, 13), 16) : undefined;
 }
 
-/** No id that was made at `wallMs` or later comes before this. */
+/** Returns a lower bound for all IDs created at `wallMs` or later. */
 export function idsFrom(wallMs: number): string {
   const digits = Math.max(0, wallMs).toString(16).padStart(12, "0");
   return `${digits.slice(0, 8)}-${digits.slice(8)}`;

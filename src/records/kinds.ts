@@ -3,33 +3,30 @@ import { allowlistEntries, isClosed, isGrant, NOBODY } from "./allowlist.ts";
 import type { RecordKind, RecordState, RecordView, Timestamp } from "./record.ts";
 import { decodeValue } from "./value.ts";
 
-/** How the names in one field are told apart. Two that look the same are one. */
+/** Uniqueness rules of a field. Names that look identical are treated as equal. */
 export interface NameRule {
-  /** `Ann` and `ann` are one name. */
+  /** Names are case-insensitive. */
   readonly anyCase?: true;
-  /** Behind the last `@` stands a host, whose Unicode and ASCII spellings (`xn--…`) are one. */
+  /** Names are email addresses, whose Unicode and Punycode domains are equal. */
   readonly isAddress?: true;
-  /** The field within whose value a name is unique: a space's name within its owner. Left out: within the kind. */
+  /** The field that scopes uniqueness, such as a space's owner. By default a name is unique within its kind. */
   readonly within?: string;
   /**
-   * The set within each of whose elements a name is unique: a variable's name in each of its zones. Elements that begin with `!` exclude,
-   * and claim nothing. Records without others are told apart among themselves.
+   * The set whose elements each scope uniqueness, such as a variable's zones. Exclusions (`!name`) claim nothing.
+   * Records without other elements share one scope.
    */
   readonly withinEach?: string;
 }
 
-/** What this version knows of a kind. Everything not named here is a plain register. */
+/** The schema of a record kind. Any field that is not listed here is a plain register. */
 export interface KindDefinition {
   /** Sets with a register for each element. */
   readonly sets: readonly string[];
   /** Those of `sets` that mean "unrestricted" when empty; see `allowlist.ts`. */
   readonly allowlists?: readonly string[];
-  /** Fields whose text belongs to one record at most. */
+  /** Fields with a uniqueness constraint. */
   readonly uniqueNames: Readonly<Record<string, NameRule>>;
-  /**
-   * Its place among the kinds that servers share. Never changed, and never given again; the next one is 9. Kinds without a number never leave
-   * their server.
-   */
+  /** Permanent number of a replicated kind; never reuse one. Kinds without a number are local to their server. */
   readonly number?: number;
 }
 
@@ -57,10 +54,10 @@ const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindD
   ["kept_volume", { sets: [], uniqueNames: {} }],
 ]);
 
-/** Every kind of ours. */
+/** All record kinds that this version defines. */
 export const RECORD_KINDS: readonly RecordKind[] = [...KINDS.keys()];
 
-/** Kinds that servers share, by their numbers. */
+/** The replicated kinds, ordered by number. */
 export const SHARED_KINDS: readonly RecordKind[] = RECORD_KINDS.filter((kind) => !isLocalKind(kind))
   .toSorted((a, b) => (KINDS.get(a)?.number ?? 0) - (KINDS.get(b)?.number ?? 0));
 
@@ -69,7 +66,7 @@ export const SHARED_KINDS: readonly RecordKind[] = RECORD_KINDS.filter((kind) =>
  */
 const NAME_LENGTH_MAX = 1024;
 
-/** The definition of a kind of ours; undefined for kinds that a newer version brought. */
+/** Returns the definition of a kind, or undefined for a kind from a newer version. */
 export function kindDefinition(kind: RecordKind): KindDefinition | undefined {
   return KINDS.get(kind);
 }
@@ -89,13 +86,13 @@ export function appliesToNobody({ kind, sets }: Pick<RecordView, "kind" | "sets"
   return KINDS.get(kind)?.allowlists?.some((name) => isClosed(sets[name] ?? [])) ?? false;
 }
 
-/** Whether records of a kind stay on their server. */
+/** Checks whether records of a kind are excluded from replication. */
 export function isLocalKind(kind: RecordKind): boolean {
   const definition = KINDS.get(kind);
   return definition !== undefined && definition.number === undefined;
 }
 
-/** The form in which two spellings of one name are equal. */
+/** Normalizes a name so that equivalent spellings compare equal. */
 export function normaliseName(kind: RecordKind, field: string, value: string): string {
   const { anyCase, isAddress } = KINDS.get(kind)?.uniqueNames[field] ?? {};
   const key = lineKey(value);
@@ -116,16 +113,13 @@ export interface UniqueName {
   readonly field: string;
   /** Normalised. */
   readonly name: string;
-  /** Within which the name is unique, see {@link NameRule}; "" where that is the whole kind. */
+  /** The scope of uniqueness (see {@link NameRule}), or "" for the whole kind. */
   readonly within: string;
-  /** Since when the record claims it: the earliest owns the name. */
+  /** When the name was claimed. The earliest claim wins. */
   readonly timestamp: Timestamp;
 }
 
-/**
- * The unique names of a record. Tombstones and unknown kinds have none; neither are empty or overlong texts and other
- * values names.
- */
+/** Lists the names that a record claims. Tombstones, unknown kinds, and empty or overlong strings claim none. */
 export function uniqueNames(state: RecordState): UniqueName[] {
   const names: UniqueName[] = [];
   for (const [field, rule] of Object.entries(KINDS.get(state.kind)?.uniqueNames ?? {})) {

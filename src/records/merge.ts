@@ -3,10 +3,9 @@ import { compareBytes } from "./compare_bytes.ts";
 import type { Membership, RecordState, Register } from "./record.ts";
 
 /**
- * What two copies of one record amount to. Each register takes the later timestamp, and between equal ones (a cloned disk) the greater
- * value bytes, or presence; a tombstone beats every edit. Commutative, associative and idempotent, so that copies agree whatever the order
- * and number of exchanges, and always possible: no limit stands against it. A name that is a register on one side and a set on the other
- * stays both: each server reads the one it knows.
+ * Merges two replicas of a record (a state-based CRDT). Each register takes the later timestamp; ties, which only a
+ * cloned disk causes, go to the greater value or to presence. A tombstone beats every edit. The merge is commutative,
+ * associative and idempotent, and never fails. A name used for both a register and a set keeps both.
  *
  * @returns `a` itself when `b` holds nothing new
  */

@@ -1,7 +1,6 @@
 /**
- * The replicated data: records of registers and sets, the timestamps that say which write wins, the merge on which all
- * servers agree, and the bytes in which records are stored and sent. Pure: time and randomness are arguments, nothing
- * waits.
+ * The replicated data model: records of last-writer-wins registers and sets, their timestamps, merge and
+ * serialization. Pure.
  */
 export { NOBODY } from "./allowlist.ts";
 export { ADMIN_ROLE_ID, idsFrom, madeAtMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";

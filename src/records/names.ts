@@ -1,12 +1,12 @@
 import { normaliseName, type UniqueName, uniqueNames } from "./kinds.ts";
 import type { RecordKind, RecordState, Timestamp } from "./record.ts";
 
-/** One text for each name of each kind: two records that have the same claim are rivals. */
+/** Returns the index key of a unique name. Records with the same claim are in conflict. */
 export function claimOf(kind: RecordKind, { field, within, name }: Omit<UniqueName, "timestamp">): string {
   return `${kind}\0${field}\0${within}\0${name}`;
 }
 
-/** What a record claims; nothing for a deleted one, and for none. */
+/** Lists a record's claims. A deleted or missing record has none. */
 export function claimsOf(state: RecordState | undefined): string[] {
   return state === undefined ? [] : uniqueNames(state).map((name) => claimOf(state.kind, name));
 }
@@ -22,8 +22,8 @@ function withinKind(claim: string): string {
 type ClaimTimes = (id: string) => ReadonlyMap<string, Timestamp>;
 
 /**
- * Who owns each unique name: who has claimed it first, between equal timestamps the lesser id. That follows from the records alone, so
- * all servers that hold the same agree.
+ * The owner of each unique name: the earliest claim, then the lowest ID. It is derived from the records alone, so
+ * replicas agree.
  */
 export class NameIndex {
   /** Ids by claim: nearly always one. */
@@ -36,14 +36,17 @@ export class NameIndex {
   /** @param stateOf a record as it was last given to {@link update} */
   constructor(private readonly stateOf: (kind: RecordKind, id: string) => RecordState | undefined) {}
 
-  /** A record changes from `before`, undefined for a new one, to `after`, undefined for one that is gone. */
+  /** Indexes a change. `before` is undefined for a new record, and `after` for a removed one. */
   update(before: RecordState | undefined, after: RecordState | undefined): void {
     const [had, has] = [new Set(claimsOf(before)), new Set(claimsOf(after))]; // A variable may have hundreds of zones.
     for (const claim of had) if (!has.has(claim)) this.#remove(claim, before!.id);
     for (const claim of has) if (!had.has(claim)) this.#add(claim, after!.id);
   }
 
-  /** Id of the record that owns a name, in any spelling of it. Without `within`, the whole kind is looked in first, and then each place. */
+  /**
+   * Returns the ID of the record that owns a name. Without `within`, searches the kind's scope first and then all
+   * others.
+   */
   owner(kind: RecordKind, field: string, name: string, within?: string): string | undefined {
     const claim = claimOf(kind, { field, within: within ?? "", name: normaliseName(kind, field, name) });
     const owner = this.ownerOf(claim);
@@ -52,7 +55,7 @@ export class NameIndex {
     return first === undefined ? undefined : this.ownerOf(first);
   }
 
-  /** The same by claim, see {@link claimOf}. */
+  /** Returns the owner of a claim; see {@link claimOf}. */
   ownerOf(claim: string, times?: ClaimTimes): string | undefined {
     const claimants = this.#claimants.get(claim);
     if (claimants === undefined || typeof claimants === "string") return claimants;
@@ -60,14 +63,14 @@ export class NameIndex {
     return claimants.map((id) => `${times!(id).get(claim)} ${id}`).sort()[0].split(" ")[1];
   }
 
-  /** Whether another record owns a name that this one claims. */
+  /** Checks whether another record owns a name that this one claims. */
   loses(kind: RecordKind, id: string): boolean {
     if (this.#contested.size === 0) return false;
     const times = this.#claimTimes(kind);
     return [...times(id).keys()].some((claim) => this.ownerOf(claim, times) !== id);
   }
 
-  /** Ids of the records of a kind that lose a name, in order. */
+  /** Lists the sorted IDs of records that lost a name conflict. */
   losers(kind: RecordKind): string[] {
     const claims = [...this.#contested].filter((claim) => claim.startsWith(`${kind}\0`));
     const losers = claims.flatMap((claim) =>

@@ -10,11 +10,10 @@ export const PACK_FORMAT = 1;
 export const PACKED_LIVE = 0, PACKED_TOMBSTONE = 1, PACKED_BORN_TOMBSTONE = 2;
 
 /**
- * A record in bytes, for the store, the wire and memory. Canonical: equal states give equal bytes, because names,
- * elements and timestamps are sorted and every number has one form. Layout: format, kind, id, then for a tombstone 1 and
- * its timestamp; else 0, the table of timestamps (most fields share one), fields as (name, timestamp index, value), sets as (name,
- * elements as (text, 2 × timestamp index + present)). Numbers are LEB128, texts and values stand behind their length, timestamps take
- * 24 bytes.
+ * Serializes a record for disk, network and memory. The encoding is canonical: equal states give equal bytes. Layout:
+ * format, kind, ID, then 1 and a timestamp for a tombstone; otherwise 0, a table of timestamps, fields as (name,
+ * timestamp index, value), and sets as (name, elements as (string, 2 × timestamp index + present)). Numbers are
+ * LEB128, strings and values are length-prefixed, and timestamps take 24 bytes.
  */
 export function packRecord(state: RecordState): Uint8Array {
   const writer = new ByteWriter();
@@ -64,8 +63,7 @@ function inTextOrder<T>(map: ReadonlyMap<string, T>): Iterable<[string, T]> {
 }
 
 /**
- * A record in several, each with one of its registers: merged they are the whole again. For one that merges made larger than a message
- * may be.
+ * Splits a record that is too large for one message into single-register records, which merge back into the original.
  */
 export function packByRegister({ kind, id, fields, sets }: RecordState): Uint8Array[] {
   const part = (fields: Array<[string, Register]>, sets: Array<[string, ReadonlyMap<string, Membership>]>) =>

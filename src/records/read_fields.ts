@@ -1,9 +1,6 @@
 import type { RecordView, Value } from "./record.ts";
 
-/**
- * The record's values for the keys of `defaults`; what is absent, or of another type (a newer version may have changed it), reads as the
- * default.
- */
+/** Reads the fields named in `defaults`, using the default for any that is absent or has another type. */
 export function readFields<T extends Record<string, Value>>(view: Pick<RecordView, "fields">, defaults: T): T {
   const result: Record<string, Value> = {};
   for (const [name, fallback] of Object.entries(defaults)) {

@@ -1,16 +1,16 @@
-/** The name of a replicated kind: one of ours (see `kinds.ts`), or one that a newer version brought. */
+/** The name of a record kind, defined in `kinds.ts` or by a newer version. */
 export type RecordKind = string;
 
 /**
- * When something was written, and by whom, as 48 lower-case hex digits: 12 for milliseconds since the Unix epoch, 4 for a counter, 32 for
- * the node id. Text order is the order in which writes win.
+ * Time and author of a write as 48 hex digits: 12 for Unix milliseconds, 4 for a counter, 32 for the node ID. The
+ * greater string wins.
  */
 export type Timestamp = string;
 
 /** 16 hex digits: the first 8 bytes of SHA-256 over the packed record. Equal versions, equal contents. */
 export type Version = string;
 
-/** What a register may hold: anything that CBOR carries without tags. */
+/** A register's value: anything that CBOR can represent without tags. */
 export type Value = null | boolean | number | string | Uint8Array | Value[] | { [key: string]: Value };
 
 /** One last-writer-wins register. The value stays in its CBOR bytes, so that unknown fields pass unread. */
@@ -26,12 +26,12 @@ export interface Membership {
 }
 
 /**
- * A record taken apart for merging. A tombstone has `deletedAt` and neither fields nor sets; every other record has at
- * least one register, and no set without elements (a removed element stays, not present).
+ * A record in mergeable form. A tombstone has `deletedAt` and no fields or sets. Any other record has at least one
+ * register and no empty set, because removed elements are retained.
  */
 export interface RecordState {
   readonly kind: RecordKind;
-  /** UUIDv7, or a fixed id of ours; at most 64 letters, digits and `. _ : -`. */
+  /** A UUIDv7 or a well-known ID: at most 64 letters, digits and `. _ : -`. */
   readonly id: string;
   readonly deletedAt?: Timestamp;
   readonly fields: ReadonlyMap<string, Register>;
@@ -45,11 +45,11 @@ export interface RecordView {
   readonly version: Version;
   /** Values by field; a field never written is absent. */
   readonly fields: Readonly<Record<string, Value>>;
-  /** Present elements by set, in text order; the sets of our kinds are always there, others once written. */
+  /** The sorted elements of each set. Sets in the kind's definition are always present. */
   readonly sets: Readonly<Record<string, readonly string[]>>;
-  /** When a field was last written, for comparing; "" when never. */
+  /** Returns the timestamp of a field's last write, or "" if it was never written. */
   timestampOf(field: string): Timestamp;
-  /** When it was made and last written, milliseconds since the Unix epoch by the clocks of those who did. */
+  /** Creation and modification times in Unix milliseconds, by the writers' clocks. */
   readonly createdAtMs: number;
   readonly updatedAtMs: number;
 }

@@ -26,7 +26,7 @@ export interface TimestampParts {
   readonly node: string;
 }
 
-/** Who writes, and what the clock says there. */
+/** The server that makes a write, and its current time. */
 export interface Author {
   /** UUID of the server, with or without dashes. */
   readonly nodeId: string;
@@ -49,7 +49,7 @@ export function timestampAfter(newest: Timestamp | undefined, { nodeId, wallMs }
   return ms < TIMESTAMP_MS_MAX ? formatTimestamp({ ms: ms + 1, counter: 0, node }) : undefined;
 }
 
-/** The timestamp of `parts`. */
+/** Formats a timestamp. */
 export function formatTimestamp({ ms, counter, node }: TimestampParts): Timestamp {
   assert(
     Number.isInteger(ms) && ms >= 0 && ms <= TIMESTAMP_MS_MAX,
@@ -63,7 +63,7 @@ export function formatTimestamp({ ms, counter, node }: TimestampParts): Timestam
   return ms.toString(16).padStart(12, "0") + counter.toString(16).padStart(4, "0") + node;
 }
 
-/** The parts of a well-formed timestamp. */
+/** Parses a well-formed timestamp. */
 export function parseTimestamp(timestamp: Timestamp): TimestampParts {
   assert(
     TIMESTAMP_PATTERN.test(timestamp),
@@ -72,12 +72,12 @@ export function parseTimestamp(timestamp: Timestamp): TimestampParts {
   return { ms: timestampMs(timestamp), counter: parseInt(timestamp.slice(12, 16), 16), node: timestamp.slice(16) };
 }
 
-/** Milliseconds since the Unix epoch of a well-formed timestamp. */
+/** Returns the Unix milliseconds of a well-formed timestamp. */
 export function timestampMs(timestamp: Timestamp): number {
   return parseInt(timestamp.slice(0, 12), 16);
 }
 
-/** All timestamps of a record, in no order and with repetitions. */
+/** Yields all timestamps of a record, unordered and with duplicates. */
 export function* timestampsOf(state: RecordState): Generator<Timestamp> {
   if (state.deletedAt !== undefined) yield state.deletedAt;
   for (const register of state.fields.values()) yield register.timestamp;
@@ -86,7 +86,7 @@ export function* timestampsOf(state: RecordState): Generator<Timestamp> {
   }
 }
 
-/** The newest timestamp of a record; every record has one. */
+/** Returns the newest timestamp of a record. */
 export function newestTimestamp(state: RecordState): Timestamp {
   let newest = "";
   for (const timestamp of timestampsOf(state)) if (timestamp > newest) newest = timestamp;

@@ -8,8 +8,8 @@ import { TIMESTAMP_BYTES } from "./timestamp.ts";
 import { checkValue } from "./value.ts";
 
 /**
- * The record in `bytes`, which may come from anyone: accepted is exactly what `packRecord` makes, so packing the result
- * gives the same bytes. Values stay views of `bytes`, which must not change afterwards.
+ * Parses an untrusted record, accepting only the canonical output of `packRecord`. Values are views of `bytes`, which
+ * must not change afterwards.
  *
  * @throws {FormatError} on anything else
  */
@@ -20,8 +20,7 @@ export function unpackRecord(bytes: Uint8Array): RecordState {
 }
 
 /**
- * A record from this server's own disk, and its bytes as they are written today: up to version 0.1 they also said when it was made, where
- * no register did.
+ * Parses a stored record and returns it with its current encoding. Also accepts the format of knot 0.1.
  *
  * @throws {FormatError} as {@link unpackRecord}
  */

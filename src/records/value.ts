@@ -3,8 +3,7 @@ import { VALUE_BYTES_MAX } from "./limits.ts";
 import type { Value } from "./record.ts";
 
 /**
- * A value as CBOR (RFC 8949): no tags, definite lengths, object keys in one order. Equal values give equal bytes.
- * Properties that are `undefined` are left out; lone surrogates become U+FFFD.
+ * Encodes a value as canonical CBOR (RFC 8949). Undefined properties are omitted, and lone surrogates become U+FFFD.
  *
  * @throws {FormatError} if it is too large, too deep, or holds what a {@link Value} cannot
  */
@@ -19,7 +18,7 @@ export function encodeValue(value: Value): Uint8Array {
 }
 
 /**
- * The value of CBOR bytes, ours or another version's; nothing of the result shares memory with `bytes`.
+ * Decodes a register's value. The result shares no memory with `bytes`.
  *
  * @throws {FormatError} if `bytes` is not exactly one value
  */

@@ -6,7 +6,7 @@ import type { RecordState, RecordView, Value, Version } from "./record.ts";
 import { newestTimestamp, timestampMs, timestampsOf } from "./timestamp.ts";
 import { decodeValue } from "./value.ts";
 
-/** An existing record as the rest of the server reads it; tombstones have no view. */
+/** Decodes a record for readers. It must not be a tombstone. */
 export function viewRecord(state: RecordState, version: Version): RecordView {
   assert(state.deletedAt === undefined, `Cannot view ${state.kind} "${state.id}": it is deleted`);
   const fields: Record<string, Value> = {};

@@ -5,13 +5,13 @@ import type { RecordKind, RecordState, Value, Version } from "./record.ts";
 import { bytesOf, checkNames, sizeProblem } from "./record_check.ts";
 import { type Author, LOWEST_TIMESTAMP, newestTimestamp, timestampAfter } from "./timestamp.ts";
 
-/** What a client had read before it edited: only fields that differ from it count as changed. */
+/** The values that a client read before editing. Only differences from them count as changes. */
 export interface WriteBase {
   readonly fields: Readonly<Record<string, Value>>;
   readonly sets: Readonly<Record<string, readonly string[]>>;
 }
 
-/** One intended change. Values are plain; timestamps are given by the server that commits it. */
+/** A requested change. The server that commits it assigns the timestamps. */
 export type Write =
   | {
     readonly op: "create";
@@ -31,20 +31,20 @@ export type Write =
     /** New whole contents of sets; compared with the base (else with the current contents) element by element. */
     readonly sets?: Readonly<Record<string, readonly string[]>>;
     readonly base?: WriteBase;
-    /** Made only while the record still is at this version: whoever writes has looked at that one. */
+    /** Makes the update conditional on the record's current version. */
     readonly version?: Version;
   }
   | { readonly op: "delete"; readonly kind: RecordKind; readonly id: string };
 
-/** What a write comes to; anything but `applied` changes nothing. */
+/** Result of {@link applyWrite}. Only `applied` changes anything. */
 export type WriteResult =
   /** `state` is `current` itself when nothing changed. */
   | { readonly kind: "applied"; readonly state: RecordState; readonly changed: boolean }
-  /** The record to update or delete was never made, or is deleted. */
+  /** The record does not exist or is deleted. */
   | { readonly kind: "not_found" }
-  /** The id to create was used before; ids are never used again. */
+  /** The ID has been used before. IDs are never reused. */
   | { readonly kind: "id_used" }
-  /** The record would be past a limit; `reason` says which. */
+  /** The record would exceed a limit. */
   | { readonly kind: "refused"; readonly reason: string };
 
 /**

@@ -3,29 +3,32 @@ import type { Channel, Destination, MemberUpdate } from "../membership/mod.ts";
 import type { RecordKind, Version } from "../records/mod.ts";
 import type { ReplicationMessage } from "./message.ts";
 
-/** How a write ended. Everything but `committed` changed nothing. */
+/** Result of a write. Anything but `committed` changed nothing, unless `mayBeSaved` is set. */
 export type WriteOutcome =
   /**
-   * On this server's disk; `copies` servers hold it, this one included, of `members` in the cluster, live or not. `version`: of the first
-   * record, as this write left it.
+   * Durable on `copies` servers, including this one, out of `members` (live or not). `version` is that of the first
+   * record after the write.
    */
   | { readonly kind: "committed"; readonly copies: number; readonly members: number; readonly version?: Version }
   /** Another record has this unique name (pending writes included). */
   | { readonly kind: "name_taken"; readonly recordKind: RecordKind; readonly field: string; readonly value: string }
   /** The record to update or delete does not exist. */
   | { readonly kind: "not_found"; readonly id: string }
-  /** The record to update is at another version than the one that the write names. */
+  /** The record's version differs from the one that the write requires. */
   | { readonly kind: "changed"; readonly id: string }
-  /** The id to create was used before; ids are never used again. */
+  /** The ID has been used before. IDs are never reused. */
   | { readonly kind: "id_used"; readonly id: string }
   /** The store could not commit (disk full, …). HTTP 507. */
   | { readonly kind: "storage_failed"; readonly reason: string }
-  /** Too many writes pending, the record is past a limit, or the server is stopping: `mayBeSaved` where its disk had not answered yet. HTTP 503. */
+  /**
+   * The queue is full, a limit is exceeded, the disk hangs or the server is stopping. `mayBeSaved` marks an unknown
+   * outcome. HTTP 503.
+   */
   | { readonly kind: "unavailable"; readonly reason: string; readonly mayBeSaved?: true };
 
-/** How long a write also waits for other servers. */
+/** The replication that a write waits for. */
 export interface WriteOptions {
-  /** Wait, `waitMs` at most, until so many servers hold it; falling short is not a failure. */
+  /** Number of replicas to wait for, up to `waitMs`. Falling short is not an error. */
   readonly copies?: "all" | "majority" | number;
   readonly waitMs?: number;
 }
@@ -40,7 +43,7 @@ export interface RecordChange {
   readonly change: "changed" | "deleted";
 }
 
-/** One row as it goes to disk. */
+/** A row to commit. */
 export type StoredRow =
   /** `packed` undefined removes the row. */
   | {
@@ -50,10 +53,10 @@ export type StoredRow =
     readonly packed: Uint8Array | undefined;
   }
   | { readonly table: "member"; readonly member: MemberUpdate }
-  /** Whose records these are; `isJoining` while most have yet to come. */
+  /** The cluster's ID, and whether the initial sync is still running. */
   | { readonly table: "cluster"; readonly clusterId: string; readonly isJoining: boolean };
 
-/** What replication wants done. */
+/** A side effect requested by replication. */
 export type ReplicationEffect =
   | {
     readonly kind: "send";
@@ -61,12 +64,12 @@ export type ReplicationEffect =
     readonly channel: Channel;
     readonly message: ReplicationMessage;
   }
-  /** Put all of it on disk or nothing, then say so: there is never another commit under way. */
+  /** Commit the rows atomically and report back. At most one commit is in flight. */
   | { readonly kind: "commit"; readonly rows: readonly StoredRow[] }
   | { readonly kind: "written"; readonly token: number; readonly outcome: WriteOutcome }
   | { readonly kind: "changed"; readonly changes: readonly RecordChange[] }
-  /** What the server says of itself has changed. */
+  /** The node's status has changed. */
   | { readonly kind: "status" };
 
-/** The world of replication. */
+/** Clock, randomness, timers and effects, as injected into replication. */
 export type ReplicationEnv = Env<ReplicationEffect>;

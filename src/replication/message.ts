@@ -26,18 +26,17 @@ const cut = object({ bounds: sortedTexts(RANGES_MAX), digests: numbers(2, RANGES
 /** `range` is from its first up to and without its second text. `hashes` are of records, in no particular order. */
 const listed = object({ range: sortedTexts(2), hashes: numbers(3, LISTED_MAX) });
 
-/** What servers say to each other about their records. Tags are shared with the membership messages. */
+/** The replication messages. Tags are shared with all other cluster messages. */
 export const REPLICATION_MESSAGES = {
-  /** Freshly committed records, answered after their commit. */
+  /** Newly committed records, acknowledged after the receiver's commit. */
   push: message(8, { sequence: uint, clusterId: id, records: list(bytes(RECORD_BYTES_MAX), RECORDS_MAX) }),
-  /** All of that push is on the sender's disk. */
+  /** The push is durable on the acknowledging server. */
   push_ack: message(9, { sequence: uint }),
   /** The push could not be stored. The next one follows immediately, so that the receiver learns what is stale. */
   push_nack: message(32, { sequence: uint }),
   /**
-   * What the sender holds of one kind: digests of ranges, and lists of all that is in a range. `wanted` are records of the receiver that
-   * the sender lacks. Empty when there is nothing left to say. `salt` was drawn by whoever began, and is in all digests and hashes;
-   * `isAnswer` is false in what that one says.
+   * One turn of a comparison: range digests (`cuts`), record hashes (`lists`) and requested records (`wanted`). An
+   * empty turn ends it. The initiator chooses `salt`, which enters every hash, and sends `isAnswer: false`.
    */
   compare: message(30, {
     recordKind,

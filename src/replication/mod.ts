@@ -1,6 +1,6 @@
 /**
- * The records on this server's disk, and the same on all others: the table, commits, pushes of what is news, and comparisons by digest
- * that find what was missed. Pure.
+ * Leaderless replication: the record table, group commit, pushes of new writes, and anti-entropy by range-based set
+ * reconciliation. Pure.
  */
 export type * from "./effect.ts";
 export { REPLICATION_MESSAGES, type ReplicationMessage } from "./message.ts";

@@ -40,8 +40,8 @@ export interface Records {
 }
 
 /**
- * All records and tombstones that are on this server's disk, in packed form, with what follows from them: order, digests, names. Readers
- * are shown what is here, and nothing else.
+ * The in-memory copy of all durable records and tombstones, in packed form, with digest and name indexes. All reads
+ * are served from it.
  */
 export class RecordTable implements Records {
   readonly #slabs = new Slabs();
@@ -56,7 +56,7 @@ export class RecordTable implements Records {
     return this.#size;
   }
 
-  /** Takes over what a commit has put on disk. */
+  /** Applies a committed change. */
   apply({ kind, id, before, after }: Change): void {
     let index = this.#kinds.get(kind);
     if (index === undefined) this.#kinds.set(kind, index = new DigestIndex());
@@ -83,7 +83,7 @@ export class RecordTable implements Records {
     return number === undefined ? undefined : this.#slabs.bytes(number);
   }
 
-  /** The bytes of an entry of {@link index}. */
+  /** Returns the bytes of an entry of {@link index}. */
   packedAt(number: number): Uint8Array {
     return this.#slabs.bytes(number);
   }
@@ -93,7 +93,7 @@ export class RecordTable implements Records {
     return packed && unpackRecord(packed);
   }
 
-  /** An existing record; tombstones are undefined. */
+  /** Returns a record, or undefined if it is missing or deleted. */
   view(kind: RecordKind, id: string): RecordView | undefined {
     const known = this.#views.get(`${kind}/${id}`);
     if (known !== undefined) return known;
@@ -106,7 +106,7 @@ export class RecordTable implements Records {
     return view;
   }
 
-  /** Existing records of a kind, in id order. */
+  /** Lists the records of a kind in ID order. */
   views(kind: RecordKind): RecordView[] {
     const views: RecordView[] = [];
     for (const { id } of this.#kinds.get(kind)?.entries() ?? []) {
@@ -116,17 +116,17 @@ export class RecordTable implements Records {
     return views;
   }
 
-  /** Ids of a kind, in order; of tombstones, too. */
+  /** Lists the sorted IDs of a kind, including tombstones. */
   ids(kind: RecordKind): string[] {
     return Array.from(this.#kinds.get(kind)?.entries() ?? [], ({ id }) => id);
   }
 
-  /** Existing records of a kind. */
+  /** Counts the records of a kind, excluding tombstones. */
   count(kind: RecordKind): number {
     return this.#live.get(kind) ?? 0;
   }
 
-  /** Id of the record that owns a name, in any spelling of it. */
+  /** Returns the ID of the record that owns a name. */
   owner(kind: RecordKind, field: string, name: string, within?: string): string | undefined {
     return this.#names.owner(kind, field, name, within);
   }
@@ -135,22 +135,22 @@ export class RecordTable implements Records {
     return this.#names.ownerOf(claim);
   }
 
-  /** Whether another record owns a name that this one claims. */
+  /** Checks whether another record owns a name that this one claims. */
   losesName(kind: RecordKind, id: string): boolean {
     return this.#names.loses(kind, id);
   }
 
-  /** Ids of the records that lose a name, in order. */
+  /** Lists the sorted IDs of records that lost a name conflict. */
   losers(kind: RecordKind): string[] {
     return this.#names.losers(kind);
   }
 
-  /** The records of a kind in order, as other servers may compare them with theirs: none of a kind that stays here. */
+  /** Returns the digest index for comparisons. It is empty for local kinds. */
   index(kind: RecordKind): DigestIndex {
     return (isLocalKind(kind) ? undefined : this.#kinds.get(kind)) ?? NOTHING;
   }
 
-  /** Kinds of which there are records that other servers have, too, in text order. */
+  /** The replicated kinds that have records, sorted. */
   get sharedKinds(): RecordKind[] {
     return [...this.#kinds].filter(([kind, { count }]) => count > 0 && !isLocalKind(kind)).map(([kind]) => kind).sort();
   }

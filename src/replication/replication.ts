@@ -28,19 +28,19 @@ const DELIVERED_MAX = 400;
 /** Nothing changed here for so long, in milliseconds: what differs from another server is not on its way. */
 const STILL_MS = 250;
 
-/** All that replication is made of. */
+/** Options of {@link Replication}. */
 export interface ReplicationOptions {
   readonly nodeId: NodeId;
   readonly hasDatagrams: boolean;
-  /** Plain bytes of a message that fit one packet. */
+  /** Maximum plaintext bytes per packet. */
   readonly packetBytesMax: number;
-  /** What is on disk; replication's from now on. */
+  /** The stored records. Replication takes ownership of the table. */
   readonly table: RecordTable;
   readonly clusterId: string | undefined;
   readonly isJoining: boolean;
 }
 
-/** Carries each write to this server's disk, and from there to all others. */
+/** The state machine that commits writes locally and replicates them. */
 export class Replication {
   readonly table: RecordTable;
   readonly joining: Joining;
@@ -79,19 +79,19 @@ export class Replication {
     this.#sessions.look();
   }
 
-  /** Takes no further write, and nothing from others; answers those who wait for copies. */
+  /** Rejects further writes and messages, and completes the writes that wait for replicas. */
   stop(): void {
     this.#isStopping = true;
     this.#copies.answerAll();
   }
 
-  /** Begins what has come together. To be called at the end of each event. */
+  /** Starts pending commits and pushes. Must be called after each event. */
   flush(): void {
     this.commits.flush();
     this.#pusher.flush();
   }
 
-  /** A write of one of this server's own users. @param newClusterId given by the first of all, which sets the cluster up */
+  /** Queues a local write. `newClusterId` is set only by first-run setup. */
   write(
     { token, writes, options, newClusterId }: {
       readonly token: number;
@@ -158,7 +158,7 @@ export class Replication {
     }
   }
 
-  /** A member said where it stands: do we hold the same? */
+  /** Handles a member's status, and starts a comparison if its digests differ. */
   heard(id: NodeId, status: Status): void {
     const member = this.membership.members.get(id);
     if (member !== undefined) this.joining.look(member);
@@ -211,28 +211,28 @@ export class Replication {
     this.#clearStale();
   }
 
-  /** What a status says of the records here. */
+  /** The replication fields of this server's status. */
   get status(): Pick<Status, "digests" | "recordCount" | "sessionsFrom"> {
     const digests = this.table.sharedKinds.slice(0, DIGESTS_MAX)
       .map((recordKind) => ({ recordKind, digest: this.#digest(recordKind, this.#sessions.fromDay) }));
     return { digests, recordCount: this.table.size, sessionsFrom: this.#sessions.fromDay };
   }
 
-  /** Records that this server has, and those of the member that has most; the latter is left out until somebody has said so. */
+  /** Progress of the initial sync: the local record count, and the highest count that a peer has reported. */
   get progress(): { received: number; expected?: number } {
     const received = this.table.size;
     const said = this.peers.live.flatMap((id) => this.syncs.get(id)?.records ?? []);
     return said.length === 0 ? { received } : { received, expected: Math.max(received, ...said) };
   }
 
-  /** The commit under way has ended. @param reason why the disk refused it; undefined when it is there */
+  /** Handles the end of the commit in flight. `reason` is set if it failed. */
   committed(reason: string | undefined): void {
     this.#changedMs = this.env.now.monotonicMs;
     if (reason === undefined) this.commits.committed();
     else this.commits.failed(reason);
   }
 
-  /** A member is not live any more, or said something new. */
+  /** Handles a change of a member's state or metadata. */
   memberChanged(member: Member, { isGone }: { isGone: boolean }): void {
     if (isGone) {
       this.#pusher.forget(member.id);
@@ -247,12 +247,12 @@ export class Replication {
     this.#comparisons.transferred(id, direction);
   }
 
-  /** The last stream to a member ended. */
+  /** Handles the loss of the last stream to a member. */
   disconnected(id: NodeId): void {
     this.#comparisons.abandon(id);
   }
 
-  /** A timer of this module is due; false when it is another's. */
+  /** Handles a timer. Returns false if it belongs to another module. */
   timer(kind: string, id: string): boolean {
     switch (kind) {
       case "push":

@@ -68,7 +68,8 @@ class Forgetting implements Job {
 }
 
 /**
- * What the time is by most servers that agree with another one; by our clock where there is no other server, or where ours is among them.
+ * Returns the time according to the largest group of agreeing clocks. Uses the local clock if it is in that group or
+ * has no peers.
  *
  * @returns milliseconds since the Unix epoch; undefined when no two clocks agree
  */

@@ -1,11 +1,11 @@
 import { checkKey, keyBytes, keyText } from "./row_key.ts";
 import { type Mutation, StoreError } from "./store.ts";
 
-/** Most mutations of one commit: Deno KV takes 1,000 in an atomic. Callers with more make several commits. */
+/** Maximum mutations per commit. Deno KV allows 1,000 per atomic operation. */
 export const COMMIT_MUTATIONS_MAX = 900;
 /** Most encoded key bytes of one commit: Deno KV takes 81,920 in an atomic. */
 export const COMMIT_KEY_BYTES_MAX = 72_000;
-/** Most value bytes of one commit: six values of 10 MiB, the largest a field may have. */
+/** Maximum value bytes per commit: six fields of the maximum size, 10 MiB. */
 export const COMMIT_VALUE_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Largest value kept in its own row: Deno KV takes 65,536 bytes, of which the serializer uses some. */

@@ -3,7 +3,7 @@ import type { Clock } from "../base/mod.ts";
 import { holdLockFile, type LockFile } from "./lock_file.ts";
 import { StoreError } from "./store.ts";
 
-/** The database in the data folder; SQLite keeps `-wal` and `-shm` files beside it while it is open. */
+/** Name of the database in the data directory. SQLite adds `-wal` and `-shm` files while it is open. */
 export const DATABASE_FILE = "knot.db";
 /** Held by the process that has the database open. */
 export const LOCK_FILE = "knot.lock";
@@ -64,11 +64,10 @@ export async function hasLog(path: string): Promise<boolean> {
 }
 
 /**
- * Moves the database of `dataDir` aside, under a name with the time, whatever its state: nothing is deleted, and moving
- * it back undoes it.
+ * Renames the database with a timestamp suffix, even if it is corrupt. Nothing is deleted.
  *
- * @returns where it is now; undefined when there was none
- * @throws {StoreError} if another process holds the folder, or a file cannot be moved
+ * @returns the new path, or undefined if there was no database
+ * @throws {StoreError} if the directory is locked or a file cannot be moved
  */
 export async function setDatabaseAside({ dataDir, clock }: {
   dataDir: string;

@@ -5,11 +5,10 @@ import { storeFailure } from "./store_failure.ts";
 const FAULTS_MAX = 20;
 
 /**
- * What SQLite itself finds wrong with the database at `path`, read-only: torn pages, rows out of order, sizes that do not
- * fit. Blocks the event loop: not for a server that serves.
+ * Runs SQLite's integrity check, read-only. Blocks the event loop, so it must not run while serving requests.
  *
- * @returns one line a fault, at most {@link FAULTS_MAX}; none for a sound file
- * @throws {StoreError} if the file cannot be read at all
+ * @returns at most {@link FAULTS_MAX} faults; none for an intact file
+ * @throws {StoreError} if the file cannot be read
  */
 export function checkDatabaseFile(path: string): string[] {
   try {

@@ -3,13 +3,13 @@ import type { Entropy } from "../base/mod.ts";
 import { RESEED_WAY_OUT } from "./database_files.ts";
 import { type RecordStore, type RowKey, StoreError } from "./store.ts";
 
-/** Who the server of this data folder is. */
+/** The server identity stored in a data directory. */
 export interface Identity {
-  /** UUIDv7, made at the first start and kept. */
+  /** UUIDv7, generated at the first start. */
   readonly nodeId: string;
-  /** 1 at the first start; one more at each start, except that a start on a full disk does not count. */
+  /** Number of starts, excluding those on a full disk. */
   readonly bootCount: number;
-  /** Of its key pair, {@link SECRET_KEY_BYTES}; made with the id and kept as long. */
+  /** The private key, {@link SECRET_KEY_BYTES} long, generated together with the ID. */
   readonly secretKey: Uint8Array;
 }
 
@@ -22,9 +22,9 @@ const UUID_RANDOM_BYTES = 16;
 const utf8 = new TextEncoder();
 
 /**
- * Reads the identity, or makes it, and counts this start. `wallMs` is the time now, in milliseconds since the Unix epoch.
+ * Loads or creates the identity and increments the boot count.
  *
- * @throws {StoreError} if the store fails, or holds an identity that no knot wrote
+ * @throws {StoreError} if the store fails or the identity is corrupt
  */
 export async function openIdentity(
   store: RecordStore,
@@ -53,7 +53,7 @@ export async function openIdentity(
   return { nodeId, bootCount, secretKey };
 }
 
-/** Gives the data folder another id and key pair: the ones before were removed from their cluster, and never come back. */
+/** Replaces the ID and key pair of a server that was removed from its cluster. */
 export async function renewIdentity(
   store: RecordStore,
   options: { entropy: Entropy; wallMs: number },

@@ -33,21 +33,20 @@ const READ_TRIES_MAX = 20;
 /** On a full disk every commit would repeat the same line. */
 const SAME_WARNING_MS = 60_000;
 
-/** Where and how to open a {@link openKvStore} store. */
+/** Options of {@link openKvStore}. */
 export interface KvStoreOptions {
-  /** Folder of the database; made, with mode 700, when missing. */
+  /** The data directory. Created with mode 700 if missing. */
   readonly dataDir: string;
-  /** Nothing is made, migrated, tidied or committed: for a look at what is there. */
+  /** Opens the store for inspection, without creating, migrating or writing anything. */
   readonly readOnly?: boolean;
   readonly log?: Logger;
   readonly clock?: Clock;
 }
 
 /**
- * Opens the store in `dataDir` (Deno KV, that is SQLite with a write-ahead log), and holds the folder until disposed.
+ * Opens the Deno KV (SQLite) store in `dataDir` and locks the directory until disposed.
  *
- * @throws {StoreError} naming file, cause and way out: held by another process, not a database, torn, from a newer knot,
- * not ours to write
+ * @throws {StoreError} if the database is locked, corrupt, not writable or from a newer version
  */
 export async function openKvStore(
   { dataDir, readOnly = false, log = silentLogger, clock = systemClock }: KvStoreOptions,

@@ -1,7 +1,6 @@
 /**
- * Ordered durable rows of opaque bytes: Deno KV on disk, and memory for tests and the simulator. The module knows nothing of
- * what the rows mean. It promises that a commit is on disk, whole, before it is answered; that commits made together
- * cost one write; and that values of any size look like one row.
+ * A durable, ordered key-value store on Deno KV. Commits are atomic, concurrent commits are batched, and large values
+ * are chunked transparently.
  */
 export { COMMIT_MUTATIONS_MAX, COMMIT_VALUE_BYTES_MAX } from "./commit_queue.ts";
 export { DATABASE_FILE, LOCK_FILE, setDatabaseAside } from "./database_files.ts";

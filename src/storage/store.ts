@@ -1,4 +1,4 @@
-/** Path of a row: a table name and the parts that tell its rows apart, e.g. `["record", "user", id]`. Ordered part by part. */
+/** A table name followed by key parts, such as `["record", "user", id]`. Keys are ordered part by part. */
 export type RowKey = readonly string[];
 
 export interface Row {
@@ -12,11 +12,11 @@ export interface Mutation {
   readonly value?: Uint8Array;
 }
 
-/** How {@link RecordStore.list} goes about rows that cannot be read. */
+/** Options of {@link RecordStore.list}. */
 export interface ListOptions {
   /**
-   * Hears of each row whose value is damaged, which is then left out; without it the first one ends the list. What lies in its place
-   * is given where it can be had.
+   * Receives each corrupt row, with its raw bytes if available, and the row is skipped. Without it, a corrupt row is
+   * an error.
    */
   readonly damaged?: (key: RowKey, reason: string, found?: Uint8Array) => void;
 }
@@ -24,38 +24,36 @@ export interface ListOptions {
 /** Ordered, durable rows of opaque bytes. One process at a time owns a store. */
 export interface RecordStore extends AsyncDisposable {
   /**
-   * The row's bytes, or undefined. The caller's to keep.
+   * Returns a copy of the row's value, or undefined.
    *
    * @throws {StoreError} if the store cannot be read, or is closed
    */
   get(key: RowKey): Promise<Uint8Array | undefined>;
   /**
-   * Rows whose key begins with `prefix`, the row of that very key included, in key order; all rows for `[]`. Rows that are committed
-   * while listing may or may not be seen; each row that is seen is whole.
+   * Yields the rows whose key starts with or equals `prefix`, in key order. Rows committed meanwhile may or may not be
+   * included.
    *
    * @throws {StoreError} as {@link get}
    */
   list(prefix: RowKey, options?: ListOptions): AsyncIterable<Row>;
   /**
-   * Applies all of `mutations` or none, durably, before the promise resolves. Commits resolve in the order of the calls. Calls made
-   * while another commit is under way are coalesced into few atomic writes. Of several mutations of one row the last counts. Values
-   * may have any size up to 64 MiB for all of a commit; more than 900 mutations are for the caller to split, since no store
-   * could apply them in one.
+   * Applies all mutations atomically and durably. Commits resolve in call order, and concurrent calls are batched. The
+   * last mutation of a row wins. A commit holds at most 900 mutations and 64 MiB.
    *
    * @throws {StoreError} if the commit failed, is too large, or too many are waiting; nothing of it was applied
    */
   commit(mutations: readonly Mutation[]): Promise<void>;
-  /** Calls `listener` when the store finds out by itself, with nobody writing, that it takes no commits any more; not every store can. */
+  /** Subscribes to failures that the store detects outside a commit, such as a deleted database file. */
   onTrouble?(listener: () => void): void;
   /**
-   * Reads the whole file and refuses one that is damaged beyond single rows. Blocks the thread: for a start that found damage.
+   * Checks the integrity of the whole file. Blocks the event loop; used at startup after corrupt rows were found.
    *
-   * @throws {StoreError} naming the first fault and the way out
+   * @throws {StoreError} with the first fault and its remedy
    */
   refuseFaults?(): void;
 }
 
-/** A store that cannot be opened, read or written; the message names the file, the cause and the way out. */
+/** A failure to open, read or write a store. The message names the file, the cause and the remedy. */
 export class StoreError extends Error {
   override readonly name = "StoreError";
 }

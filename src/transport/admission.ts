@@ -1,12 +1,13 @@
 /**
- * The proof that somebody is no stranger before a websocket is opened: the runtime buffers up to 16 MiB for each open one. The handshake inside proves more, this only keeps strangers cheap.
+ * Authentication before a WebSocket upgrade. It keeps unauthenticated clients cheap, because the runtime buffers up to
+ * 16 MiB per open socket.
  */
 export interface Admission {
-  /** A fresh challenge, as an HTTP token (RFC 9110 §5.6.2). */
+  /** Creates a challenge as an HTTP token (RFC 9110 §5.6.2). */
   challenge(): string;
-  /** The proof that this server knows the other's public key, or else the cluster key, as an HTTP token. */
+  /** Computes a response that proves knowledge of the peer's public key, or else of the cluster key. */
   respond(challenge: string, theirKey: Uint8Array | undefined): string;
-  /** What a response to one of our challenges is worth. Never throws. */
+  /** Verifies a response. Never throws. */
   check(response: string): "accepted" | "other_key" | "expired" | "garbage";
 }
 
@@ -25,8 +26,8 @@ export function isToken(text: string): boolean {
 }
 
 /**
- * The JSON body that GET /cluster answers on a server that has no websocket cluster: `none` without cluster mode,
- * `host_port` with UDP and TCP. A peer that dials it then says so, and not that the server is none of ours.
+ * Returns the body of GET /cluster on a server without the WebSocket transport, so that a dialing peer can report the
+ * misconfiguration.
  */
 export function noWebsocketClusterAnswer(transport: "none" | "host_port"): { error: string; transport: string } {
   const error = transport === "none"

@@ -23,7 +23,7 @@ import { UDP_PACKET_BYTES_MAX, UdpSocket } from "./udp.ts";
 /** Names that are remembered as told of: more than a cluster has. */
 const DEAD_ENDS_MAX = 1_000;
 
-/** What {@link hostPortTransport} needs. */
+/** Options of {@link hostPortTransport}. */
 export interface HostPortOptions {
   /** `server.cluster.advertise_addr`. */
   readonly advertiseAddr: Address;
@@ -31,12 +31,12 @@ export interface HostPortOptions {
   readonly bindAddr: Address;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Names to addresses; the machine's own resolver unless a test says otherwise. */
+  /** Defaults to the system resolver. */
   readonly resolver?: Resolver;
 }
 
 /**
- * UDP for datagrams and TCP for streams, on one port.
+ * Creates a transport that uses UDP for datagrams and TCP for streams, on one port.
  *
  * @throws when an address cannot be read
  */

@@ -1,6 +1,6 @@
 /**
- * Moves bytes between servers: UDP and TCP, websockets, memory. Knows addresses and sockets, their limits and their
- * faults, but never what the bytes say; everything a peer sends is handed on unread and unproved.
+ * Byte transports between servers: UDP with TCP, or WebSockets. Handles addresses, sockets and limits, and passes
+ * payloads on unparsed and unauthenticated.
  */
 export * from "./transport.ts";
 export { looksLikeHttp, looksLikeTls } from "./foreign.ts";

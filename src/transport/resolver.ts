@@ -15,7 +15,7 @@ export interface ServiceRecord {
   readonly weight: number;
 }
 
-/** Names to addresses. Rejects when a name is unknown or no name server answers. */
+/** A DNS resolver. Its methods reject if the name is unknown or the lookup fails. */
 export interface Resolver {
   /** All IPv4 and IPv6 addresses of a host, in the system's order of preference. */
   addresses(host: string): Promise<string[]>;

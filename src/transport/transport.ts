@@ -1,39 +1,39 @@
 /** `host:port` (names, IPv4, `[IPv6]:port`, `srv+name`), or a `wss://`, `https://`, `ws://`, `http://` URL. */
 export type Address = string;
 
-/** What the owner of a stream hears of it. Neither may throw; one that does is logged and loses the stream. */
+/** Callbacks of a stream. An exception is logged and closes the stream. */
 export interface StreamHandlers {
-  /** Bytes in the order they were written, cut anywhere. The chunk is the owner's to keep. */
+  /** Receives bytes in order, split at arbitrary points. The handler may keep the chunk. */
   data(chunk: Uint8Array): void;
-  /** Called once, whoever closed it; no data follows. Never called from inside `write` or `close`. */
+  /** Called once, whichever side closed the stream, and never from inside `write` or `close`. */
   closed(reason: string): void;
 }
 
 /** An ordered, reliable stream of bytes to one peer, in chunks of any size. */
 export interface Stream {
-  /** Where the other end is, as the socket sees it: `host:port`. */
+  /** The peer's socket address as `host:port`. */
   readonly remote: Address;
   /** Bytes handed to `write` that the operating system has not taken yet. */
   readonly bufferedBytes: number;
   /**
-   * Hands over `chunk`; after close it is dropped. The chunk is not changed or kept by the caller afterwards.
-   * A peer that reads so slowly that {@link WRITE_QUEUE_BYTES_MAX} would be passed loses the stream, with a reason.
+   * Queues `chunk` and takes ownership of it. Does nothing after close. Exceeding {@link WRITE_QUEUE_BYTES_MAX} closes
+   * the stream.
    */
   write(chunk: Uint8Array): void;
   /**
-   * The peer has proved that it belongs to the cluster. Until then an accepted stream counts against the caps on
-   * strangers and is closed after {@link PROOF_TIMEOUT_MS}. Nothing happens on a dialled stream.
+   * Marks the peer as authenticated. Until then an accepted stream counts against the limits for unknown peers, and is
+   * closed after {@link PROOF_TIMEOUT_MS}.
    */
   proved(): void;
   /** Sends what is buffered (for at most a second), then closes. Idempotent. */
   close(): void;
 }
 
-/** What a transport reports to its owner. None may throw; what is thrown is logged and goes no further. */
+/** Callbacks of a transport. Exceptions are logged and ignored. */
 export interface TransportHandlers {
   /** One datagram came in. `from` is the sender's socket address. */
   packet(from: Address, payload: Uint8Array): void;
-  /** A peer opened a stream; the answer hears of it from now on. */
+  /** Returns the handlers for an incoming stream. */
   accepted(stream: Stream): StreamHandlers;
 }
 
@@ -51,45 +51,42 @@ export interface Transport extends AsyncDisposable {
    */
   sendPacket(to: Address, payload: Uint8Array): void;
   /**
-   * Opens a stream. Names are resolved at each call and all their addresses tried. Data is delivered only after the
-   * answer has resolved.
+   * Opens a stream, resolving the name and trying all of its addresses. Data is delivered only after the promise
+   * resolves.
    *
-   * @param theirKey public key of the server that we want, where it is known: websockets are opened by proof of it
-   * @throws {DialError} within 10 s when no address answers
+   * @param theirKey the peer's public key, if known, for WebSocket admission
+   * @throws {DialError} within 10 s if no address responds
    */
   dial(to: Address, handlers: StreamHandlers, theirKey?: Uint8Array): Promise<Stream>;
 }
 
-/**
- * Most bytes that wait on one stream for a slow peer. A server's whole catch-up is sent in parts far below it, so only
- * a peer that has stopped reading ever fills it, and a hundred such peers still fit a small machine's address space.
- */
+/** Maximum bytes queued on one stream. Only a peer that has stopped reading reaches it. */
 export const WRITE_QUEUE_BYTES_MAX = 32 * 1024 * 1024;
 
-/** How long an accepted stream may stay unproved, in ms: several round trips of the longest way round the planet. */
+/** Time that an incoming stream has to authenticate: several intercontinental round trips. */
 export const PROOF_TIMEOUT_MS = 5_000;
 
-/** How long `dial` tries, in ms: past the third retransmission of a lost SYN (1 + 2 + 4 s). */
+/** Dial timeout, which allows three SYN retransmissions (1 + 2 + 4 s). */
 export const DIAL_TIMEOUT_MS = 10_000;
 
-/** How long a closing stream may go on sending what it holds, in ms. */
+/** Time that a closing stream has to flush its queue. */
 export const FLUSH_TIMEOUT_MS = 1_000;
 
-/** Why no stream could be opened, for owners that tell a fault of configuration from one of the network. */
+/** The cause of a failed dial, which distinguishes configuration errors from network errors. */
 export type DialFailure =
-  /** Nothing answers at the address, or not in time: worth another try. */
+  /** The connection was refused or timed out. Worth retrying. */
   | "unreachable"
   /** The name has no address. */
   | "unresolved"
   /** The TLS certificate is not trusted, or names another host. */
   | "untrusted"
-  /** Something answers that is no knot server. */
+  /** The peer is not a knot server. */
   | "not_knot"
   /** A knot server without cluster mode, or of the other transport. */
   | "other_transport"
   /** A knot server of another cluster key. */
   | "other_key"
-  /** The address itself cannot be read. */
+  /** The address is invalid. */
   | "bad_address"
   /** This end is stopping. */
   | "stopped";

@@ -21,14 +21,14 @@ import { openUnverifiedRelay, type UnverifiedRelay } from "./unverified_relay.ts
 import { openWebsocket } from "./websocket_dial.ts";
 import { WebsocketStream } from "./websocket_stream.ts";
 
-/** What {@link websocketTransport} needs. */
+/** Options of {@link websocketTransport}. */
 export interface WebsocketOptions {
   /** `server.cluster.advertise_addr`, a URL. */
   readonly advertiseAddr: Address;
   readonly admission: Admission;
-  /** Certificates of private authorities, PEM, trusted beside the usual ones (`server.tls.ca_file`). */
+  /** PEM certificates of private CAs, trusted in addition to the default ones (`server.tls.ca_file`). */
   readonly caCerts?: readonly string[];
-  /** Takes any certificate (`server.tls.skip_verify`). */
+  /** Disables certificate verification (`server.tls.skip_verify`). */
   readonly skipVerify?: boolean;
   /** Goes through the proxy of the environment (`server.cluster.use_proxy`). */
   readonly useProxy?: boolean;
@@ -39,16 +39,16 @@ export interface WebsocketOptions {
 /** Streams over websockets, which peers open at a route of this server's own web application. */
 export interface WebsocketTransport extends Transport {
   /**
-   * The handler of GET /cluster, to be mounted in front of all middleware that touches responses (an upgrade's answer
-   * must leave as it is) or asks who is signed in. Answers 503 before `start` and after disposal. Dispose of the
-   * transport before the web server is shut down: that waits for open websockets.
+   * Handler of GET /cluster. Mount it before any middleware that authenticates or changes responses. Returns 503
+   * before `start` and after disposal. Dispose of the transport before shutting down the web server, which waits for
+   * open WebSockets.
    */
   readonly clusterRoute: Handler;
-  /** Private authorities (PEM) in place of those that it was made with: for connections from now on. */
+  /** Replaces the private CAs (PEM) for future connections. */
   trust(caCerts: readonly string[]): void;
 }
 
-/** Streams over websockets; datagrams do not exist here, and are dropped. */
+/** Creates a transport that carries streams over WebSockets. It has no datagrams. */
 export function websocketTransport(options: WebsocketOptions): WebsocketTransport {
   return new Websockets(options);
 }

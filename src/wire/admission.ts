@@ -5,7 +5,7 @@ import type { Entropy } from "../base/mod.ts";
 import { COUNTER_BYTES, readCounter, writeCounter } from "./counter.ts";
 import { KEY_BYTES, KEY_ID_BYTES, MAC_BYTES, macOf, memberAdmission, type ServerKeys } from "./keys.ts";
 
-/** How long a challenge can be answered, in ms: one round trip, and a slow name server between. */
+/** Lifetime of a challenge: one round trip plus a slow DNS lookup. */
 export const CHALLENGE_MS_MAX = 30_000;
 
 const NONCE_BYTES = 16;
@@ -15,16 +15,16 @@ const PROOF_BYTES = KEY_ID_BYTES + MAC_BYTES;
 const CHALLENGE_LABEL = utf8ToBytes("knot admission challenge");
 const RESPONSE_LABEL = utf8ToBytes("knot admission response");
 
-/** What a response is worth. `expired`: the key is right, the challenge is not one of ours that is still open. */
+/** Result of checking a challenge response. `expired` means a correct key with an unknown or outdated challenge. */
 export type AdmissionVerdict = "accepted" | "other_key" | "expired" | "garbage";
 
 /** In place of a key id: the response proves that its sender knows the server's public key. */
 const BY_PUBLIC_KEY = new Uint8Array(KEY_ID_BYTES);
 
 /**
- * The proof that somebody is no stranger before a websocket is opened, in texts that are HTTP tokens (RFC 9110 §5.6.2): it knows
- * this server's public key, or the cluster key. The server remembers nothing: its challenge carries its own expiry and MAC, under a
- * secret of this process, so that what was answered to one server is worthless at another. The handshake inside the stream proves more.
+ * Stateless challenge-response authentication before a WebSocket upgrade. The client proves that it knows this
+ * server's public key or the cluster key. A challenge is an HTTP token (RFC 9110 §5.6.2) with an expiry and a
+ * per-process MAC, so responses cannot be replayed to another server. The Noise handshake follows inside the stream.
  */
 export class ClusterAdmission {
   readonly #keys: ServerKeys;
@@ -42,7 +42,7 @@ export class ClusterAdmission {
     this.#secret = entropy(KEY_BYTES);
   }
 
-  /** A fresh challenge, good for {@link CHALLENGE_MS_MAX}. */
+  /** Creates a challenge that is valid for {@link CHALLENGE_MS_MAX}. */
   challenge(): string {
     const start = new Uint8Array(COUNTER_BYTES + NONCE_BYTES);
     writeCounter(start, 0, Math.floor(this.#now()) + CHALLENGE_MS_MAX);
@@ -51,7 +51,7 @@ export class ClusterAdmission {
   }
 
   /**
-   * The challenge, `.`, key id and MAC.
+   * Computes the response: the challenge, a dot, the key ID and a MAC.
    *
    * @param theirKey public key of the server that gave the challenge; undefined where only its address is known
    */
@@ -63,7 +63,7 @@ export class ClusterAdmission {
     return `${challenge}.${tokenOf(proof)}`;
   }
 
-  /** What a response to one of our challenges is worth. Never throws. */
+  /** Verifies a response. Never throws. */
   check(response: string): AdmissionVerdict {
     const [challenge, proofToken, ...more] = response.split(".", 3);
     const opened = bytesOf(challenge, CHALLENGE_BYTES);

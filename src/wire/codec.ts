@@ -1,18 +1,18 @@
 import { type Message, MESSAGES } from "../cluster/mod.ts";
 import { decodeCbor, decodeMessage, encodeCbor, encodeMessage, FormatError } from "../codec/mod.ts";
 
-/** Largest message in bytes, before compression and after: the largest record fits, with what stands around it. */
+/** Maximum message size, compressed or not: the largest record plus its envelope. */
 export const MESSAGE_BYTES_MAX = 24 * 1024 * 1024 + 64 * 1024;
 
-/** A message as a CBOR array of its tag and fields. Who says it is known from the handshake. */
+/** Encodes a message as a CBOR array of its tag and fields. */
 export function messageBytes(message: Message): Uint8Array {
   return encodeCbor(encodeMessage(MESSAGES, message));
 }
 
 /**
- * Reads what {@link messageBytes} wrote, here or by another version: fields that a newer one appended are ignored.
+ * Decodes a message, ignoring fields that a newer version appended.
  *
- * @throws {FormatError} whatever the bytes; `unknown_kind` when a newer version sent a kind that this one does not know
+ * @throws {FormatError} on invalid input; `unknown_kind` for a message from a newer version
  */
 export function readMessage(bytes: Uint8Array): Message {
   const plain = decodeCbor(bytes);

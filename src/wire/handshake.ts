@@ -13,7 +13,7 @@ import {
   readHello,
 } from "./noise.ts";
 
-/** Who is at the other end, as it proved by its key pair. */
+/** The authenticated identity of a peer. */
 export interface Peer {
   readonly nodeId: NodeId;
   readonly bootId: BootId;
@@ -58,7 +58,7 @@ const INTRODUCTION_BYTES = NODE_ID_BYTES + BOOT_ID_BYTES + NUMBER_BYTES + KEY_ID
 export const HELLO_BYTES = HEADER_BYTES + HELLO_OVERHEAD_BYTES + INTRODUCTION_BYTES + MAC_BYTES;
 /** An answer begins with header and the number that it is for: once in clear, once under the seal. */
 const ANSWER_START_BYTES = HEADER_BYTES + NUMBER_BYTES;
-/** Bytes of an answer. It is shorter than the hello: nobody is flooded through us. */
+/** Size of a handshake response. It is smaller than the hello, which prevents amplification attacks. */
 export const ANSWER_BYTES = 2 * ANSWER_START_BYTES + ANSWER_OVERHEAD_BYTES + INTRODUCTION_BYTES;
 /** In place of the cluster key between two that know each other, as in WireGuard. */
 const NO_KEY = new Uint8Array(KEY_BYTES);
@@ -72,7 +72,7 @@ export interface HandshakeOptions extends Peer {
 }
 
 /**
- * How two servers prove their key pairs to each other, over datagrams and streams alike.
+ * Mutual authentication of two servers by their key pairs, over datagrams or streams.
  *
  * | message | parts |
  * |---|---|
@@ -112,16 +112,17 @@ export class Handshakes {
     };
   }
 
-  /** Whether the sender of a first message of {@link HELLO_BYTES} knows our public key. Cheap. */
+  /** Checks cheaply that the sender of a hello knows this server's public key. */
   isForUs(hello: Uint8Array): boolean {
     const start = hello.subarray(0, -MAC_BYTES);
     return equalBytes(hello.subarray(start.length), macOf(this.#options.keys.ownAdmission, start));
   }
 
   /**
-   * Answers a first message that {@link isForUs}. Its sender may be a recording until something comes that was sealed for this answer.
+   * Responds to a hello that passed {@link isForUs}. The hello may be a replay until a message arrives under the new
+   * keys.
    *
-   * @param isNew the sender does not know us, so that we have to know the cluster key as well
+   * @param isNew the sender does not know this server, which must therefore prove the cluster key too
    */
   answer(
     hello: Uint8Array,

@@ -53,7 +53,7 @@ export function headerOf(way: Way, form: Form): Uint8Array {
   return Uint8Array.of(...MAGIC[way], FRAMING_VERSION, FRAMING_VERSION, FIRST_CODE + FORMS.indexOf(form));
 }
 
-/** False as soon as the first bytes of a message cannot become a header. */
+/** Checks whether `bytes` can be the start of a header. */
 export function startsLikeHeader(way: Way, bytes: Uint8Array): boolean {
   return MAGIC[way].every((byte, at) => at >= bytes.length || bytes[at] === byte);
 }

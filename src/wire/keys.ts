@@ -13,15 +13,15 @@ export const KEY_ID_BYTES = 4;
 /** Bytes of a MAC by which strangers are turned away. */
 export const MAC_BYTES = 16;
 
-/** What becomes of one cluster key. Each purpose has its own key, so that none can be played against another. */
+/** The keys derived from a cluster key, one per purpose. */
 export interface ClusterKeys {
-  /** {@link KEY_ID_BYTES} bytes, sent in clear: tells another key from garbage. */
+  /** {@link KEY_ID_BYTES} bytes, sent unencrypted to distinguish a wrong key from garbage. */
   readonly id: Uint8Array;
-  /** The same as hex digits, for people. */
+  /** The ID in hex, for display. */
   readonly idHex: string;
   /** Pre-shared key of the handshake with a server that is not known yet. */
   readonly handshake: Uint8Array;
-  /** Proves the key before anything costly is done for a stranger. */
+  /** MAC key that an unknown peer must prove before any expensive computation. */
   readonly admission: Uint8Array;
 }
 
@@ -48,15 +48,15 @@ export function deriveKeys(clusterKey: string): ClusterKeys {
 
 /** The keys of one server. */
 export class ServerKeys {
-  /** Its own, made at its first start and kept. */
+  /** The server's permanent key pair. */
   readonly own: KeyPair;
-  /** What those prove with who know our public key. */
+  /** MAC key derived from the server's public key. */
   readonly ownAdmission: Uint8Array;
-  /** Lets new servers in. Changes while the server runs, see `knot cluster rotate-key`. */
+  /** Admits new servers. Replaced at runtime by `knot cluster rotate-key`. */
   cluster: ClusterKeys;
   /**
-   * Ids of the servers that were in when the cluster key was changed last: only they are known by their key pairs alone. Undefined
-   * before the first change: then all members are.
+   * The members at the last key rotation, which authenticate by key pair alone. Undefined before the first rotation,
+   * when all members do.
    */
   members: ReadonlySet<NodeId> | undefined;
 
@@ -77,12 +77,12 @@ export function macOf(key: Uint8Array, message: Uint8Array): Uint8Array {
   return new Uint8Array(createHmac("sha256", key).update(message).digest().subarray(0, MAC_BYTES));
 }
 
-/** A public key as it stands in a member's metadata. */
+/** Encodes a public key for member metadata. */
 export function publicKeyText(publicKey: Uint8Array): string {
   return Buffer.from(publicKey).toString("base64url");
 }
 
-/** The bytes of a member's public key; undefined for what is none. */
+/** Decodes a member's public key. Returns undefined if it is invalid. */
 export function publicKeyBytes(text: string): Uint8Array | undefined {
   const bytes = new Uint8Array(Buffer.from(text, "base64url"));
   return bytes.length === KEY_BYTES && publicKeyText(bytes) === text ? bytes : undefined;

@@ -1,6 +1,6 @@
 /**
- * The only place that knows bytes: how messages are compressed, sealed in packets and streams, and how
- * servers prove who they are. Synchronous, no I/O; randomness and time are handed in.
+ * The wire format between servers: Noise handshakes, encryption, compression, framing and pacing. Synchronous and free
+ * of I/O.
  */
 export { type BulkClass, BulkFlow } from "./bulk_flow.ts";
 export { type AdmissionVerdict, CHALLENGE_MS_MAX, ClusterAdmission } from "./admission.ts";

@@ -77,7 +77,7 @@ export class NoiseCipher {
   }
 }
 
-/** What a finished handshake gives. */
+/** The result of a completed handshake. */
 export interface NoiseTransport {
   readonly send: NoiseCipher;
   readonly receive: NoiseCipher;

@@ -54,10 +54,10 @@ const SESSIONS_MAX = 8192;
 const UNPROVED_MAX = 1024;
 const ANSWERS_MAX = 4096;
 
-/** Why a packet was refused. `replayed`: it came before. `lost`: nobody here can open it. `busy`: too many greet this server. */
+/** Why a packet was rejected. `lost` means an unknown session, and `busy` too many handshakes. */
 export type PacketRefusal = HandshakeRefusal | "garbage" | "other_protocol" | "replayed" | "lost" | "busy";
 
-/** What became of a datagram. Whatever `datagrams` there are go back to where it came from. */
+/** Result of opening a datagram. Any `datagrams` must be sent back to its source. */
 export type OpenedPacket =
   | {
     readonly kind: "payload";
@@ -70,7 +70,7 @@ export type OpenedPacket =
     readonly kind: "rejected";
     readonly reason: PacketRefusal;
     readonly detail?: string;
-    /** Whose id came with another key pair. */
+    /** The member whose ID was used with a different key pair. */
     readonly nodeId?: NodeId;
     readonly datagrams: readonly Uint8Array[];
   };
@@ -98,9 +98,8 @@ interface Waiting extends Greeting {
 const NOTHING = new Uint8Array();
 
 /**
- * Seals and opens the datagrams of one process. The first packet to a member waits for a handshake; then it goes sealed, under keys that
- * are renewed every few minutes while the old ones still serve. Where a packet comes from is of no importance. Nothing that comes in
- * makes it throw.
+ * Datagram encryption for one process. The first packet to a member waits for a handshake, and keys are rotated every
+ * few minutes. Sessions do not depend on the source address. Incoming data never causes an exception.
  */
 export class PacketSessions {
   readonly #options: HandshakeOptions & { readonly now: () => number };
@@ -124,8 +123,8 @@ export class PacketSessions {
   }
 
   /**
-   * The datagrams to send for this payload: none when it has to wait for an answer. Undefined when the receiver's public key is not
-   * known: a stream can ask for it.
+   * Returns the datagrams to send for a payload: none while a handshake is pending, and undefined if the recipient's
+   * public key is unknown.
    *
    * @param payload of 1 to {@link PACKET_PAYLOAD_BYTES_MAX} bytes
    */
@@ -169,7 +168,7 @@ export class PacketSessions {
     }
   }
 
-  /** A member is gone: it begins anew if it comes back. */
+  /** Drops a member's sessions. */
   forget(id: NodeId): void {
     this.#latest.delete(id);
     this.#waiting.delete(id);
@@ -178,7 +177,7 @@ export class PacketSessions {
     }
   }
 
-  /** Forgets keys that have served. To be called now and then. */
+  /** Drops expired sessions. Must be called periodically. */
   sweep(): void {
     const bornMs = this.#options.now() - OPEN_MS_MAX;
     for (const sessions of [this.#sessions, this.#unproved]) {

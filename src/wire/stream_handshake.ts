@@ -24,7 +24,7 @@ export interface StreamFailure {
   readonly reason: StreamFailureReason;
   /** One clause for a log line. */
   readonly text: string;
-  /** Whose id came with another key pair. */
+  /** The member whose ID was used with a different key pair. */
   readonly nodeId?: NodeId;
 }
 

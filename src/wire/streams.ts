@@ -10,20 +10,20 @@ import { LENGTH_BYTES, MessageAssembly, readLength, writeLength } from "./messag
 import { NOISE_MESSAGE_BYTES_MAX, type NoiseTransport } from "./noise.ts";
 import { type StreamFailure, type StreamFailureReason, StreamHandshake } from "./stream_handshake.ts";
 
-/** What a stream may carry. */
+/** Limits of a stream. */
 export interface StreamLimits {
   /** Longest message either way, in bytes. */
   readonly messageBytesMax: number;
 }
 
-/** What came of a chunk. */
+/** Result of {@link StreamSession.receive}. */
 export interface ReceivedChunk {
   /** To be written to the stream, in this order, before anything that is sealed later. Also after a failure. */
   readonly write: readonly Uint8Array[];
   readonly messages: readonly Uint8Array[];
-  /** The peer has proved that it holds the key, and was not recorded: messages may be sealed. */
+  /** The peer is authenticated and the handshake was not a replay, so messages may be sent. */
   readonly established: boolean;
-  /** The stream is of no use any more: close it once `write` is written. */
+  /** A fatal error. Close the stream after writing `write`. */
   readonly failure?: StreamFailure;
 }
 
@@ -43,12 +43,10 @@ const DEFAULT_LIMITS: StreamLimits = { messageBytesMax: MESSAGE_BYTES_MAX };
 type Phase = "handshake" | "proof" | "open" | "failed";
 
 /**
- * One end of a sealed stream of messages, over anything that carries bytes in order.
- *
- * After the handshake the initiator sends an empty frame, which is the proof: the handshake's first message alone can be a recording.
- * Frames are a two-byte length and a Noise message; a message is a four-byte length and its packed bytes, cut over as many frames as
- * it takes, and begins with a frame. An empty frame between messages says that its sender goes on with the next key. Before the proof everything has one exact length, so that a stranger gets a few hundred bytes
- * of memory.
+ * One end of an encrypted message stream over any ordered byte stream. After the handshake the initiator sends an
+ * empty frame to rule out a replay. A frame is a two-byte length and a Noise message. A message is a four-byte length
+ * and its packed bytes; it starts a new frame and may span several. An empty frame between messages signals a rekey.
+ * Until the peer is authenticated all lengths are fixed, which bounds its memory use.
  */
 export class StreamSession {
   readonly #role: "initiator" | "responder";
@@ -86,17 +84,17 @@ export class StreamSession {
     this.#limits = { ...DEFAULT_LIMITS, ...limits };
   }
 
-  /** Who is at the other end, once `established`. */
+  /** The authenticated peer, once `established`. */
   get peer(): Peer | undefined {
     return this.#phase === "open" ? this.#peer : undefined;
   }
 
-  /** What the initiator writes first; the responder has nothing to say yet. */
+  /** Returns the initiator's first bytes, or undefined for the responder. */
   start(): Uint8Array | undefined {
     return this.#handshake.start();
   }
 
-  /** Takes what came in; never throws, whatever it is. */
+  /** Processes incoming bytes. Never throws. */
   receive(chunk: Uint8Array): ReceivedChunk {
     const write: Uint8Array[] = [];
     const messages: Uint8Array[] = [];
@@ -110,7 +108,7 @@ export class StreamSession {
   }
 
   /**
-   * The frames of one message, ready to be written.
+   * Encrypts a message into frames.
    *
    * @param message of at most `messageBytesMax` bytes, once `established`
    * @throws {NonceExhaustedError} when the key is used up: close the stream and open another
