@@ -143,12 +143,12 @@ export function knotWords(binary = Deno.env.get("KNOT_BINARY")): string {
 function knotCommand(args: readonly string[], options: KnotOptions & { stdin: "null" }): Deno.Command {
   const { env = {}, stdin, entry, binary = entry ? undefined : Deno.env.get("KNOT_BINARY") } = options;
   const common = { stdin, stdout: "piped", stderr: "piped", clearEnv: true, signal: options.signal } as const;
-  // The executable must not lean on anything around it: it runs from elsewhere, with only PATH in its environment.
+  // The executable must not lean on anything around it: it runs from elsewhere, with a minimal environment.
   if (binary) {
     return new Deno.Command(resolve(ROOT, binary), {
       ...common,
       args: [...args],
-      env: { ...inherited(["PATH"]), ...env },
+      env: { ...inherited(["PATH"]), XDG_CACHE_HOME: join(ROOT, "dist", "cache"), ...env },
       cwd: options.cwd ?? "/",
     });
   }

@@ -8,7 +8,7 @@ Deno.test("a process that has ended is left alone by signals, while its last lin
   try {
     const binary = join(folder, "knot");
     // What it leaves behind holds its output open until the test removes the file.
-    const lines = ["#!/bin/sh", `touch ${folder}/open`, `while test -e ${folder}/open; do :; done &`, "exit 0", ""];
+    const lines = ["#!/bin/sh", `: > ${folder}/open`, `while test -e ${folder}/open; do :; done &`, "exit 0", ""];
     await Deno.writeTextFile(binary, lines.join("\n"), { mode: 0o700 });
     const process = new KnotProcess([], { binary });
     await until("The process is gone", 60_000, () => !isRunning(process.pid));

@@ -121,15 +121,10 @@ export class ShellLine {
       rows: String(rows),
     });
     if (this.#received > 0) query.set("from", String(this.#received));
-    try {
-      return io.openSocket(`${server.replace(/^http/i, "ws")}${path}?${query}`, {
-        headers: { Authorization: `Bearer ${token}` },
-        caCerts: ca === undefined ? [] : [ca],
-      });
-    } catch (cause) {
-      const reason = "this executable was built with an old runtime, which cannot open one. Use the page of the space";
-      throw new CommandFailure(`Cannot open a terminal: ${reason}`, "failed", { cause });
-    }
+    return io.openSocket(`${server.replace(/^http/i, "ws")}${path}?${query}`, {
+      headers: { Authorization: `Bearer ${token}` },
+      caCerts: ca === undefined ? [] : [ca],
+    });
   }
 
   #show(bytes: Uint8Array): void {

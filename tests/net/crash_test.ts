@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ApiClient, clusterTest, eachTransport, timed, until } from "./mod.ts";
+import { type ApiClient, clusterTest, eachTransport, timed, until } from "../e2e/mod.ts";
 import { recordTiming } from "../timings.ts";
 
 const PATIENCE_MS = 30_000;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { clusterTest, eachTransport, until } from "./mod.ts";
+import { clusterTest, eachTransport, until } from "../e2e/mod.ts";
 import { recordTiming } from "../timings.ts";
 
 interface Member {
