@@ -1,6 +1,5 @@
 import { z } from "zod";
 import { Unconfirmed } from "../../../static/unconfirmed.js";
-import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io.ts";
 import type { RawTerminal } from "../raw_terminal.ts";
 import type { Connection } from "../records/connection.ts";
