@@ -1,4 +1,5 @@
 import type { BackupConfig } from "./backup_keys.ts";
+import type { TemplateConfig } from "./template_keys.ts";
 import type { AcmeConfig } from "./acme_keys.ts";
 import type { OidcConfig } from "./oidc_keys.ts";
 
@@ -70,6 +71,7 @@ export interface KnotConfig {
     readonly localContainers: { readonly runtimePref: ReadonlyArray<"docker" | "podman"> };
     readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
     readonly backup: BackupConfig;
+    readonly templateValues: TemplateConfig;
     readonly acme: AcmeConfig;
     readonly oidc: OidcConfig;
   };

@@ -2,6 +2,7 @@ import { timezoneNamed } from "../base/mod.ts";
 import { parseHostPort } from "./address.ts";
 import type { Values } from "./keys.ts";
 import { BACKUP_DEFAULTS } from "./backup_keys.ts";
+import { TEMPLATE_DEFAULTS } from "./template_keys.ts";
 import { ACME_DEFAULTS } from "./acme_keys.ts";
 import { OIDC_DEFAULTS } from "./oidc_keys.ts";
 import { acmeDomains } from "./check_acme.ts";
@@ -66,6 +67,7 @@ export const DEFAULTS: Values = {
   "server.totp.window": 1,
   "server.totp.issuer": "Knot",
   ...BACKUP_DEFAULTS,
+  ...TEMPLATE_DEFAULTS,
   ...ACME_DEFAULTS,
   ...OIDC_DEFAULTS,
   "log.level": "info",

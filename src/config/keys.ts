@@ -12,6 +12,7 @@ import { SCHEDULER_KEYS } from "./scheduler_keys.ts";
 import { checkedText, choice, integer, label, list, path, toggle } from "./value.ts";
 import { normalizeWildcardDomain, wildcardDomainProblem } from "./wildcard_domain.ts";
 import { BACKUP_KEYS } from "./backup_keys.ts";
+import { TEMPLATE_KEYS } from "./template_keys.ts";
 import { ACME_KEYS } from "./acme_keys.ts";
 import { OIDC_KEYS } from "./oidc_keys.ts";
 
@@ -331,6 +332,7 @@ export const KEYS = {
     help: "name shown in authenticator apps (default Knot)",
   },
   ...BACKUP_KEYS,
+  ...TEMPLATE_KEYS,
   ...ACME_KEYS,
   ...OIDC_KEYS,
   "log.level": {

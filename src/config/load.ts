@@ -9,6 +9,7 @@ import { definitionOf, type Key, KEY_NAMES, type Values } from "./keys.ts";
 import { type Environment, type Flags, readEnvironment, readFlags } from "./text_sources.ts";
 import { isInHome } from "./value.ts";
 import { backupConfig } from "./backup_keys.ts";
+import { templateConfig } from "./template_keys.ts";
 import { acmeConfig } from "./acme_keys.ts";
 import { oidcConfig } from "./oidc_keys.ts";
 
@@ -215,6 +216,7 @@ function toConfig(values: Values): KnotConfig {
         issuer: values["server.totp.issuer"],
       },
       backup: backupConfig(values),
+      templateValues: templateConfig(values),
       acme: acmeConfig(values),
       oidc: oidcConfig(values),
     },

@@ -14,7 +14,6 @@ const ORIGINAL_SECTIONS: ReadonlySet<string> = new Set([
   "restore",
   "scaffold",
   "server.agent",
-  "server.base_image",
   "server.chat",
   "server.dns",
   "server.mcp",
@@ -31,13 +30,15 @@ const OWN_DATABASE = 'records are kept in "server.data_dir"';
 
 /** Keys and sections of the original that are not served, with what to do instead where there is something. */
 const ORIGINAL_KEYS: ReadonlyMap<string, string> = new Map([
-  ["server.agent_endpoint", ""],
   ["server.agent_path", ""],
   ["server.agent_url", ""],
   ["server.audit_routing", ""],
   ["server.audit_stream", ""],
   ["server.backup.encrypt_key", 'pass --encrypt-key to "knot admin backup"'],
   ["server.badgerdb", OWN_DATABASE],
+  ["server.base_image.manifest", ""],
+  ["server.base_image.update_enabled", ""],
+  ["server.base_image.update_url", ""],
   ["server.cluster.allow_leaf_nodes", ""],
   ["server.core_server", 'list the other servers in "server.cluster.peers"'],
   ["server.disable_proxy", ""],
@@ -74,10 +75,9 @@ const ORIGINAL_KEYS: ReadonlyMap<string, string> = new Map([
 
 /** Flags of the original's `knot server` that stand for features this server does not have. Each may have a value. */
 export const ORIGINAL_FLAGS: readonly string[] = `
-  agent-endpoint agent-path agent-use-tls allow-leaf-nodes audit-routing audit-stream
+  agent-path agent-use-tls allow-leaf-nodes audit-routing audit-stream
   badgerdb-enabled badgerdb-path
-  base-image-registry base-image-registry-password base-image-registry-user base-images-manifest
-  base-images-update-enabled base-images-update-url
+  base-images-manifest base-images-update-enabled base-images-update-url
   chat-api-key chat-base-url chat-enabled chat-max-tokens chat-model chat-openai-api-key chat-openai-base-url
   chat-openai-endpoints chat-provider chat-reasoning-effort chat-system-prompt-file chat-temperature chat-ui-style
   disable-space-create dns-default-ttl dns-enabled dns-listen dns-records download-path

@@ -24,6 +24,12 @@ Deno.test("loadConfig() without any source is one server on port 3000 with its d
       hostname: "box",
       encrypt: "",
       timezone: "Europe/Zurich",
+      templateValues: {
+        agent_endpoint: "",
+        base_image_registry: "registry-1.docker.io/paularlott",
+        base_image_registry_user: "",
+        base_image_registry_password: "",
+      },
       acme: {
         enabled: false,
         email: "",

@@ -1,49 +1,106 @@
-import type { ContainerSpec } from "../container_spec.ts";
+import type { ContainerSpec, PublishedPort } from "../container_spec.ts";
 
-/** Containers stay for months. Docker keeps all that they write, unless somebody sets a bound. */
+/** Containers live for months, and Docker's default log is unbounded. */
 const LOG_FILE = { Type: "json-file", Config: { "max-size": "50m", "max-file": "2" } };
 
-/** What `POST /containers/create` takes. `hasLogFile`: the engine writes logs to files of its own. */
+/**
+ * Builds the body of `POST /containers/create`. Undefined fields are omitted from the JSON, so the engine's defaults
+ * apply.
+ *
+ * @param options.hasLogFile the engine writes logs to its own files
+ */
 export function createBody(spec: ContainerSpec, { hasLogFile }: { hasLogFile: boolean }) {
-  const ports = spec.ports.map((port) => ({ ...port, key: `${port.containerPort}/${port.protocol}` }));
-  // Engines refuse a hostname in a network that has one.
-  const hasOwnHostname = !spec.network.startsWith("container:");
   return {
     Image: spec.image,
-    ...(hasOwnHostname ? { Hostname: spec.hostname } : {}),
-    Labels: spec.labels,
+    // Engines reject a hostname for a container that joins another's network.
+    Hostname: spec.network.startsWith("container:") ? undefined : spec.hostname,
+    Domainname: spec.domainName,
+    Labels: { ...spec.extraLabels, ...spec.labels },
     Env: spec.environment,
-    ...(spec.command.length > 0 ? { Cmd: spec.command } : {}),
-    ExposedPorts: Object.fromEntries(ports.map(({ key }) => [key, {}])),
+    // Engines read an empty list as "unset", and one empty string as "none".
+    Entrypoint: spec.entrypoint?.length === 0 ? [""] : spec.entrypoint,
+    Cmd: spec.command.length > 0 ? spec.command : undefined,
+    User: spec.user,
+    WorkingDir: spec.workingDir,
+    StopSignal: spec.stopSignal,
+    StopTimeout: spec.stopGracePeriodMs && Math.ceil(spec.stopGracePeriodMs / 1_000),
+    ExposedPorts: Object.fromEntries([...spec.ports.map(portKey), ...spec.expose ?? []].map((key) => [key, {}])),
     HostConfig: {
       Binds: spec.mounts.map(({ source, target, modes }) =>
         [source, target, modes.join(",")].filter(Boolean).join(":")
       ),
-      PortBindings: Object.fromEntries(
-        Map.groupBy(ports, ({ key }) => key).entries().map(([key, same]) => [
-          key,
-          // "" is every address. With "0.0.0.0", ports of Podman's netavark 1.4 lead nowhere.
-          same.map(({ hostPort }) => ({ HostIp: "", HostPort: hostPort === 0 ? "" : String(hostPort) })),
-        ]),
-      ),
-      Privileged: spec.privileged,
-      NetworkMode: spec.network,
-      ...(hasLogFile ? { LogConfig: LOG_FILE } : {}),
-      // Without it, sshd and sudo in a container complain. The original adds it as well.
-      CapAdd: [...new Set(["CAP_AUDIT_WRITE", ...spec.capAdd])],
-      CapDrop: spec.capDrop,
-      Devices: spec.devices.map(({ host, container }) => ({
-        PathOnHost: host,
-        PathInContainer: container,
-        CgroupPermissions: "rwm",
-      })),
-      Dns: spec.dns,
-      DnsSearch: spec.dnsSearch,
-      ExtraHosts: spec.extraHosts,
-      Memory: spec.memoryBytes,
-      NanoCpus: Math.round(spec.cpus * 1e9),
-      // Whoever made the container decides whether it runs, also after a restart of the engine.
+      Tmpfs: spec.tmpfs,
+      Init: spec.init,
+      LogConfig: hasLogFile ? LOG_FILE : undefined,
+      // The reconciler decides whether the container runs, also after a restart of the engine.
       RestartPolicy: { Name: "no" },
+      ...networkConfig(spec),
+      ...securityConfig(spec),
+      ...resourceConfig(spec),
     },
+  };
+}
+
+function portKey({ containerPort, protocol }: PublishedPort): string {
+  return `${containerPort}/${protocol}`;
+}
+
+function networkConfig(spec: ContainerSpec) {
+  // "" means all addresses. With "0.0.0.0", ports are unreachable under Podman's netavark 1.4.
+  const binding = ({ hostIp = "", hostPort }: PublishedPort) => ({
+    HostIp: hostIp === "0.0.0.0" ? "" : hostIp,
+    HostPort: hostPort === 0 ? "" : String(hostPort),
+  });
+  return {
+    NetworkMode: spec.network,
+    PortBindings: Object.fromEntries(
+      Map.groupBy(spec.ports, portKey).entries().map(([key, ports]) => [key, ports.map(binding)]),
+    ),
+    Dns: spec.dns,
+    DnsSearch: spec.dnsSearch,
+    DnsOptions: spec.dnsOptions,
+    ExtraHosts: spec.extraHosts,
+  };
+}
+
+function securityConfig(spec: ContainerSpec) {
+  return {
+    Privileged: spec.privileged,
+    CapAdd: spec.capAdd,
+    CapDrop: spec.capDrop,
+    GroupAdd: spec.groupAdd,
+    ReadonlyRootfs: spec.readOnly,
+    SecurityOpt: spec.securityOpt,
+    Sysctls: spec.sysctls,
+    PidMode: spec.pid,
+    IpcMode: spec.ipc,
+    CgroupnsMode: spec.cgroup,
+    UsernsMode: spec.usernsMode,
+    Runtime: spec.runtime,
+    Devices: spec.devices.map(({ host, container, permissions = "rwm" }) => ({
+      PathOnHost: host,
+      PathInContainer: container,
+      CgroupPermissions: permissions,
+    })),
+  };
+}
+
+function resourceConfig(spec: ContainerSpec) {
+  return {
+    Memory: spec.memoryBytes,
+    MemoryReservation: spec.memoryReservationBytes,
+    MemorySwap: spec.memorySwapBytes,
+    NanoCpus: Math.round(spec.cpus * 1e9),
+    CpuShares: spec.cpuShares,
+    CpusetCpus: spec.cpuset,
+    PidsLimit: spec.pidsLimit,
+    ShmSize: spec.shmSizeBytes,
+    Ulimits: spec.ulimits?.map(({ name, soft, hard }) => ({ Name: name, Soft: soft, Hard: hard })),
+    DeviceRequests: spec.gpus?.map(({ driver, count, deviceIds, capabilities }) => ({
+      Driver: driver,
+      Count: count,
+      DeviceIDs: deviceIds,
+      Capabilities: [capabilities],
+    })),
   };
 }
