@@ -15,7 +15,9 @@ import {
 import { BackupSchedule, createBackup } from "./backup/mod.ts";
 import { type CertificateFiles, startAcme, watchCertificate } from "./certificates/mod.ts";
 import { clusterMode, type KnotConfig, parseHostPort } from "./config/mod.ts";
+import { Agents, connectOverLinks, serveSpaceConnections } from "./connect/mod.ts";
 import { openEngine } from "./drivers/mod.ts";
+import { createSpaces } from "./hosting/mod.ts";
 import { LinkEndpoint, Links } from "./links/mod.ts";
 import {
   AuditRows,
@@ -31,7 +33,6 @@ import {
   setLocalDataAside,
 } from "./node/mod.ts";
 import { createResources } from "./resources/mod.ts";
-import { createSpaces } from "./spaces/mod.ts";
 import { SingleSignOn } from "./sso/mod.ts";
 import {
   checkDatabaseFile,
@@ -133,21 +134,29 @@ export async function startServer(
   parts.defer(() => accounts.close());
   parts.defer(() => resources.close());
 
+  const agents = new Agents({
+    config: { ...config.server.agent, cacheDir: `${dataDir}/agent` },
+    clock,
+    log: logger("agent"),
+  });
+  parts.defer(() => agents.close());
   const spaces = createSpaces({
     node,
     nodeId: identity.nodeId,
     resources,
-    audit: accounts.audit,
+    accounts,
     engines: containerEngines(config),
     clock,
     entropy,
     log: logger("spaces"),
-    server: { url, zone, timezone: config.server.timezone },
-    open: (sealed) => accounts.sealer.open(sealed),
+    server: { url, zone, timezone: config.server.timezone, wildcardDomain: config.server.wildcardDomain },
+    remote: connectOverLinks(links),
+    agent: (local) => agents.of(local),
     announce: (runtimes) => node.announce({ runtimes }),
   });
   spaces.start();
   parts.defer(() => spaces.close());
+  serveSpaceConnections({ links, connector: spaces.connector, clock });
 
   serveAuditLog(links, accounts.audit);
   if (certificate !== undefined) {

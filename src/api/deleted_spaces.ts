@@ -1,12 +1,12 @@
 import { Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
-import { KEPT_MS, type KeptVolumes, otherServers } from "../spaces/mod.ts";
+import { type DeletedSpace, otherServers, RETENTION_MS } from "../spaces/mod.ts";
 import { answer, answerCreated } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
 import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
-import { asked } from "./space_inside.ts";
+import { throwAsApiError } from "./space_connection.ts";
 import { writeOptions } from "./write_options.ts";
 
 /** `GET /api/spaces/deleted` and `POST /api/spaces/{id}/undelete`: for a week, on the server where the volumes are. */
@@ -16,7 +16,7 @@ export function deletedSpaceRoutes(
 ): Hono<SignedIn> {
   const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const routes = new Hono<SignedIn>();
-  const body = ({ space_id, space, volumes, deleted_ms }: KeptVolumes) => ({
+  const body = ({ space_id, space, volumes, deleted_ms }: DeletedSpace) => ({
     space_id,
     name: space.name,
     description: space.description,
@@ -26,7 +26,7 @@ export function deletedSpaceRoutes(
     node_hostname: hostnameOf(node),
     volumes: Object.values(volumes),
     /** Running time of this server until its volumes go for good. */
-    seconds_left: Math.round((KEPT_MS - deleted_ms) / 1_000),
+    seconds_left: Math.round((RETENTION_MS - deleted_ms) / 1_000),
   });
 
   routes.get("/deleted", use, (c) => {
@@ -54,7 +54,7 @@ export function unusedVolumeRoutes(
   const routes = new Hono<SignedIn>();
 
   routes.get("/unused", use, async (c) => {
-    const unused = (await asked(unusedVolumes.list(c.var.principal))).map((volume) => ({
+    const unused = (await unusedVolumes.list(c.var.principal).catch(throwAsApiError)).map((volume) => ({
       ...volume,
       size_bytes: volume.size_bytes ?? null,
       /** Null where it stays until somebody deletes it. */

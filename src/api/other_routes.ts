@@ -2,7 +2,7 @@ import { z } from "zod";
 import { KINDS } from "../resources/mod.ts";
 import { NewSpace, SpaceChange } from "../spaces/mod.ts";
 import { shownSchema } from "./shown.ts";
-import { ExecRequest, RunRequest } from "./space_inside.ts";
+import { ExecRequest, RunRequest } from "./space_operations.ts";
 import { moreOfUserSchema } from "./users.ts";
 
 /** What the API's document says of one route. */

@@ -23,7 +23,7 @@ import { serverInfoRoutes } from "./server_info.ts";
 import { sessionRoutes } from "./sessions.ts";
 import { setupRoutes } from "./setup.ts";
 import { templateRoutes } from "./templates.ts";
-import { insideRoutes } from "./space_inside.ts";
+import { operationRoutes } from "./space_operations.ts";
 import { spaceRoutes } from "./spaces.ts";
 import { terminalRoutes } from "./terminals.ts";
 import { askedPath } from "../web/mod.ts";
@@ -48,7 +48,6 @@ export function apiRoutes(parts: ApiParts): Api {
   const shared = { parts, served: new ServedVersions(), awaited };
   const events = eventRoutes(parts, gate);
   const terminals = terminalRoutes(parts, createGate(parts, Permission.UseSpaces));
-  const closing = new AbortController();
   const app = new Hono({ getPath: askedPath });
 
   const metrics = createMetrics(parts);
@@ -76,7 +75,7 @@ export function apiRoutes(parts: ApiParts): Api {
   const spaces = createGate(parts, Permission.UseSpaces);
   app.route("/api/spaces", deletedSpaceRoutes(parts, spaces));
   app.route("/api/volumes", unusedVolumeRoutes(parts, spaces));
-  app.route("/api/spaces", insideRoutes(parts, spaces, closing.signal));
+  app.route("/api/spaces", operationRoutes(parts, spaces));
   app.route("/api/spaces", spaceRoutes(parts, spaces));
   app.route("/proxy/spaces", terminals.routes);
   app.route("/api/sessions", sessionRoutes(parts, gate));
@@ -106,7 +105,6 @@ export function apiRoutes(parts: ApiParts): Api {
   return {
     app,
     close() {
-      closing.abort();
       events.close();
       terminals.close();
       awaited.close();

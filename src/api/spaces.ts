@@ -68,7 +68,7 @@ export function spaceRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
 
   routes.get("/:id/custom-field/:name", use, (c) => {
     const name = c.req.param("name");
-    const field = service.answersOf(found(c)).find((answer) => answer.name === name);
+    const field = service.customFieldsOf(found(c)).find((answer) => answer.name === name);
     if (field === undefined) throw new ApiError(404, "The template of this space asks for no field of this name");
     return answer(c, field);
   });
@@ -95,9 +95,4 @@ export function spaceIn(c: Context<SignedIn>, { spaces: { service } }: ApiParts)
 /** There is none, or none that the caller may see. */
 export function noSpace(): ApiError {
   return new ApiError(404, "No space has this id, and none of yours this name");
-}
-
-/** Its own server has to answer. */
-export function askElsewhere({ hostname, url }: { readonly hostname: string; readonly url: string }): ApiError {
-  return new ApiError(421, `This space runs on "${hostname}": ask ${url || "that server"}`, { server: url });
 }

@@ -107,11 +107,14 @@ Deno.test("a space that cannot be made says which field is wrong, and what to ch
     return (await bench.send("POST", "/api/spaces", { as, body })).body.fields;
   };
   assert.match((await fields({ zone: "mars" })).zone, /no server.* Choose one of these: au$/);
-  assert.match((await fields({ selected_node_id: "x" })).selected_node_id, /is no server that can run this template/);
+  assert.match(
+    (await fields({ selected_node_id: "x" })).selected_node_id,
+    /is not a server that can run this template/,
+  );
   await runningSpace(bench, { userId: bench.resources.users.idOf("root")!, name: "Shop" });
   assert.match((await fields({ name: "shop" })).name, /is taken/);
   assert.equal((await bench.send("GET", "/api/spaces/SHOP", { as })).body.name, "Shop");
-  for (const name of ["Create", "deleted"]) assert.match((await fields({ name })).name, /choose another one/);
+  for (const name of ["Create", "deleted"]) assert.match((await fields({ name })).name, /is reserved/);
 });
 
 Deno.test("one answer to the template changes, and the others stay", async () => {

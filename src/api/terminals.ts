@@ -1,89 +1,68 @@
 import { type Context, Hono } from "hono";
+import { DIMENSION_MAX } from "../../static/terminal_protocol.js";
 import { Permission } from "../accounts/mod.ts";
-import { SHELLS, type Space } from "../spaces/mod.ts";
+import type { TerminalRequest } from "../connect/mod.ts";
+import { SHELLS, statusOf } from "../spaces/mod.ts";
 import { answer } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
-import { credentialsOf, type Gate } from "./gate.ts";
+import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
-import { SIDE_MAX, TerminalLine } from "./terminal_line.ts";
-import { askElsewhere, noSpace } from "./spaces.ts";
+import { withConnection } from "./space_connection.ts";
+import { TerminalSocket } from "./terminal_socket.ts";
+import { spaceIn } from "./spaces.ts";
 
-/** In s. Clients are pinged at half of it, more often than proxies close a quiet line, and let go of when they do not answer. */
+/** Clients are pinged at half this time, which keeps proxies from closing a quiet connection. */
 const IDLE_TIMEOUT_S = 30;
-/** In place of a shell's name: the one that its user prefers. */
-const PREFERRED = "auto";
+/** Stands for the user's preferred shell in the path. */
+const PREFERRED_SHELL = "auto";
 const WRITER_CHARACTERS_MAX = 32;
-/** As terminals were born. */
-const SIZE = { columns: 80, rows: 24 };
+const DEFAULT_SIZE = { columns: 80, rows: 24 };
 
-/**
- * `GET /proxy/spaces/{id}/terminal/{shell}`: a websocket with a shell in a space, as the original's clients want it. With `?name=` the shell
- * stays for a while when the line is lost, and the client is told how to come back: see {@link TerminalLine}. Beside it `from` says what was
- * seen already, `writer` who types, and `cols` and `rows` the size.
- */
+/** `GET /proxy/spaces/{id}/terminal/{shell}`: the WebSocket that `static/terminal_protocol.js` describes. */
 export function terminalRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedIn>; close(): void } {
-  const { accounts, clock, log, spaces: { shells } } = parts;
-  const lines = new Set<TerminalLine>();
+  const sockets = new Set<TerminalSocket>();
   const routes = new Hono<SignedIn>();
-  // Whoever types in a terminal changes things: no token that only reads may open one.
   routes.get("/:id/terminal/:shell", gate.permit(Permission.UseWebTerminal, { secret: true }), (c) => {
-    const shell = c.req.param("shell");
-    if (shell !== PREFERRED && !SHELLS.some((name) => name === shell)) {
-      throw new ApiError(404, `No terminal has the shell "${shell}": use ${SHELLS.join(", ")} or ${PREFERRED}`);
-    }
-    const name = c.req.query("name");
-    const { space_id: spaceId, user_id: userId } = openSpace(c, parts, { canWait: name !== undefined });
-    // A client cannot see why its upgrade failed. Asked the same without one, we tell.
-    if (c.req.header("Upgrade")?.toLowerCase() !== "websocket") return answer(c, { status: true });
-    const credentials = credentialsOf(c); // The request is gone after the upgrade.
-    const isAllowed = () => {
-      const principal = accounts.signIn.authenticate(credentials);
-      return principal !== undefined && !["not_found", "forbidden"].includes(shells.access(principal, spaceId).kind);
-    };
-    const request = {
-      userId,
-      spaceId,
-      name,
-      program: shell === PREFERRED ? "" : shell,
-      from: numberIn(c, "from", Number.MAX_SAFE_INTEGER),
-      size: {
-        columns: numberIn(c, "cols", SIDE_MAX) || SIZE.columns,
-        rows: numberIn(c, "rows", SIDE_MAX) || SIZE.rows,
-      },
-      isAllowed,
-    };
-    const { socket, response } = upgraded(c);
-    lines.add(
-      new TerminalLine(socket, {
-        canReturn: name !== undefined,
-        writer: c.req.query("writer")?.slice(0, WRITER_CHARACTERS_MAX) ?? "",
-        open: (viewer) => shells.open(request, viewer),
-        onClose: (line) => lines.delete(line),
-        clock,
-        log,
-      }),
-    );
-    return response;
+    const request = parseRequest(c);
+    return withConnection(c, parts, "terminal", (connection) => {
+      const space = spaceIn(c, parts);
+      const status = statusOf(space);
+      // Resumable clients can wait for a start. Upstream's clients expect 404.
+      if (status !== "running" && (status !== "starting" || request.name === undefined)) {
+        const remedy = status === "starting" ? "Try again once it has started" : "Start it first";
+        throw new ApiError(404, `Space "${space.name}" is not running. ${remedy}`);
+      }
+      // A client cannot see why an upgrade failed, so it repeats the request without one.
+      if (c.req.header("Upgrade")?.toLowerCase() !== "websocket") {
+        connection.close();
+        return answer(c, { status: true });
+      }
+      const { socket, response } = upgraded(c);
+      const terminal = new TerminalSocket(socket, { connection, request, clock: parts.clock });
+      sockets.add(terminal);
+      connection.closed.addEventListener("abort", () => sockets.delete(terminal));
+      return response;
+    });
   });
-  return { routes, close: () => lines.forEach((line) => line.close()) };
+  return { routes, close: () => sockets.forEach((socket) => socket.close()) };
 }
 
-/** @throws {ApiError} that says why there is no terminal */
-function openSpace(c: Context<SignedIn>, { spaces }: ApiParts, { canWait }: { canWait: boolean }): Space {
-  const access = spaces.shells.access(c.var.principal, c.req.param("id") ?? "");
-  switch (access.kind) {
-    case "open":
-      if (canWait || access.standing === "running") return access.space;
-      throw new ApiError(404, "The space starts: try again when it runs");
-    case "not_found":
-      throw noSpace();
-    case "forbidden":
-      throw new ApiError(403, access.reason);
-    case "off":
-      throw new ApiError(404, "The space does not run: start it");
-    case "elsewhere":
-      throw askElsewhere(access);
+function parseRequest(c: Context): TerminalRequest {
+  const requested = c.req.param("shell");
+  const shell = SHELLS.find((name) => name === requested);
+  if (shell === undefined && requested !== PREFERRED_SHELL) {
+    throw new ApiError(404, `Unknown shell "${requested}": use ${SHELLS.join(", ")} or ${PREFERRED_SHELL}`);
   }
+  return {
+    shell,
+    name: c.req.query("name"),
+    writer: c.req.query("writer")?.slice(0, WRITER_CHARACTERS_MAX),
+    from: numberIn(c, "from", Number.MAX_SAFE_INTEGER),
+    size: {
+      columns: numberIn(c, "cols", DIMENSION_MAX) || DEFAULT_SIZE.columns,
+      rows: numberIn(c, "rows", DIMENSION_MAX) || DEFAULT_SIZE.rows,
+    },
+  };
 }
 
 function upgraded(c: Context): Deno.WebSocketUpgrade {
@@ -94,7 +73,7 @@ function upgraded(c: Context): Deno.WebSocketUpgrade {
   }
 }
 
-/** Undefined for what is no whole number up to `max`. */
+/** Parses a query parameter; undefined unless it is an integer from 0 to `max`. */
 function numberIn(c: Context, name: string, max: number): number | undefined {
   const text = c.req.query(name) ?? "";
   return /^\d+$/.test(text) && Number(text) <= max ? Number(text) : undefined;

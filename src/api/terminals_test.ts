@@ -48,7 +48,7 @@ async function bench() {
   const accounts = await accountsBench();
   const { node, clock, log, resources } = accounts;
   const engine = simulatedEngine(clock);
-  const spaces = idleSpaces({ node, resources, audit: accounts.accounts.audit, clock, log, engines: [engine] });
+  const spaces = idleSpaces({ node, resources, accounts: accounts.accounts, clock, log, engines: [engine] });
   const role = await accounts.role("developer", [Permission.UseSpaces, Permission.UseWebTerminal]);
   const userId = await accounts.user("ann", { roles: [role] });
   const spaceId = await runningSpace({ node, resources, spaces, engine }, { userId });
@@ -203,10 +203,10 @@ Deno.test("who may not open a terminal is told why, before the upgrade", async (
     "This needs the permission Use Web Terminal",
   ]);
   await b.resources.users.update(OPERATOR, id, { roles: [role, await b.role("typist", [Permission.UseWebTerminal])] });
-  assert.match((await ask(`${b.spaceId}/terminal/bash`, sessionToken))[1], /Only its owner/);
+  assert.match((await ask(`${b.spaceId}/terminal/bash`, sessionToken))[1], /is limited to the space/);
   const wanted = { run: false, request: "2", restart: false, renew: false };
   await b.node.write([{ op: "update", kind: "space", id: b.spaceId, fields: { wanted } }]);
-  assert.deepEqual(await ask("web-shop/terminal/bash"), [404, "The space does not run: start it"]);
+  assert.deepEqual(await ask("web-shop/terminal/bash"), [404, 'Space "web-shop" is not running. Start it first']);
 });
 
 Deno.test("a terminal closes when its user signs out, and the shell ends", async () => {

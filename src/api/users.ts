@@ -22,7 +22,7 @@ function shownUse({ spaces, running, computeUnits, storageUnits }: Used) {
   };
 }
 
-type Used = ReturnType<ApiParts["spaces"]["service"]["amountsOf"]>["used"];
+type Used = ReturnType<ApiParts["spaces"]["service"]["quotaOf"]>["used"];
 
 const USE_NUMBERS = [
   "number_spaces",
@@ -97,7 +97,7 @@ export function moreOfUser({ accounts: { access }, spaces }: ApiParts): MoreShow
 
 /** What a user may have, their groups' limits added, and what they have. */
 function quotaOf({ spaces }: ApiParts, { id }: User) {
-  const { limits, used } = spaces.service.amountsOf(id);
+  const { limits, used } = spaces.service.quotaOf(id);
   return { ...limits, ...shownUse(used) };
 }
 

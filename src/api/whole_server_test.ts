@@ -38,7 +38,7 @@ async function startedServer(store: MemoryStore, dataDir: string) {
     config: { dataDir, url, encrypt: "", timezone: "UTC", ipRateLimiting: true, totp },
   });
   const resources = createResources({ ...shared, accounts, zone: "au", timezone: "UTC" });
-  const spaces = idleSpaces({ ...shared, resources, audit: accounts.audit });
+  const spaces = idleSpaces({ ...shared, resources, accounts: accounts });
   const api = apiRoutes({ ...shared, accounts, resources, spaces, version: "0", zone: "au", url });
   await node.start();
   const send = async (method: string, path: string, body?: unknown, headers: Record<string, string> = {}) => {

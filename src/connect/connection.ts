@@ -1,6 +1,16 @@
+import type { TerminalEnd, TerminalStart } from "../../static/terminal_protocol.js";
 import type { Principal } from "../accounts/mod.ts";
 import type { ByteStream } from "../channels/mod.ts";
-import type { Driver, InstanceRef, LogLine, Process, PullProgress, TerminalSize, Usage } from "../drivers/mod.ts";
+import {
+  type Driver,
+  DriverError,
+  type InstanceRef,
+  type LogLine,
+  type Process,
+  type PullProgress,
+  type TerminalSize,
+  type Usage,
+} from "../drivers/mod.ts";
 import type { ConnectAction, Space } from "../spaces/mod.ts";
 
 /** Entry point for all access to the inside of a space. */
@@ -113,7 +123,7 @@ export interface SpaceListener {
 export interface ExecRequest {
   /** Program and arguments, or a command line for the user's shell. An empty array starts a login shell. */
   readonly command: readonly string[] | string;
-  /** Defaults to the user's home directory, which is also the base of a relative path. */
+  /** Absolute, under `~`, or relative to the default: the space's `KNOT_WORKDIR`, else the home directory. */
   readonly workdir?: string;
   /** `KEY=value` entries. */
   readonly environment?: readonly string[];
@@ -153,18 +163,10 @@ export interface TerminalAttachment {
   close(): void;
 }
 
-/** The last event of an attachment. `taken`: another client attached to the session. */
-export type TerminalEnd =
-  | { readonly type: "exited"; readonly exit_code: number | null }
-  | { readonly type: "refused"; readonly reason: string }
-  | { readonly type: "taken" };
+export type { TerminalEnd };
 
-/** Output, or a JSON message. */
-export type TerminalEvent =
-  | Uint8Array
-  | { readonly type: "opened"; readonly name: string; readonly from: number; readonly typed: number }
-  | { readonly type: "started"; readonly shells: readonly string[] }
-  | TerminalEnd;
+/** Output, or a message of the terminal protocol. */
+export type TerminalEvent = Uint8Array | TerminalStart | TerminalEnd;
 
 /** A failure to connect to a space or to operate in it. The message is shown to users. */
 export class ConnectError extends Error {
@@ -186,5 +188,12 @@ export class ConnectError extends Error {
   constructor(code: ConnectError["code"], message: string, options?: ErrorOptions) {
     super(message, options);
     this.code = code;
+  }
+
+  /** Converts any failure. Only a driver's rejection counts as permanent. */
+  static from(cause: unknown): ConnectError {
+    if (cause instanceof ConnectError) return cause;
+    const code = cause instanceof DriverError && cause.kind === "rejected" ? "rejected" : "unavailable";
+    return new ConnectError(code, cause instanceof Error ? cause.message : String(cause), { cause });
   }
 }

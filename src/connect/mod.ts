@@ -6,3 +6,8 @@ export { Agents } from "./agent/agents.ts";
 export type { AgentRuntimeConfig } from "./agent/package.ts";
 export { runScript } from "./agent/script.ts";
 export { architectureOf, directoryTool, ensureTool, type Tool } from "./agent/tools.ts";
+export { AccessGuard } from "./access_guard.ts";
+export { type ConnectorDeps, SpaceConnector } from "./connector.ts";
+export { LocalSpaces } from "./local_spaces.ts";
+export { type CommandResult, feedInput, runCommand } from "./run_command.ts";
+export { TerminalSessions } from "./terminal/sessions.ts";

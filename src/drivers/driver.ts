@@ -7,6 +7,12 @@ export const DRIVER_NAMES = ["docker", "podman", "nomad", "kubernetes"] as const
 /** One of {@link DRIVER_NAMES}. */
 export type DriverName = (typeof DRIVER_NAMES)[number];
 
+/** Time between SIGTERM and SIGKILL unless the job sets its own. The same as Docker's default. */
+export const STOP_GRACE_PERIOD_MS = 10_000;
+
+/** The volume that holds knot's tools. No template may mount it. */
+export const TOOLS_VOLUME = "knot-tools";
+
 /** Product names for messages. */
 export const DRIVER_TITLES: Readonly<Record<DriverName, string>> = {
   docker: "Docker",
@@ -146,6 +152,8 @@ export interface PrepareOptions {
 export interface CreateOptions extends PrepareOptions {
   /** The instance being updated. The driver stops it as late as possible, and keeps it for a rollback if it can. */
   readonly replaces?: InstanceRef;
+  /** To be awaited right before `replaces` is stopped. Never rejects. */
+  readonly beforeReplace?: () => Promise<void>;
   /** Durably records a volume for a directory that the image declares, and returns the volume's name. */
   readonly reserveImageVolume: (target: string) => Promise<string>;
 }
@@ -177,6 +185,8 @@ export interface SpaceVolume {
   readonly name: string;
   /** Undefined if the runtime created the volume implicitly. It may then belong to anyone. */
   readonly spaceId: string | undefined;
+  /** The server that created it. Only set by drivers that are not shared. */
+  readonly serverId?: string;
 }
 
 /** A volume to reach through a temporary workload. */

@@ -4,3 +4,5 @@ export * from "./driver.ts";
 export * from "./process.ts";
 export * from "./docker/engine.ts";
 export { openEngine } from "./docker/open_engine.ts";
+export { DockerDriver, dockerDrivers } from "./docker/driver.ts";
+export { type DriverInstance, DriverRegistry } from "./registry.ts";

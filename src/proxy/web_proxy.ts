@@ -1,6 +1,7 @@
 import type { Logger } from "../base/mod.ts";
+import type { Spaces } from "../hosting/mod.ts";
 import { isGone } from "../node/mod.ts";
-import { authorize, portVisibility, type Space, type Spaces, statusOf } from "../spaces/mod.ts";
+import { authorize, portVisibility, type Space, statusOf } from "../spaces/mod.ts";
 import { isHttps, type VirtualHosts } from "../web/mod.ts";
 import { Backends, type BackendsDeps } from "./backends.ts";
 import * as errors from "./errors.ts";

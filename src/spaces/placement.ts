@@ -7,13 +7,13 @@ export interface Host {
   readonly node_id: string;
   readonly hostname: string;
   readonly zone: string;
-  /** Smoothed, from the answering server; undefined where it is not known. */
+  /** Smoothed round-trip time from this server, if known. */
   readonly roundTripMs: number | undefined;
   readonly running_spaces: number;
   readonly total_spaces: number;
 }
 
-/** All live servers that can run a template, the nearest zone first, and the emptiest server of a zone. */
+/** Lists the live servers that can run a template: nearest zone first, then least loaded. */
 export function hostsFor(node: Node, { platform, zones }: Pick<Template, "platform" | "zones">): Host[] {
   const spaces = Map.groupBy(node.list("space").map(({ fields }) => fields), ({ node_id }) => node_id);
   const hosts = node.status().members.filter((member) => canRun(member, { platform, zones })).map((member): Host => {
@@ -37,8 +37,8 @@ export function hostsFor(node: Node, { platform, zones }: Pick<Template, "platfo
   );
 }
 
-/** The chosen server, else the best one of the chosen zone, else one near this server. */
-export function hostIn(
+/** Selects the requested server, else the best one in the requested zone, else the nearest one. */
+export function selectHost(
   hosts: readonly Host[],
   { nodeId, zone, ownZone }: { nodeId?: string; zone?: string; ownZone: string },
 ): Host | undefined {
@@ -50,11 +50,11 @@ export function hostIn(
 /** Another server that runs spaces. */
 export interface OtherServer {
   readonly hostname: string;
-  /** Of its pages and API. */
+  /** Base URL of its web UI and API. */
   readonly url: string;
 }
 
-/** Where else to ask for what is on servers' own disks: those that are reached, and say where. */
+/** Lists the other live hosts, which keep their own deleted spaces and unused volumes. */
 export function otherServers(node: Node): OtherServer[] {
   return node.status().members
     .filter((member) => !member.self && !isGone(member) && (member.metadata?.runtimes ?? []).length > 0)

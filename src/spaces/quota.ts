@@ -6,14 +6,14 @@ import { type Space, spaceOf, statusOf } from "./space.ts";
 
 const NO_LIMITS = { max_spaces: 0, compute_units: 0, storage_units: 0, max_tunnels: 0 };
 
-/** How much of each one user may have, or has. A limit of 0 is none. */
-export interface Amounts {
+/** The resources that a user's spaces consume. */
+export interface QuotaUsage {
   readonly spaces: number;
   readonly computeUnits: number;
   readonly storageUnits: number;
 }
 
-/** A user's own limits and those of their groups together; 0 is no limit, so that an unlimited user in a group with 5 has 5. */
+/** Sums the limits of a user and their groups. A total of 0 means unlimited. */
 export function limitsOf(node: Node, userId: string) {
   const user = node.get("user", userId);
   const records = [user, ...(user?.sets.groups ?? []).map((id) => node.get("group", id))];
@@ -27,29 +27,29 @@ export function limitsOf(node: Node, userId: string) {
   };
 }
 
-/** What tells whose the spaces are. */
-export interface Holdings {
+/** The records that quotas are computed from. */
+export interface QuotaDeps {
   readonly node: Node;
   readonly resources: Resources;
-  /** The spaces of each user. */
+  /** Space IDs by owner. */
   readonly owned: OwnedIds;
 }
 
-/** All spaces of one user, in all zones, the oldest first. */
-export function spacesOf({ node, owned }: Pick<Holdings, "node" | "owned">, userId: string): Space[] {
+/** Lists a user's spaces in all zones, oldest first. */
+export function spacesOf({ node, owned }: Pick<QuotaDeps, "node" | "owned">, userId: string): Space[] {
   const records = owned.of(userId).map((id) => node.get("space", id)).filter((record) => record !== undefined);
   return records.map((record) => spaceOf(node, record));
 }
 
-/** Whether a space counts as one that runs: also while it starts or stops. */
-export function takesPower(space: Space): boolean {
+/** Checks whether a space counts against the compute quota: while it starts, runs or stops. */
+export function usesCompute(space: Space): boolean {
   return !["stopped", "failed"].includes(statusOf(space));
 }
 
-/** What a user's spaces take: room of all that exist, power of those that run or start. */
-export function usedBy(resources: Resources, spaces: readonly Space[]): Amounts & { readonly running: number } {
+/** Sums the storage units of all spaces and the compute units of the active ones. */
+export function usedBy(resources: Resources, spaces: readonly Space[]): QuotaUsage & { readonly running: number } {
   const unitsOf = (id: string) => resources.templates.get(OPERATOR, id) ?? { compute_units: 0, storage_units: 0 };
-  const running = spaces.filter(takesPower);
+  const running = spaces.filter(usesCompute);
   return {
     spaces: spaces.length,
     running: running.length,
@@ -58,22 +58,42 @@ export function usedBy(resources: Resources, spaces: readonly Space[]): Amounts 
   };
 }
 
-/** What a user may have, and has. */
-export function amountsOf(holdings: Holdings, userId: string) {
-  return { limits: limitsOf(holdings.node, userId), used: usedBy(holdings.resources, spacesOf(holdings, userId)) };
+/** A user's limits and current usage. */
+export interface Quota {
+  readonly limits: ReturnType<typeof limitsOf>;
+  readonly used: ReturnType<typeof usedBy>;
 }
 
-/** Whether one more space may run that takes so many compute units. */
-export function hasPower({ limits, used }: ReturnType<typeof amountsOf>, units: number): boolean {
+/** Describes the limits that a user exceeds, which a partition or a lowered limit can cause. Undefined if there are none. */
+export function describeExcess({ limits, used }: Quota): string | undefined {
+  const exceeded = ([
+    [used.spaces, limits.max_spaces, "spaces"],
+    [used.computeUnits, limits.compute_units, "compute units"],
+    [used.storageUnits, limits.storage_units, "storage units"],
+  ] as const).filter(([count, limit]) => limit > 0 && count > limit).map(([count, limit, unit]) =>
+    `${count} of ${limit} ${unit}`
+  );
+  return exceeded.length === 0
+    ? undefined
+    : `Over quota: ${exceeded.join(" and ")} in use. Running spaces are not stopped.`;
+}
+
+/** Returns a user's quota across all zones. */
+export function quotaOf(deps: QuotaDeps, userId: string): Quota {
+  return { limits: limitsOf(deps.node, userId), used: usedBy(deps.resources, spacesOf(deps, userId)) };
+}
+
+/** Checks whether additional compute units fit into a quota. */
+export function fitsComputeQuota({ limits, used }: Quota, units: number): boolean {
   return limits.compute_units === 0 || units === 0 || used.computeUnits + units <= limits.compute_units;
 }
 
-/** Requests of one user are weighed against their limits one after the other: two at once would both find the last room. */
-export class LimitTurns {
+/** A mutex per user, so that concurrent requests cannot both take the last of a quota. */
+export class QuotaLocks {
   readonly #last = new Map<string, Promise<void>>();
 
-  /** Waits for those before. What follows is weighed and written until the turn is disposed of. */
-  async of(userId: string): Promise<Disposable> {
+  /** Acquires a user's lock. Disposing of the result releases it. */
+  async acquire(userId: string): Promise<Disposable> {
     const before = this.#last.get(userId);
     const { promise: done, resolve } = Promise.withResolvers<void>();
     this.#last.set(userId, done);

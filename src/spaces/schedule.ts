@@ -1,44 +1,44 @@
-/** One day of a template's schedule. Times as the original stores them: "9:00am". */
-export interface DayHours {
+/** One day of a template's schedule. Times use upstream knot's format: "9:00am". */
+export interface DaySchedule {
   readonly enabled: boolean;
   readonly from: string;
   readonly to: string;
 }
 
-/** Whether spaces may run now. */
-export interface Hours {
+/** The current open or closed period of a schedule. */
+export interface ScheduleWindow {
   readonly isOpen: boolean;
-  /** When this began, in ms since the epoch. 0 where it never changes. */
+  /** Start of the period, in ms since the epoch; 0 if the schedule never changes. */
   readonly sinceMs: number;
-  /** When it changes next; Infinity for never. */
+  /** End of the period; Infinity if the schedule never changes. */
   readonly untilMs: number;
 }
 
-/** Without a schedule. */
-export const ALWAYS_OPEN: Hours = { isOpen: true, sinceMs: 0, untilMs: Infinity };
+/** The window of a template without a schedule. */
+export const ALWAYS_OPEN: ScheduleWindow = { isOpen: true, sinceMs: 0, untilMs: Infinity };
 
 const MINUTE_MS = 60_000;
 const DAY_MINUTES = 24 * 60;
 const WEEK_MINUTES = 7 * DAY_MINUTES;
 const WEEKDAYS = ["Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"];
 
-/** Minutes since midnight of a stored time, as `5:30pm`; undefined for any other text. */
+/** Parses a time such as `5:30pm` to minutes since midnight; undefined if it is invalid. */
 export function minutesOf(stored: string): number | undefined {
   const [, hour, minute, half] = /^(1[0-2]|0?[1-9]):([0-5]\d)(am|pm)$/.exec(stored) ?? [];
   return half === undefined ? undefined : (Number(hour) % 12 + (half === "pm" ? 12 : 0)) * 60 + Number(minute);
 }
 
 /**
- * Looks a moment up in a schedule of seven days from Sunday. A day's last minute belongs to it; hours that end before they begin go on past
- * midnight, and those that end when they begin last a day. Where clocks are put forward or back, `sinceMs` and `untilMs` are off by that hour
- * until it has passed.
+ * Evaluates a seven-day schedule that starts on Sunday. 11:59pm includes the day's last minute, an end before the
+ * start continues past midnight, and equal times mean 24 hours. Across a daylight saving change, `sinceMs` and
+ * `untilMs` are off by the shift until it has passed.
  *
- * @param timezone IANA name, in which the schedule is meant
+ * @param timezone IANA name of the schedule's time zone
  */
-export function hoursAt(
-  schedule: readonly DayHours[],
+export function scheduleAt(
+  schedule: readonly DaySchedule[],
   { nowMs, timezone }: { nowMs: number; timezone: string },
-): Hours {
+): ScheduleWindow {
   const open = openMinutes(schedule);
   const now = minuteOfWeek(nowMs, timezone);
   const isOpen = open[now];
@@ -57,7 +57,7 @@ export function hoursAt(
   };
 }
 
-function openMinutes(schedule: readonly DayHours[]): boolean[] {
+function openMinutes(schedule: readonly DaySchedule[]): boolean[] {
   const open = Array<boolean>(WEEK_MINUTES).fill(false);
   schedule.forEach(({ enabled, from, to }, day) => {
     if (!enabled) return;
@@ -70,19 +70,19 @@ function openMinutes(schedule: readonly DayHours[]): boolean[] {
 }
 
 function minuteOfWeek(nowMs: number, timezone: string): number {
-  const parts = clockIn(timezone).formatToParts(nowMs);
-  const part = (type: string) => parts.find((found) => found.type === type)?.value ?? "0";
+  const deps = clockIn(timezone).formatToParts(nowMs);
+  const part = (type: string) => deps.find((found) => found.type === type)?.value ?? "0";
   return WEEKDAYS.indexOf(part("weekday")) * DAY_MINUTES + Number(part("hour")) * 60 + Number(part("minute"));
 }
 
-/** Making one takes much longer than using it. A server has one time zone. */
+/** Formatters are expensive to create. A server uses only one time zone. */
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
 function clockIn(timezone: string): Intl.DateTimeFormat {
   let clock = clocks.get(timezone);
   if (clock === undefined) {
-    const parts = { weekday: "short", hour: "numeric", minute: "numeric", hourCycle: "h23" } as const;
-    clocks.set(timezone, clock = new Intl.DateTimeFormat("en-US", { timeZone: timezone, ...parts }));
+    const deps = { weekday: "short", hour: "numeric", minute: "numeric", hourCycle: "h23" } as const;
+    clocks.set(timezone, clock = new Intl.DateTimeFormat("en-US", { timeZone: timezone, ...deps }));
   }
   return clock;
 }

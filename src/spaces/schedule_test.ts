@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
-import { type DayHours, hoursAt, minutesOf } from "./schedule.ts";
+import { type DaySchedule, minutesOf, scheduleAt } from "./schedule.ts";
 
 const HOUR_MS = 3_600_000;
-const CLOSED: DayHours = { enabled: false, from: "", to: "" };
-const OFFICE: DayHours = { enabled: true, from: "9:00am", to: "5:30pm" };
-const NIGHT: DayHours = { enabled: true, from: "10:00pm", to: "6:00am" };
-const ALL_DAY: DayHours = { enabled: true, from: "12:00am", to: "11:59pm" };
-const MIDNIGHT: DayHours = { enabled: true, from: "12:00am", to: "12:00am" };
+const CLOSED: DaySchedule = { enabled: false, from: "", to: "" };
+const OFFICE: DaySchedule = { enabled: true, from: "9:00am", to: "5:30pm" };
+const NIGHT: DaySchedule = { enabled: true, from: "10:00pm", to: "6:00am" };
+const ALL_DAY: DaySchedule = { enabled: true, from: "12:00am", to: "11:59pm" };
+const MIDNIGHT: DaySchedule = { enabled: true, from: "12:00am", to: "12:00am" };
 
 /** Seven days from Sunday, of which some differ. */
-function week(days: Readonly<Record<number, DayHours>>): DayHours[] {
+function week(days: Readonly<Record<number, DaySchedule>>): DaySchedule[] {
   return Array.from({ length: 7 }, (_, day) => days[day] ?? CLOSED);
 }
 const OFFICE_WEEK = week({ 1: OFFICE, 2: OFFICE, 3: OFFICE, 4: OFFICE, 5: OFFICE });
 
 /** 2026-01-05 is a Monday. `since` and `until` in hours from the looked up moment; undefined for never. */
 const CASES: ReadonlyArray<
-  readonly [what: string, days: readonly DayHours[], at: string, isOpen: boolean, since?: number, until?: number]
+  readonly [what: string, days: readonly DaySchedule[], at: string, isOpen: boolean, since?: number, until?: number]
 > = [
   ["office hours, at noon", OFFICE_WEEK, "2026-01-05T12:00Z", true, -3, 5.5],
   ["office hours, in the first minute", OFFICE_WEEK, "2026-01-05T09:00Z", true, 0, 8.5],
@@ -27,15 +27,15 @@ const CASES: ReadonlyArray<
   ["a night that begins on Saturday goes on into the next week", week({ 6: NIGHT }), "2026-01-11T05:00Z", true, -7, 1],
   ["two whole days have no gap at midnight", week({ 1: ALL_DAY, 2: ALL_DAY }), "2026-01-05T12:00Z", true, -12, 36],
   ["a day from midnight to midnight", week({ 1: MIDNIGHT }), "2026-01-05T12:00Z", true, -12, 12],
-  ["all days from midnight to midnight", Array<DayHours>(7).fill(MIDNIGHT), "2026-01-05T12:00Z", true],
-  ["all days", Array<DayHours>(7).fill(ALL_DAY), "2026-01-05T12:00Z", true],
+  ["all days from midnight to midnight", Array<DaySchedule>(7).fill(MIDNIGHT), "2026-01-05T12:00Z", true],
+  ["all days", Array<DaySchedule>(7).fill(ALL_DAY), "2026-01-05T12:00Z", true],
   ["no day", week({}), "2026-01-05T12:00Z", false],
 ];
 
 for (const [what, days, at, isOpen, since, until] of CASES) {
-  Deno.test(`hoursAt() knows ${what}`, () => {
+  Deno.test(`scheduleAt() knows ${what}`, () => {
     const nowMs = Date.parse(at);
-    assert.deepEqual(hoursAt(days, { nowMs, timezone: "UTC" }), {
+    assert.deepEqual(scheduleAt(days, { nowMs, timezone: "UTC" }), {
       isOpen,
       sinceMs: since === undefined ? 0 : nowMs + since * HOUR_MS,
       untilMs: until === undefined ? Infinity : nowMs + until * HOUR_MS,
@@ -43,10 +43,10 @@ for (const [what, days, at, isOpen, since, until] of CASES) {
   });
 }
 
-Deno.test("hoursAt() reads a schedule in the server's time zone", () => {
+Deno.test("scheduleAt() reads a schedule in the server's time zone", () => {
   const nowMs = Date.parse("2026-01-05T22:30Z"); // Tuesday, 9:30 in Sydney.
-  assert.equal(hoursAt(week({ 2: OFFICE }), { nowMs, timezone: "Australia/Sydney" }).isOpen, true);
-  assert.equal(hoursAt(week({ 2: OFFICE }), { nowMs, timezone: "UTC" }).isOpen, false);
+  assert.equal(scheduleAt(week({ 2: OFFICE }), { nowMs, timezone: "Australia/Sydney" }).isOpen, true);
+  assert.equal(scheduleAt(week({ 2: OFFICE }), { nowMs, timezone: "UTC" }).isOpen, false);
 });
 
 Deno.test("minutesOf() reads the original's times, and nothing else", () => {

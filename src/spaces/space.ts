@@ -1,64 +1,100 @@
 import { z } from "zod";
-import type { Node } from "../node/mod.ts";
+import type { Node, Value } from "../node/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import { PortVisibilities, type PortVisibility, readShares, type Share } from "./shares.ts";
 
+/** The shells that a space can use, in order of preference. */
+export const SHELLS = ["bash", "zsh", "fish", "sh"] as const;
+
+/** A request to change a space's state. `update` starts or restarts it with a new container from the current template. */
+export type LifecycleAction = "start" | "stop" | "restart" | "update";
+
+/** Health values as they are stored, which earlier releases also read. */
+const STORED_HEALTH = { unknown: "unknown", unchecked: "unchecked", healthy: "well", unhealthy: "ill" } as const;
+
 const text = z.string().catch("");
 
-const WantedFields = z.object({
+const DesiredFields = z.object({
   run: z.boolean(),
-  /** New with each click, so that "restart" and "try again" can be said; "" for a space that nobody has started yet. */
+  /** Unique ID of the request, so that a restart or retry is a change. "" if the space was never started. */
   request: z.string(),
-  /** What runs is stopped first. */
+  /** A running instance is stopped first. */
   restart: z.boolean(),
-  /** The container is made anew, from the template as it is now. What is outside of its volumes is lost. */
+  /** The container is recreated from the current template. Files outside volumes are lost. */
   renew: z.boolean(),
 });
 
-/** What people want of a space. One register: whoever clicks last is obeyed, on whichever server. */
-export type DesiredState = Readonly<z.output<typeof WantedFields>>;
+/** The `wanted` register. Any server writes it, and the last request wins. */
+export type DesiredState = Readonly<z.output<typeof DesiredFields>>;
 
-/** Of a space that nobody has started yet. */
+/** The desired state of a new space. */
 export const NEVER_STARTED: DesiredState = { run: false, request: "", restart: false, renew: false };
 
 const StateFields = z.object({
   server: z.string(),
-  /** Of the {@link DesiredState} that it answers. */
+  /** ID of the request that this state responds to. */
   request: z.string(),
-  /** Where a space is on its way. `restarting` ends in `starting`, `stopping` in `stopped`. */
+  /** `restarting` leads to `starting`, and `stopping` to `stopped`. */
   phase: z.enum(["starting", "running", "restarting", "stopping", "stopped", "failed"]),
-  /** For people: why it failed, or ended without being asked to; else "". */
+  /** Why the space failed, is waiting or stopped unexpectedly; otherwise "". */
   reason: text,
-  /** Since when it is in this phase, in ms since the epoch. */
+  /** Start of this phase, in ms since the epoch. */
   since_ms: z.number().catch(0),
-  engine: z.enum(["docker", "podman", ""]).catch(""),
+  engine: z.enum(["docker", "podman", "nomad", "kubernetes", ""]).catch(""),
   container_id: text,
-  /** Of its container, see `Builder.madeFrom`. */
+  /** Spec hash of the container; see `specHash()`. */
   made_from: text,
-  /** Of its container; "" where there is none, or an older version made it. */
+  /** Template of the container; "" if unknown. */
   template_id: text,
-  /** It has run before, on this server. */
+  /** The space has run on this host before. */
   has_started: z.boolean().catch(false),
-  /** `unknown`: there is no check, or none has ended yet. `unchecked`: the image lacks what the check needs. */
-  health: z.enum(["unknown", "unchecked", "well", "ill"]).catch("unknown"),
-  /** Why the update that it answers could not be made; else "". The space has its container from before then. */
+  /** `unknown`: no check is configured or has finished. `unchecked`: the image lacks a program that the check needs. */
+  health: z.enum(["unknown", "unchecked", "well", "ill"]).catch("unknown")
+    .transform((stored) => stored === "well" ? "healthy" : stored === "ill" ? "unhealthy" : stored),
+  /** Why the requested update was rolled back; otherwise "". */
   update_failed: text,
 });
 
-/** What is, as the space's server says. No other server writes it. */
+/** The `state` register. Only the space's host writes it. */
 export type ObservedState = Readonly<z.output<typeof StateFields>>;
 
-/** Where a space is on its way. */
+/** Converts an observed state to the value of the `state` register. */
+export function encodeState(state: ObservedState): Value {
+  return { ...state, health: STORED_HEALTH[state.health] };
+}
+
+const DetailsFields = z.object({
+  /** The instance that these details describe. */
+  container_id: z.string(),
+  /** The owner that it was created for. */
+  user_id: z.string(),
+  /** The spec that `update_available` was computed for. */
+  spec_hash: z.string(),
+  update_available: z.boolean(),
+  /** It mounts a volume that belongs to the user rather than to the space. */
+  has_user_volumes: z.boolean(),
+  /** Mount points of its persistent volumes. */
+  directories: z.array(z.string()),
+  /** Published ports. `host_ip` is "" for all addresses. */
+  ports: z.array(
+    z.object({ host_ip: z.string(), host_port: z.number(), container_port: z.number(), protocol: z.string() }),
+  ),
+});
+
+/** What the host reports about a space's instance, in the `details` register. */
+export type InstanceDetails = z.output<typeof DetailsFields>;
+
+/** A stage of a space's lifecycle. */
 export type Phase = ObservedState["phase"];
 
-/** What the health check of a running space says. */
+/** The result of a running space's health check. */
 export interface Health {
   readonly kind: ObservedState["health"];
-  /** For people: what is wrong; else "". */
+  /** "" if nothing is wrong. */
   readonly reason: string;
 }
 
-/** What people write of a space. What cannot be read, from a newer version, counts as not written. */
+/** Schema of the fields that users write. Unreadable values from a newer version count as unset. */
 export const SpaceFields = z.object({
   user_id: text,
   name: text,
@@ -68,31 +104,33 @@ export const SpaceFields = z.object({
   shell: text,
   icon_url: text,
   zone: text,
-  /** The server where it runs. */
+  /** The host server. */
   node_id: text,
   custom_fields: z.array(z.object({ name: z.string(), value: z.string() })).catch([]),
-  /** Volumes that it took over: by the name that its template gives, the one that the engine has. */
+  /** Inherited volumes: runtime names by the names that the template renders. */
   volume_data: z.record(z.string(), z.object({ id: z.string(), type: z.string() })).catch({}),
-  wanted: WantedFields.catch(NEVER_STARTED),
+  wanted: DesiredFields.catch(NEVER_STARTED),
 });
 
-/** A space as it is stored. Names are those of the REST API. */
+/** A stored space. Field names match the REST API. */
 export interface Space extends Readonly<z.output<typeof SpaceFields>> {
   readonly space_id: string;
   readonly state: ObservedState | undefined;
+  /** May describe an earlier instance; see {@link detailsOf}. */
+  readonly details: InstanceDetails | undefined;
   readonly shares: readonly Share[];
   /** Visibility that the owner chose, by port. `portVisibility()` applies the template's maximum. */
   readonly port_visibility: Readonly<Record<string, PortVisibility>>;
   readonly created_at_ms: number;
-  /** Another space of its owner has its name, since a partition. */
+  /** A partition left the owner with another space of this name. */
   readonly in_conflict: boolean;
   readonly version: string;
 }
 
-/** By the view that they were read from: a changed record has another one. */
+/** Parsed spaces. A changed record has a new view. */
 const known = new WeakMap<RecordView, Space>();
 
-/** A record as a space. */
+/** Parses a record as a space. */
 export function spaceOf(node: Pick<Node, "inConflict">, record: RecordView): Space {
   const inConflict = node.inConflict("space", record.id);
   let space = known.get(record);
@@ -100,11 +138,28 @@ export function spaceOf(node: Pick<Node, "inConflict">, record: RecordView): Spa
   return space;
 }
 
+/** Looks a space up by ID, without authorization. */
+export function findSpace(node: Pick<Node, "get" | "inConflict">, id: string): Space | undefined {
+  const record = node.get("space", id);
+  return record && spaceOf(node, record);
+}
+
+/** Returns the details of a space's current instance. Hosts that run knot 0.2 report none. */
+export function detailsOf({ details, state }: Pick<Space, "details" | "state">): InstanceDetails | undefined {
+  return details?.container_id === state?.container_id ? details : undefined;
+}
+
+/** Checks whether a space was transferred after its current instance was created. */
+export function hasNewOwner(space: Space): boolean {
+  return (detailsOf(space)?.user_id ?? space.user_id) !== space.user_id;
+}
+
 function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
   return {
     space_id: record.id,
     ...SpaceFields.parse(record.fields),
     state: StateFields.safeParse(record.fields.state).data,
+    details: DetailsFields.safeParse(record.fields.details).data,
     shares: readShares(record),
     port_visibility: PortVisibilities.parse(record.fields.port_visibility),
     created_at_ms: record.createdAtMs,
@@ -112,21 +167,21 @@ function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
   };
 }
 
-/** For people: why a space is not as they want it, or ended without being asked to; else "". */
+/** Returns the message that explains a space's status, or "". */
 export function reasonOf({ state }: Pick<Space, "state">): string {
   if (state === undefined || state.reason !== "" || state.update_failed === "") return state?.reason ?? "";
-  return `It could not be updated, and goes on with its container from before: ${state.update_failed}`;
+  return `The update failed, so the space uses its previous container: ${state.update_failed}`;
 }
 
-/** It was given another template since its container was made: somebody's next start makes a new one. */
+/** Checks whether the template was switched after the container was created. The next start then recreates it. */
 export function hasNewTemplate({ template_id, state }: Pick<Space, "template_id" | "state">): boolean {
   return ![undefined, "", template_id].includes(state?.template_id);
 }
 
-/** How a space looks to people. `waiting`: its server has not answered the last click, and is not reached. */
+/** The status shown to users. `waiting`: the host is unreachable and has not accepted the last request. */
 export type SpaceStatus = "stopped" | "starting" | "running" | "stopping" | "failed" | "waiting";
 
-/** Joins what is wanted with what is. */
+/** Derives the status from the desired and the observed state. */
 export function statusOf({ wanted, state }: Pick<Space, "wanted" | "state">, isReached = true): SpaceStatus {
   const phase = state?.phase ?? "stopped";
   if (wanted.request !== (state?.request ?? "")) {

@@ -1,24 +1,24 @@
 import { z } from "zod";
 import { line, list, orLeftOut, orNull } from "../base/mod.ts";
-import { SHELLS } from "./shell_command.ts";
+import { SHELLS } from "./space.ts";
 
-/** Bytes, as in the original. */
+/** Upstream knot's limit. */
 const DESCRIPTION_CHARACTERS_MAX = 1_024;
 const NOTE_CHARACTERS_MAX = 16_384;
 const CUSTOM_FIELDS_MAX = 100;
 const VALUE_CHARACTERS_MAX = 4_096;
 
-/** Below `/spaces/` and `/api/spaces/`, where a space is found by its name. */
-const OWN_ADDRESSES = ["create", "deleted"];
+/** Names that would collide with routes under `/spaces/` and `/api/spaces/`. */
+const RESERVED_NAMES = ["create", "deleted"];
 
 const name = line.min(2).max(64).refine(
   (text) => /^[a-z][a-z\d-]*$/i.test(text) && !text.includes("--"),
   "must be letters, digits and single hyphens, with a letter first",
-).refine((text) => !OWN_ADDRESSES.includes(text.toLowerCase()), "is an address of knot's own: choose another one");
+).refine((text) => !RESERVED_NAMES.includes(text.toLowerCase()), "is reserved: choose another name");
 
 const customField = z.object({ name: line.min(1).max(64), value: z.string().max(VALUE_CHARACTERS_MAX).default("") });
 
-/** What `PUT /api/spaces/{id}` and the page's form take. Fields of the original that do nothing here are ignored. */
+/** Input of `PUT /api/spaces/{id}` and the edit form. Upstream's other fields are ignored. */
 export const SpaceChange = z.object({
   name,
   description: orNull(z.string().trim().max(DESCRIPTION_CHARACTERS_MAX)),
@@ -27,14 +27,14 @@ export const SpaceChange = z.object({
   shell: orLeftOut(z.enum(SHELLS)),
   icon_url: orNull(line.max(512)),
   custom_fields: list(customField, CUSTOM_FIELDS_MAX),
-  /** The server where it is to run: chosen by knot where it is left out. */
+  /** The host server. Chosen automatically if omitted. */
   selected_node_id: orLeftOut(line.max(64)),
 }).partial();
 
-/** What `POST /api/spaces` and the page's form take. */
+/** Input of `POST /api/spaces` and the creation form. */
 export const NewSpace = SpaceChange.required({ name: true, template_id: true }).extend({
-  /** Id or name; the caller where it is left out. */
+  /** The owner's ID or name. Defaults to the caller. */
   user_id: orLeftOut(line.max(320)),
-  /** Where it is to run; near this server where it is left out. */
+  /** Defaults to this server's zone, or the nearest one that can run the template. */
   zone: orLeftOut(line.max(64)),
 });

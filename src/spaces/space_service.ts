@@ -16,24 +16,37 @@ import {
 } from "../accounts/mod.ts";
 import { check, type Clock, type Entropy } from "../base/mod.ts";
 import type { Value, WriteOptions } from "../node/mod.ts";
-import { recordId, type RecordView } from "../records/mod.ts";
+import { recordId } from "../records/mod.ts";
 import type { CreateOptions } from "../resources/mod.ts";
-import type { Builder } from "./builder.ts";
-import type { KeptVolumes, VolumeKeeper } from "./kept_volumes.ts";
-import { amountsOf, type Holdings, LimitTurns, spacesOf, usedBy } from "./quota.ts";
-import { type Host, hostIn, hostsFor } from "./placement.ts";
+import { authorize, canManageFor, type SpaceAction } from "./authorize.ts";
+import type { DeletedSpace, DeletedSpaces } from "./deleted_spaces.ts";
+import type { RunPolicies } from "./policy.ts";
 import {
-  actionRefusal,
-  exchangeRefusal,
-  hostRefusal,
+  describeExcess,
+  limitsOf,
+  type Quota,
+  type QuotaDeps,
+  QuotaLocks,
+  quotaOf,
+  spacesOf,
+  usedBy,
+} from "./quota.ts";
+import { type Host, hostsFor, selectHost } from "./placement.ts";
+import {
+  checkAction,
+  checkCapacity,
+  checkCustomFields,
+  checkTemplate,
+  checkTemplateChange,
   invalid,
-  roomRefusal,
-  templateRefusal,
-  unknownFields,
+  placementError,
 } from "./admission.ts";
+import { isSharedWith } from "./shares.ts";
 import {
   type DesiredState,
+  encodeState,
   hasNewTemplate,
+  type LifecycleAction,
   NEVER_STARTED,
   type ObservedState,
   type Space,
@@ -41,101 +54,102 @@ import {
   statusOf,
 } from "./space.ts";
 import { NewSpace, SpaceChange } from "./space_input.ts";
+import { isUpdateAvailable } from "./spec_hash.ts";
 
-/** What people do with a space. `update` starts or restarts it with a new container, from the template as it is now. */
-export type LifecycleAction = "start" | "stop" | "restart" | "update";
-
-const DONE = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } satisfies Record<
+const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } satisfies Record<
   LifecycleAction,
   string
 >;
 
-/** Spaces that one user may make: 500 at once, then one each 3 minutes. A deleted one is remembered by every server. */
-const MADE_LIMITS = { burst: 500, refillMs: 180_000 };
+/** Creations per user: a burst of 500, then one every 3 minutes. Each leaves a permanent tombstone on every server. */
+const CREATION_LIMITS = { burst: 500, refillMs: 180_000 };
 
-const USER_TEXTS = ["name", "description", "note", "shell", "icon_url"] as const;
+const TEXT_FIELDS = ["name", "description", "note", "shell", "icon_url"] as const;
 
-/** What the service is built of. */
-export interface SpaceServiceParts extends Holdings {
-  readonly builder: Builder;
-  readonly volumes: VolumeKeeper;
+/** Dependencies of {@link SpaceService}. */
+export interface SpaceServiceDeps extends QuotaDeps {
+  readonly policies: RunPolicies;
+  readonly deletedSpaces: DeletedSpaces;
   readonly audit: AuditService;
   readonly clock: Clock;
   readonly entropy: Entropy;
-  /** Of this server: spaces run here unless somebody chooses another place. */
+  /** This server's zone, which is the default for new spaces. */
   readonly zone: string;
 }
 
-/**
- * Spaces, for people: their own with Use Spaces, everybody's with Manage Spaces. Works on any server: starting and stopping write what is wanted,
- * and the space's server makes it so.
- */
+/** Creates, edits, starts, stops and deletes spaces. Works on any server, because it only writes the desired state. */
 export class SpaceService {
-  readonly #parts: SpaceServiceParts;
-  readonly #made: AttemptLimiter;
-  readonly #turns = new LimitTurns();
+  readonly #deps: SpaceServiceDeps;
+  readonly #creations: AttemptLimiter;
+  readonly #locks = new QuotaLocks();
 
-  constructor(parts: SpaceServiceParts) {
-    this.#parts = parts;
-    this.#made = new AttemptLimiter(MADE_LIMITS, () => parts.clock.monotonicMs());
+  constructor(deps: SpaceServiceDeps) {
+    this.#deps = deps;
+    this.#creations = new AttemptLimiter(CREATION_LIMITS, () => deps.clock.monotonicMs());
   }
 
-  /** In the order of their names. Everybody's where no user is named, for those who may see them. */
+  /** Lists the visible spaces by name, optionally those of one user. The caller's own list includes shared spaces. */
   list(principal: Principal, userId?: string): Space[] {
-    const { node } = this.#parts;
-    const managesAll = principal.can(Permission.ManageSpaces);
-    if (!managesAll && (!principal.can(Permission.UseSpaces) || (userId ?? principal.userId) !== principal.userId)) {
-      return [];
-    }
-    const spaces = userId === undefined && managesAll
+    const { node } = this.#deps;
+    const isOwnList = userId === undefined || userId === principal.userId;
+    const candidates = isOwnList
       ? node.list("space").map((record) => spaceOf(node, record))
-      : spacesOf(this.#parts, userId ?? principal.userId);
-    return spaces.sort((a, b) => a.name.localeCompare(b.name));
+      : spacesOf(this.#deps, userId);
+    return candidates
+      .filter((space) => userId === undefined || space.user_id === userId || isSharedWith(space, principal)).filter((
+        space,
+      ) => this.#isVisible(principal, space)).sort((a, b) => a.name.localeCompare(b.name));
   }
 
-  /** By id, or by name for one's own; undefined also for those who may not see it. */
+  /** Finds a visible space by ID, name or `OWNER--NAME`. The caller's own spaces take precedence. */
   get(principal: Principal, idOrName: string): Space | undefined {
-    const { node } = this.#parts;
-    const record = this.#find(principal, idOrName);
-    return record && spaceOf(node, record);
+    const { node } = this.#deps;
+    const record = node.get("space", idOrName) ?? node.findByName("space", "name", idOrName, principal.userId);
+    const space = record === undefined ? this.#findShared(principal, idOrName) : spaceOf(node, record);
+    return space !== undefined && this.#isVisible(principal, space) ? space : undefined;
   }
 
-  /** What a user may have, and has. */
-  amountsOf(userId: string): ReturnType<typeof amountsOf> {
-    return amountsOf(this.#parts, userId);
+  /** Returns a user's limits and usage. */
+  quotaOf(userId: string): Quota {
+    return quotaOf(this.#deps, userId);
   }
 
-  /** How many spaces a user has. */
+  /** Describes the limits that a user exceeds; undefined if there are none. */
+  quotaWarning(userId: string): string | undefined {
+    const isLimited = Object.values(limitsOf(this.#deps.node, userId)).some((limit) => limit > 0);
+    return isLimited ? describeExcess(this.quotaOf(userId)) : undefined;
+  }
+
+  /** Counts a user's spaces. */
   countOf(userId: string): number {
-    return this.#parts.owned.countOf(userId);
+    return this.#deps.owned.countOf(userId);
   }
 
-  /** What a user has, and how many of their spaces run in this zone. */
+  /** Returns a user's usage and the number of their spaces running in this zone. */
   usageOf(userId: string): ReturnType<typeof usedBy> & { readonly runningHere: number } {
-    const own = spacesOf(this.#parts, userId);
-    const here = own.filter((space) => space.zone === this.#parts.zone && statusOf(space) === "running");
-    return { ...usedBy(this.#parts.resources, own), runningHere: here.length };
+    const own = spacesOf(this.#deps, userId);
+    const here = own.filter((space) => space.zone === this.#deps.zone && statusOf(space) === "running");
+    return { ...usedBy(this.#deps.resources, own), runningHere: here.length };
   }
 
-  /** Servers on which somebody can start a template, the best one first. */
+  /** Lists the servers that can run a template, best first. */
   hostsFor(principal: Principal, templateId: string): Host[] {
-    const template = this.#parts.resources.templates.get(principal, templateId);
-    return template === undefined ? [] : hostsFor(this.#parts.node, template);
+    const template = this.#deps.resources.templates.get(principal, templateId);
+    return template === undefined ? [] : hostsFor(this.#deps.node, template);
   }
 
-  /** Whether a restart would bring something new. */
+  /** Checks whether an update is available. */
   isOutdated(space: Space): boolean {
-    const { state } = space;
-    return state !== undefined && state.made_from !== "" && state.made_from !== this.#parts.builder.madeFrom(space);
+    return isUpdateAvailable(space, this.#deps.resources.templates.get(OPERATOR, space.template_id));
   }
 
-  /** `input`: {@link NewSpace}. The space is stopped at first. */
+  /** Creates a stopped space from {@link NewSpace} input. */
   async create(
     principal: Principal,
     input: unknown,
     { key = "", isKeyStrict, write }: CreateOptions = {},
   ): Promise<CreateOutcome> {
-    return await this.#parts.resources.creations.make(
+    return await this.#deps.resources.creations.make(
       { principal, kinds: ["space"], key, input, isKeyStrict, write },
       { create: (id) => this.#create(principal, input, write, id) },
     );
@@ -147,7 +161,7 @@ export class SpaceService {
     write?: WriteOptions,
     wantedId?: string,
   ): Promise<CreateOutcome> {
-    const { node, resources, clock, entropy } = this.#parts;
+    const { node, resources, clock, entropy } = this.#deps;
     if (!principal.can(Permission.UseSpaces) && !principal.can(Permission.ManageSpaces)) return NO_PERMISSION;
     const checked = check(NewSpace, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
@@ -155,29 +169,29 @@ export class SpaceService {
       checked.value;
     const user = node.get("user", owner) ?? node.findByName("user", "username", owner) ??
       node.findByName("user", "email", owner);
-    if (user === undefined) return invalid("user_id", "is no user");
+    if (user === undefined) return invalid("user_id", "is not a known user");
     if (user.id !== principal.userId && !principal.can(Permission.ManageSpaces)) {
-      return { kind: "forbidden", reason: "Making spaces for others needs the permission Manage Spaces" };
+      return { kind: "forbidden", reason: "Creating spaces for other users requires the Manage Spaces permission" };
     }
-    using _turn = await this.#turns.of(user.id);
+    using _lock = await this.#locks.acquire(user.id);
     const template = resources.templates.get(principal, template_id);
-    const refused = templateRefusal(template, user) ?? unknownFields(template!, custom_fields);
-    if (refused !== undefined) return refused;
+    const rejection = checkTemplate(template, user) ?? checkCustomFields(template!, custom_fields);
+    if (rejection !== undefined) return rejection;
     const hosts = hostsFor(node, template!);
-    const host = hostIn(hosts, { nodeId: selected_node_id, zone, ownZone: this.#parts.zone });
-    if (host === undefined) return hostRefusal(hosts, template!, { nodeId: selected_node_id });
+    const host = selectHost(hosts, { nodeId: selected_node_id, zone, ownZone: this.#deps.zone });
+    if (host === undefined) return placementError(hosts, template!, { nodeId: selected_node_id });
     if (node.findByName("space", "name", given.name, user.id) !== undefined) {
       return { kind: "name_taken", fields: { name: "is taken by another of the owner's spaces" } };
     }
-    const overLimit = roomRefusal(this.#parts, user.id, template!);
+    const overLimit = checkCapacity(this.#deps, user.id, template!);
     if (overLimit !== undefined) return overLimit;
-    const retryAfterSeconds = this.#made.take(principal.userId);
+    const retryAfterSeconds = this.#creations.take(principal.userId);
     if (retryAfterSeconds > 0) {
-      return { kind: "rate_limited", reason: "You have made too many spaces", retryAfterSeconds };
+      return { kind: "rate_limited", reason: "You have created too many spaces recently", retryAfterSeconds };
     }
     const id = wantedId ?? recordId(clock.wallMs(), entropy(16));
     const fields: Record<string, Value> = {
-      ...Object.fromEntries(USER_TEXTS.map((name) => [name, given[name] ?? ""])),
+      ...Object.fromEntries(TEXT_FIELDS.map((name) => [name, given[name] ?? ""])),
       user_id: user.id,
       template_id: template!.id,
       zone: host.zone,
@@ -186,22 +200,22 @@ export class SpaceService {
       wanted: { ...NEVER_STARTED },
     };
     const outcome = created(id, await node.write([{ op: "create", kind: "space", id, fields }], write));
-    if (outcome.kind === "created") this.#note(principal, "Create", { space_id: id, name: given.name });
-    else this.#made.giveBack(principal.userId);
+    if (outcome.kind === "created") this.#audit(principal, "Create", { space_id: id, name: given.name });
+    else this.#creations.giveBack(principal.userId);
     return outcome;
   }
 
-  /** `input`: {@link SpaceChange}. Changes of the template and of its fields count from the next new container on. */
+  /** Applies {@link SpaceChange} input. Template and custom field changes take effect with the next container. */
   async update(
     principal: Principal,
     idOrName: string,
     input: unknown,
     { version, write }: { version?: string; write?: WriteOptions } = {},
   ): Promise<UpdateOutcome> {
-    const { node, resources } = this.#parts;
-    using _turn = await this.#turnFor(this.get(principal, idOrName));
-    const space = this.get(principal, idOrName);
-    if (space === undefined) return { kind: "not_found" };
+    const { node, resources } = this.#deps;
+    using _lock = await this.#lockOwner(this.get(principal, idOrName));
+    const space = this.#authorized(principal, idOrName, "manage");
+    if ("kind" in space) return space;
     const checked = check(SpaceChange, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const { selected_node_id, ...given } = checked.value;
@@ -211,79 +225,79 @@ export class SpaceService {
     );
     const node_id = selected_node_id ?? space.node_id;
     if (given.template_id !== undefined && given.template_id !== space.template_id) {
-      const refused = templateRefusal(template, node.get("user", space.user_id)) ??
-        exchangeRefusal(this.#parts, { ...space, node_id }, template!);
-      if (refused !== undefined) return refused;
+      const rejection = checkTemplate(template, node.get("user", space.user_id)) ??
+        checkTemplateChange(this.#deps, { ...space, node_id }, template!);
+      if (rejection !== undefined) return rejection;
       given.template_id = template!.id;
     }
-    // Clients send back all that they have read: also answers to questions that the template asks no more.
-    const answered = new Set(space.custom_fields.map(({ name }) => name));
-    const added = given.custom_fields?.filter(({ name }) => !answered.has(name)) ?? [];
-    const unknown = template && unknownFields(template, added);
+    // Clients send back everything they read, including fields that the template no longer declares.
+    const existing = new Set(space.custom_fields.map(({ name }) => name));
+    const added = given.custom_fields?.filter(({ name }) => !existing.has(name)) ?? [];
+    const unknown = template && checkCustomFields(template, added);
     if (unknown !== undefined) return unknown;
     const fields: Record<string, Value> = {};
     for (const [name, value] of Object.entries(given)) if (value !== undefined) fields[name] = value;
     if (selected_node_id !== undefined && selected_node_id !== space.node_id) {
       const host = template && hostsFor(node, template).find(({ node_id }) => node_id === selected_node_id);
-      if (host === undefined) return invalid("selected_node_id", "is no server that can run this template now");
+      if (host === undefined) return invalid("selected_node_id", "is not a server that can run this template now");
       if (statusOf(space) === "running") {
-        return { kind: "wrong_state", reason: "The space runs: stop it before it moves" };
+        return { kind: "wrong_state", reason: "The space is running. Stop it before changing its server" };
       }
-      // It begins there stopped, with empty volumes.
+      // The space arrives stopped, with empty volumes.
       const wanted = { ...NEVER_STARTED, request: this.#newRequest() };
       Object.assign(fields, { node_id: host.node_id, zone: host.zone, wanted });
     }
     const change = { op: "update", kind: "space", id: space.space_id, fields, version } as const;
     const outcome = updated(await node.write([change], write));
-    if (outcome.kind === "updated" && outcome.version !== space.version) this.#note(principal, "Update", space);
+    if (outcome.kind === "updated" && outcome.version !== space.version) this.#audit(principal, "Update", space);
     return outcome;
   }
 
-  /** Writes down what is wanted. Its server makes it so, as soon as it hears of it. */
+  /** Writes the desired state, which the space's host then reconciles. */
   async act(
     principal: Principal,
     idOrName: string,
     action: LifecycleAction,
     write?: WriteOptions,
   ): Promise<UpdateOutcome> {
-    // A stop takes nothing: it waits for nobody.
-    using _turn = action === "stop" ? null : await this.#turnFor(this.get(principal, idOrName));
-    const space = this.get(principal, idOrName);
-    return space === undefined ? { kind: "not_found" } : await this.#want(principal, space, action, write);
+    // A stop consumes no quota, so it needs no lock.
+    using _lock = action === "stop" ? null : await this.#lockOwner(this.get(principal, idOrName));
+    const space = this.#authorized(principal, idOrName, action === "update" ? "manage" : "operate");
+    return "kind" in space ? space : await this.#request(principal, space, action, write);
   }
 
-  /** Stops all that a user has running in this zone. `userId`: undefined where there is no such user. */
+  /** Stops all of a user's spaces in this zone. `userId` is undefined for an unknown user. */
   async stopAll(
     principal: Principal,
     userId: string | undefined,
     write?: WriteOptions,
   ): Promise<Refusal | undefined> {
     if (userId !== principal.userId && !principal.can(Permission.ManageUsers)) {
-      return { kind: "forbidden", reason: "Stopping the spaces of others needs the permission Manage Users" };
+      return { kind: "forbidden", reason: "Stopping another user's spaces requires the Manage Users permission" };
     }
     if (userId === undefined) return { kind: "not_found" };
-    const { zone } = this.#parts;
-    for (const space of spacesOf(this.#parts, userId).filter((space) => space.zone === zone)) {
-      const outcome = await this.#want(principal, space, "stop", write);
+    const { zone } = this.#deps;
+    for (const space of spacesOf(this.#deps, userId).filter((space) => space.zone === zone)) {
+      const outcome = await this.#request(principal, space, "stop", write);
       if (outcome.kind !== "updated" && outcome.kind !== "wrong_state") return outcome;
     }
   }
 
-  /** What was answered to each question of the template. */
-  answersOf({ template_id, custom_fields }: Space): Space["custom_fields"] {
-    const answers = new Map(custom_fields.map(({ name, value }) => [name, value]));
-    const asked = this.#parts.resources.templates.get(OPERATOR, template_id)?.custom_fields ?? [];
-    return asked.map(({ name }) => ({ name, value: answers.get(name) ?? "" }));
+  /** Returns the value of each custom field that the template declares. */
+  customFieldsOf({ template_id, custom_fields }: Space): Space["custom_fields"] {
+    const values = new Map(custom_fields.map(({ name, value }) => [name, value]));
+    const declared = this.#deps.resources.templates.get(OPERATOR, template_id)?.custom_fields ?? [];
+    return declared.map(({ name }) => ({ name, value: values.get(name) ?? "" }));
   }
 
-  async #want(
+  async #request(
     principal: Principal,
     space: Space,
     action: LifecycleAction,
     write?: WriteOptions,
   ): Promise<UpdateOutcome> {
-    const refused = actionRefusal(this.#parts, space, action);
-    if (refused !== undefined) return refused;
+    const rejection = checkAction(this.#deps, space, action);
+    if (rejection !== undefined) return rejection;
     const wanted: DesiredState = {
       run: action !== "stop",
       request: this.#newRequest(),
@@ -291,38 +305,38 @@ export class SpaceService {
       renew: action === "update" || (action !== "stop" && hasNewTemplate(space)),
     };
     const change = { op: "update", kind: "space", id: space.space_id, fields: { wanted: { ...wanted } } } as const;
-    const outcome = updated(await this.#parts.node.write([change], write));
-    if (outcome.kind === "updated") this.#note(principal, DONE[action], space);
+    const outcome = updated(await this.#deps.node.write([change], write));
+    if (outcome.kind === "updated") this.#audit(principal, AUDIT_EVENTS[action], space);
     return outcome;
   }
 
-  /** The container goes at once; its volumes stay for a week. `force`: also while it runs. */
+  /** Deletes a space and its container, and keeps its volumes for a week. `force` allows deleting a running space. */
   async delete(
     principal: Principal,
     idOrName: string,
     { force = false, write }: { force?: boolean; write?: WriteOptions } = {},
   ): Promise<DeleteOutcome> {
-    const space = this.get(principal, idOrName);
-    if (space === undefined) return { kind: "not_found" };
+    const space = this.#authorized(principal, idOrName, "manage");
+    if ("kind" in space) return space;
     if (!force && ["running", "starting"].includes(statusOf(space))) {
-      return { kind: "wrong_state", reason: "The space runs: stop it first" };
+      return { kind: "wrong_state", reason: "The space is running. Stop it first" };
     }
-    const outcome = deleted(await this.#parts.node.write([{ op: "delete", kind: "space", id: space.space_id }], write));
-    if (outcome.kind === "deleted") this.#note(principal, "Delete", space);
+    const outcome = deleted(await this.#deps.node.write([{ op: "delete", kind: "space", id: space.space_id }], write));
+    if (outcome.kind === "deleted") this.#audit(principal, "Delete", space);
     return outcome;
   }
 
-  /** Deleted spaces whose volumes are still on this server, for {@link undelete}. Everybody's for those who manage them. */
-  deletedSpaces(principal: Principal): KeptVolumes[] {
-    return this.#parts.volumes.deleted().filter(({ space }) => mayUse(principal, space.user_id))
+  /** Lists the deleted spaces that the caller can restore on this server. */
+  deletedSpaces(principal: Principal): DeletedSpace[] {
+    return this.#deps.deletedSpaces.deleted().filter(({ space }) => canManageFor(principal, space.user_id))
       .sort((a, b) => a.space.name.localeCompare(b.space.name));
   }
 
-  /** A new space, stopped, with the volumes of the deleted one. Only on the server where they are. */
+  /** Creates a stopped space with the volumes of a deleted one. Only works on the server that has the volumes. */
   async undelete(principal: Principal, id: string, write?: WriteOptions): Promise<CreateOutcome> {
-    const { node, resources, volumes, clock, entropy, zone } = this.#parts;
+    const { node, resources, deletedSpaces, clock, entropy, zone } = this.#deps;
     const find = () => this.deletedSpaces(principal).find(({ space_id }) => space_id === id);
-    using _turn = await this.#turnFor(find()?.space);
+    using _lock = await this.#lockOwner(find()?.space);
     const kept = find();
     if (kept === undefined) return { kind: "not_found" };
     const { user_id, name, template_id } = kept.space;
@@ -330,10 +344,10 @@ export class SpaceService {
       return { kind: "name_taken", fields: { name: `"${name}" is taken by a newer space: rename that one first` } };
     }
     const template = resources.templates.get(OPERATOR, template_id);
-    const overLimit = template && roomRefusal(this.#parts, user_id, template);
+    const overLimit = template && checkCapacity(this.#deps, user_id, template);
     if (overLimit !== undefined) return overLimit;
     const newId = recordId(clock.wallMs(), entropy(16));
-    const { writes, volume_data } = volumes.handOver(kept, newId);
+    const { writes, volume_data } = deletedSpaces.handOver(id, newId);
     const { nodeId } = node.status();
     const state: ObservedState = {
       server: nodeId,
@@ -355,42 +369,60 @@ export class SpaceService {
       node_id: nodeId,
       wanted: { ...NEVER_STARTED },
       volume_data,
-      state: { ...state },
+      state: encodeState(state),
     };
     const outcome = created(
       newId,
       await node.write([{ op: "create", kind: "space", id: newId, fields }, ...writes], write),
     );
-    if (outcome.kind === "created") this.#note(principal, "Undelete", { space_id: newId, name });
+    if (outcome.kind === "created") this.#audit(principal, "Undelete", { space_id: newId, name });
     return outcome;
   }
 
-  /** What is weighed next is read anew after it. */
-  #turnFor(space: Pick<Space, "user_id"> | undefined): Promise<Disposable> {
-    return this.#turns.of(space?.user_id ?? "");
+  /** Acquires the owner's quota lock. Re-read the space afterwards, because it may have changed. */
+  #lockOwner(space: Pick<Space, "user_id"> | undefined): Promise<Disposable> {
+    return this.#locks.acquire(space?.user_id ?? "");
   }
 
-  /** Of a click, see {@link DesiredState}. */
+  /** Generates a request ID. */
   #newRequest(): string {
-    return Buffer.from(this.#parts.entropy(8)).toString("hex");
+    return Buffer.from(this.#deps.entropy(8)).toString("hex");
   }
 
-  /** In the original's words: "Space Start". */
-  #note(principal: Principal, task: string, { space_id: id, name }: Pick<Space, "space_id" | "name">): void {
+  /** Records an audit event under upstream knot's name, such as "Space Start". */
+  #audit(principal: Principal, task: string, { space_id: id, name }: Pick<Space, "space_id" | "name">): void {
     const details = `${task} of space ${name}`;
-    this.#parts.audit.record(eventOf(principal, { event: `Space ${task}`, details, properties: { id } }));
+    this.#deps.audit.record(eventOf(principal, { event: `Space ${task}`, details, properties: { id } }));
   }
 
-  #find(principal: Principal, idOrName: string): RecordView | undefined {
-    const { node } = this.#parts;
-    const record = node.get("space", idOrName) ?? node.findByName("space", "name", idOrName, principal.userId);
-    return mayUse(principal, record?.fields.user_id) ? record : undefined;
+  #authorized(principal: Principal, idOrName: string, action: SpaceAction): Space | Refusal {
+    const space = this.get(principal, idOrName);
+    if (space === undefined) return { kind: "not_found" };
+    const authorization = authorize(this.#deps.node, principal, space, action);
+    return authorization.kind === "allowed" ? space : authorization;
+  }
+
+  /** A stale record stays visible, so that actions on it fail as unavailable rather than as not found. */
+  #isVisible(principal: Principal, space: Space): boolean {
+    const { node } = this.#deps;
+    return authorize({ get: (kind, id) => node.get(kind, id), isStale: () => false }, principal, space, "view").kind ===
+      "allowed";
+  }
+
+  /** Finds another user's space by `OWNER--NAME`, or by its name if only one such space is shared with the caller. */
+  #findShared(principal: Principal, name: string): Space | undefined {
+    const { node } = this.#deps;
+    const [, ownerName, spaceName] = /^(.+)--(.+)$/.exec(name) ?? [];
+    if (ownerName !== undefined) {
+      const owner = node.findByName("user", "username", ownerName);
+      const record = owner && node.findByName("space", "name", spaceName, owner.id);
+      return record && spaceOf(node, record);
+    }
+    const matches = this.list(principal, principal.userId).filter((space) =>
+      space.name.toLowerCase() === name.toLowerCase()
+    );
+    return matches.length === 1 ? matches[0] : undefined;
   }
 }
 
-const NO_PERMISSION: Refusal = { kind: "forbidden", reason: "This needs the permission Use Spaces" };
-
-/** What is one's own, with Use Spaces, and everybody's with Manage Spaces. */
-export function mayUse(principal: Principal, owner: unknown): boolean {
-  return principal.can(Permission.ManageSpaces) || (owner === principal.userId && principal.can(Permission.UseSpaces));
-}
+const NO_PERMISSION: Refusal = { kind: "forbidden", reason: "Creating a space requires the Use Spaces permission" };

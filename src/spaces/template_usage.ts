@@ -1,14 +1,14 @@
 import type { Node } from "../node/mod.ts";
 import { spaceOf, statusOf } from "./space.ts";
 
-/** How many spaces a template has, in the names of the REST API. */
+/** The number of spaces of a template. Field names match the REST API. */
 export interface TemplateUsage {
   readonly usage: number;
-  /** Those that run. */
+  /** Running spaces. */
   readonly deployed: number;
 }
 
-/** By the template's id; templates without spaces are missing. */
+/** Counts spaces by template ID, omitting unused templates. */
 export function templateUsage(node: Node): ReadonlyMap<string, TemplateUsage> {
   const byTemplate = Map.groupBy(
     node.list("space").map((record) => spaceOf(node, record)),

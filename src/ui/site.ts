@@ -1,9 +1,9 @@
 import type { Accounts, Principal } from "../accounts/mod.ts";
 import type { Clock, Logger } from "../base/mod.ts";
+import type { Spaces } from "../hosting/mod.ts";
 import type { Links } from "../links/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Resources } from "../resources/mod.ts";
-import type { Spaces } from "../spaces/mod.ts";
 import type { Assets } from "./assets.ts";
 import type { PeerViewWatch } from "./peer_view_watch.ts";
 import type { UsageWatch } from "./usage_watch.ts";

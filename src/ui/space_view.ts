@@ -1,7 +1,7 @@
-import { OPERATOR, Permission, type Principal } from "../accounts/mod.ts";
+import { OPERATOR, type Principal } from "../accounts/mod.ts";
 import { isGone, type MemberStatus } from "../node/mod.ts";
 import type { Template } from "../resources/mod.ts";
-import { type Space, type SpaceStatus, statusOf } from "../spaces/mod.ts";
+import { authorize, type Space, type SpaceStatus, statusOf } from "../spaces/mod.ts";
 import { serverName } from "./cluster_summary.ts";
 import type { Site } from "./site.ts";
 
@@ -62,11 +62,10 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
       server,
       template,
       owner: isOwn ? "" : usernameOf(space.user_id),
-      progress: isHere && standing === "starting" ? spaces.keeper.progressOf(space.space_id) : undefined,
+      progress: isHere && standing === "starting" ? spaces.reconciler.pullProgress(space.space_id) : undefined,
       isOutdated: standing === "running" && template !== undefined && spaces.service.isOutdated(space),
-      hasTerminal: server.reach === "reached" && template?.with_terminal === true &&
-        principal.can(Permission.UseWebTerminal),
-      hasLog: principal.can(Permission.ViewLogs),
+      hasTerminal: server.reach === "reached" && authorize(node, principal, space, "terminal").kind === "allowed",
+      hasLog: authorize(node, principal, space, "logs").kind === "allowed",
     };
   };
 }

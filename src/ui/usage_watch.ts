@@ -1,29 +1,32 @@
-import type { Spaces } from "../spaces/mod.ts";
+import type { SpaceConnection } from "../connect/mod.ts";
 
-/** Where a container is. */
-type Place = Extract<ReturnType<Spaces["whereIs"]>, { kind: "here" }>;
+/** Current resource usage of a space. */
+export type Usage = Awaited<ReturnType<SpaceConnection["usage"]>>;
 
-/** What a container uses now. */
-export type Usage = Awaited<ReturnType<Place["engine"]["usage"]>>;
+/** An evicted space is simply measured again. */
+const CACHED_SPACES_MAX = 1_000;
 
-/** Containers that somebody looked at; what is forgotten is measured anew. */
-const KNOWN_MAX = 1_000;
-
-/** What containers use. Measuring takes an engine a second or two, and no page waits for it. */
+/** Caches the usage of spaces, because measuring takes a second or two and pages must not wait for it. */
 export class UsageWatch {
-  readonly #known = new Map<string, Usage>();
-  readonly #measured = new Set<string>();
+  readonly #latest = new Map<string, Usage>();
+  readonly #measuring = new Set<string>();
 
-  /** As last measured, and undefined at first. Begins the next measurement. */
-  latest({ engine, containerId }: Place): Usage | undefined {
-    if (!this.#measured.has(containerId)) {
-      this.#measured.add(containerId);
-      if (this.#known.size > KNOWN_MAX) this.#known.clear();
-      engine.usage(containerId).then(
-        (usage) => this.#known.set(containerId, usage),
-        () => this.#known.delete(containerId), // It does not run any more.
-      ).finally(() => this.#measured.delete(containerId));
+  /** Returns the last measurement, if any, and starts the next one. */
+  latest(spaceId: string, connect: () => Promise<SpaceConnection>): Usage | undefined {
+    if (!this.#measuring.has(spaceId)) void this.#measure(spaceId, connect);
+    return this.#latest.get(spaceId);
+  }
+
+  async #measure(spaceId: string, connect: () => Promise<SpaceConnection>): Promise<void> {
+    this.#measuring.add(spaceId);
+    if (this.#latest.size > CACHED_SPACES_MAX) this.#latest.clear();
+    try {
+      using connection = await connect();
+      this.#latest.set(spaceId, await connection.usage());
+    } catch {
+      this.#latest.delete(spaceId); // The space has stopped, or its host is unreachable.
+    } finally {
+      this.#measuring.delete(spaceId);
     }
-    return this.#known.get(containerId);
   }
 }

@@ -45,7 +45,7 @@ export async function apiBench(
     node,
     accounts,
     resources,
-    spaces: idleSpaces({ node, resources, audit: accounts.audit, clock, log }),
+    spaces: idleSpaces({ node, resources, accounts, clock, log }),
     version: "1.2.3",
     zone: "au",
     url: "http://127.0.0.1:3000",

@@ -14,6 +14,7 @@ export interface Script {
 /** Understands `echo TEXT`, `echo TEXT >&2` and `exit N` between semicolons. Anything else goes on until it is ended. */
 export function scriptOf(command: readonly string[]): Script {
   const output: OutputChunk[] = [];
+  if (command[3] === "knot-helper") return { output, exitCode: 0 };
   for (const step of (command.at(-1) ?? "").split(";").map((step) => step.trim())) {
     const [, text, toErrors] = /^echo (.*?)( *>&2)?$/.exec(step) ?? [];
     const exitCode = /^exit (\d+)$/.exec(step)?.[1];
@@ -31,13 +32,18 @@ export class EchoShell implements Process {
   #line = "";
   #exitCode: number | undefined;
 
-  constructor(command: readonly string[]) {
+  constructor(command: readonly string[], { isTerminal = false } = {}) {
     const pipe = new TransformStream<OutputChunk, OutputChunk>({}, undefined, { highWaterMark: WAITING_PIECES_MAX });
     this.output = pipe.readable;
     this.#writer = pipe.writable.getWriter();
     this.#writer.closed.catch(() => {}); // The reader went away.
     const { output, exitCode } = scriptOf(command);
-    for (const piece of output) this.#writer.write(piece).catch(() => {});
+    // Imitates the banner of `src/connect/launch.ts`.
+    const banner = {
+      stream: isTerminal ? "stdout" : "stderr",
+      bytes: new TextEncoder().encode("\x1b]knot;42;sh\x07"),
+    } as const;
+    for (const piece of command[3] === "knot" ? [banner, ...output] : output) this.#writer.write(piece).catch(() => {});
     if (exitCode !== undefined) this.end(exitCode);
   }
 

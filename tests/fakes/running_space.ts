@@ -1,8 +1,8 @@
 import { OPERATOR } from "../../src/accounts/mod.ts";
 import type { Clock } from "../../src/base/mod.ts";
+import type { Spaces } from "../../src/hosting/mod.ts";
 import { containerSpec } from "./container_spec.ts";
 import type { Node } from "../../src/node/mod.ts";
-import type { Spaces } from "../../src/spaces/mod.ts";
 import type { Resources } from "../../src/resources/mod.ts";
 import { SimulatedEngine } from "./simulated_engine.ts";
 
@@ -25,8 +25,8 @@ export async function runningSpace(
     with_terminal: true,
   });
   if (template.kind !== "created") throw new Error(JSON.stringify(template));
-  spaces.engines.start();
-  while (spaces.engines.answering.length === 0) await engine.info(); // It takes some turns.
+  spaces.drivers.start();
+  while (spaces.drivers.available.length === 0) await engine.info(); // It takes some turns.
   const container = await engine.create(containerSpec(name));
   await engine.start(container);
   const id = `space-${name}`;

@@ -1,6 +1,13 @@
 import type { Clock } from "../../src/base/mod.ts";
 import type { ContainerSpec } from "../../src/drivers/container_spec.ts";
-import { DriverError, type LogLine, type LogOptions, type PullProgress, type Usage } from "../../src/drivers/driver.ts";
+import {
+  DriverError,
+  type LogLine,
+  type LogOptions,
+  type PullProgress,
+  TOOLS_VOLUME,
+  type Usage,
+} from "../../src/drivers/driver.ts";
 import type { Command, Process } from "../../src/drivers/process.ts";
 import { EchoShell, scriptOf } from "./echo_shell.ts";
 import { EventFeed } from "./event_feed.ts";
@@ -145,7 +152,7 @@ export class SimulatedEngine implements Engine {
       const id = (++this.#created).toString(16).padStart(64, "0");
       const parts = { log: [], archives: new Map(), shells: new Set<EchoShell>() };
       this.#containers.set(id, { id, spec, state: "created", exitCode: 0, ...parts });
-      for (const { source } of spec.mounts) if (!source.startsWith("/")) this.#addVolume({ name: source, labels: {} });
+      for (const { source } of spec.mounts.filter(isVolume)) this.#addVolume({ name: source, labels: {} });
       return id;
     });
   }
@@ -212,14 +219,18 @@ export class SimulatedEngine implements Engine {
     });
   }
 
+  installTool(): Promise<void> {
+    return Promise.reject(new DriverError("rejected", "The simulated engine cannot run tools"));
+  }
+
   volumeSizes(): Promise<ReadonlyMap<string, number>> {
     return this.#call("volumeSizes", "", () => new Map([...this.#volumes.keys()].map((name) => [name, 4096])));
   }
 
-  run(id: string, { command }: Command): Promise<Process> {
+  run(id: string, { command, terminal }: Command): Promise<Process> {
     return this.#call("run", id, () => {
       const { shells } = this.#running(id);
-      const shell = new EchoShell(command);
+      const shell = new EchoShell(command, { isTerminal: terminal !== undefined });
       shells.add(shell);
       return shell;
     });
@@ -338,5 +349,19 @@ function event({ id, spec }: SimulatedContainer): ContainerEvent {
 }
 
 function shown({ id, spec, state, exitCode }: SimulatedContainer): Container {
-  return { id, name: spec.name, labels: spec.labels, state, exitCode };
+  const volumes = spec.mounts.filter(isVolume).map(({ source, target }) => ({ name: source, target }));
+  return {
+    id,
+    name: spec.name,
+    labels: spec.labels,
+    state,
+    exitCode,
+    volumes,
+    ports: state === "running" ? spec.ports : [],
+  };
+}
+
+/** Tools are not simulated. */
+function isVolume({ source }: { readonly source: string }): boolean {
+  return !source.startsWith("/") && source !== TOOLS_VOLUME;
 }

@@ -1,8 +1,8 @@
 import type { Hono } from "hono";
 import type { AccountsConfig } from "../../src/accounts/mod.ts";
+import type { Spaces } from "../../src/hosting/mod.ts";
 import type { MemberStatus } from "../../src/node/mod.ts";
 import { ADMIN_ROLE_ID } from "../../src/records/mod.ts";
-import type { Spaces } from "../../src/spaces/mod.ts";
 import { type Ui, uiRoutes } from "../../src/ui/mod.ts";
 import { SESSION_COOKIE } from "../../src/web/mod.ts";
 import { type AccountsBench, accountsBench } from "./accounts_bench.ts";
@@ -51,7 +51,7 @@ export async function uiBench(
   const { node } = bench;
   const spaces = idleSpaces({
     ...bench,
-    audit: bench.accounts.audit,
+    accounts: bench.accounts,
     engines: runsSpaces ? [engine] : [],
     announce(runtimes) {
       const self = memberStatus("au", { self: true, id: node.status().nodeId, roundTripMs: 0 });
@@ -60,7 +60,7 @@ export async function uiBench(
   });
   if (runsSpaces) {
     spaces.start();
-    while (spaces.engines.answering.length === 0) await Promise.resolve();
+    while (spaces.drivers.available.length === 0) await Promise.resolve();
   }
   const ui = uiRoutes({
     node: bench.node,

@@ -43,7 +43,7 @@ export async function webProxyFixture(app: Deno.ServeHandler, tls?: Deno.TlsCert
     proxy.handle(request, "192.0.2.1") ?? new Response("knot");
   const { port } = stack.use(Deno.serve(LOOPBACK, handle)).addr;
   const config = { url: `http://127.0.0.1:${port}`, wildcardDomain: "" };
-  const spaces = stack.adopt(idleSpaces({ ...bench, audit: accounts.audit }), (spaces) => spaces.close());
+  const spaces = stack.adopt(idleSpaces({ ...bench, accounts }), (spaces) => spaces.close());
   const proxy = new WebProxy({
     ...bench,
     ...config,

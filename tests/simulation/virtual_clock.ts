@@ -10,8 +10,8 @@ interface Planned {
 const PROMISE_CHAIN_MAX = 24;
 
 /** Lets what waits on promises run on, until only timers are left. Much cheaper than a turn of the event loop. */
-async function settled(): Promise<void> {
-  for (let turn = 0; turn < PROMISE_CHAIN_MAX; turn++) await null;
+async function settled(chainMax: number): Promise<void> {
+  for (let turn = 0; turn < chainMax; turn++) await null;
 }
 
 /** Calls in one instant of time at most; more are a loop that plans itself anew and never lets time go on. */
@@ -29,6 +29,8 @@ const EPOCH_MS = 1_750_000_000_000;
  * calls {@link settleSoon}.
  */
 export class VirtualClock implements Clock {
+  /** Raise it for code with longer promise chains. */
+  promiseChainMax = PROMISE_CHAIN_MAX;
   readonly #heap: Planned[] = [];
   #nowMs = 0;
   #order = 0;
@@ -102,7 +104,7 @@ export class VirtualClock implements Clock {
   async run(durationMs: number): Promise<void> {
     const endMs = this.#nowMs + durationMs;
     let calls = 0;
-    await settled();
+    await settled(this.promiseChainMax);
     for (;;) {
       const next = this.#heap[0];
       if (next === undefined || next.atMs > endMs) break;
@@ -120,10 +122,10 @@ export class VirtualClock implements Clock {
       if (this.#watches > 0) await null;
       if (!this.#settling && this.#settles === 0) continue;
       this.#settling = false;
-      await settled();
+      await settled(this.promiseChainMax);
     }
     this.#nowMs = endMs;
-    await settled();
+    await settled(this.promiseChainMax);
   }
 
   #push(planned: Planned): void {

@@ -20,7 +20,10 @@ Deno.test("a start says what it waits for, and why it came to nothing", async ()
     (await start({ state: "starting", reason: "" }, troubled, troubled, { state: "running" })).stderr,
     "starting …\nstarting: port 80 is already allocated …\n",
   );
-  const closed = await start({ state: "starting" }, { state: "stopped", reason: "It is outside of its hours." });
+  const closed = await start({ state: "starting" }, {
+    state: "stopped",
+    reason: "The template's schedule does not allow a start now.",
+  });
   assert.equal(closed.code, 1);
   assert.match(closed.stderr, /knot: Cannot start space "web": It is outside of its hours\./);
 });

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import type { PublishedPort } from "../container_spec.ts";
 import { type EngineClient, unless } from "./client.ts";
 import { createBody } from "./create_body.ts";
 import type { Container, Engine } from "./engine.ts";
@@ -8,12 +9,27 @@ import { localName } from "./images.ts";
 const STOP_MS_MAX = 60_000;
 
 const LABELS = z.record(z.string(), z.string()).nullish().transform((labels) => labels ?? {});
+const VOLUMES = z.array(z.object({ Type: z.string(), Name: z.string().nullish(), Destination: z.string() })).nullish()
+  .transform((mounts) =>
+    (mounts ?? []).flatMap(({ Type, Name, Destination }) =>
+      Type === "volume" && Name ? [{ name: Name, target: Destination }] : []
+    )
+      .sort((a, b) => a.target < b.target ? -1 : 1)
+  );
+const PORT = z.object({
+  IP: z.string().nullish(),
+  PrivatePort: z.number(),
+  PublicPort: z.number().nullish(),
+  Type: z.string(),
+});
 const LISTED = z.array(z.object({
   Id: z.string(),
   Names: z.array(z.string()).nullish(),
   Labels: LABELS,
   State: z.string(),
   Status: z.string(),
+  Mounts: VOLUMES,
+  Ports: z.array(PORT).nullish(),
 }));
 /** As engines write the time of what has not happened. */
 const NEVER = "0001-01-01T00:00:00Z";
@@ -22,6 +38,7 @@ const INSPECTED = z.object({
   Name: z.string(),
   State: z.object({ Status: z.string(), ExitCode: z.number(), StartedAt: z.string().default(NEVER) }),
   Config: z.object({ Labels: LABELS }),
+  Mounts: VOLUMES,
 });
 const CREATED = z.object({ Id: z.string() });
 const LOGGING = z.object({ LoggingDriver: z.string().nullish() });
@@ -41,6 +58,8 @@ export function containerCalls(client: EngineClient): ContainerCalls {
       id: found.Id,
       name: plainName(found.Name),
       labels: found.Config.Labels,
+      volumes: found.Mounts,
+      ports: [],
       ...known,
       state: known.state === "created" && StartedAt !== NEVER ? "stopped" : known.state,
     };
@@ -51,10 +70,12 @@ export function containerCalls(client: EngineClient): ContainerCalls {
     async containers(labels) {
       const query = { all: "true", filters: JSON.stringify({ label: labelFilter(labels) }) };
       const listed = await client.json(LISTED, { aim: "list containers", path: "/containers/json", query });
-      const found = listed.map(({ Id, Names, Labels, State, Status }): Container => ({
+      const found = listed.map(({ Id, Names, Labels, State, Status, Mounts, Ports }): Container => ({
         id: Id,
         name: plainName(Names?.[0] ?? ""),
         labels: Labels,
+        volumes: Mounts,
+        ports: State === "running" ? publishedPorts(Ports ?? []) : [],
         ...stateOf(State, Number(/^Exited \((\d+)\)/.exec(Status)?.[1] ?? 0)),
       }));
       if (client.name !== "podman") return found;
@@ -102,9 +123,8 @@ export function containerCalls(client: EngineClient): ContainerCalls {
       );
     },
 
-    async remove(id) {
-      // `v` takes the volumes that the image asked for and nobody named: nobody could find them again.
-      const query = { force: "true", v: "true" };
+    async remove(id, { keepVolumes = false } = {}) {
+      const query = { force: "true", v: String(!keepVolumes) };
       const call = {
         aim: `remove container ${named(id)}`,
         method: "DELETE",
@@ -124,6 +144,20 @@ export function labelFilter(labels: Readonly<Record<string, string>>): string[] 
 /** For messages: ids are long, and their beginning is what engines' own tools show. */
 export function named(id: string): string {
   return /^[0-9a-f]{64}$/.test(id) ? id.slice(0, 12) : `"${id}"`;
+}
+
+/** Docker lists a port that is bound to all addresses twice, for IPv4 and IPv6. */
+function publishedPorts(listed: ReadonlyArray<z.output<typeof PORT>>): PublishedPort[] {
+  return listed.flatMap(({ IP, PrivatePort, PublicPort, Type }) => {
+    const isTwin = IP === "::" && listed.some((other) => other.IP === "0.0.0.0" && other.PrivatePort === PrivatePort);
+    if (!PublicPort || isTwin) return [];
+    const port = {
+      hostPort: PublicPort,
+      containerPort: PrivatePort,
+      protocol: Type === "udp" ? "udp" : "tcp",
+    } as const;
+    return [IP && IP !== "0.0.0.0" ? { ...port, hostIp: IP } : port];
+  });
 }
 
 function plainName(name: string): string {

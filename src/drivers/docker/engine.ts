@@ -1,5 +1,5 @@
-import type { ContainerSpec, RegistryLogin } from "../container_spec.ts";
-import type { LogLine, LogOptions, PullProgress, Usage } from "../driver.ts";
+import type { ContainerSpec, PublishedPort, RegistryLogin } from "../container_spec.ts";
+import type { LogLine, LogOptions, MountedVolume, PullProgress, ToolArchive, Usage } from "../driver.ts";
 import type { Command, Process } from "../process.ts";
 /** The engines whose API we speak. Both speak Docker's. */
 export type EngineName = "docker" | "podman";
@@ -25,6 +25,9 @@ export interface Container {
   readonly state: "created" | "running" | "stopping" | "stopped" | "removing";
   /** Of a stopped one that ran; else 0. */
   readonly exitCode: number;
+  readonly volumes: readonly MountedVolume[];
+  /** Empty unless it is running. */
+  readonly ports: readonly PublishedPort[];
 }
 
 /** A named volume. */
@@ -63,7 +66,9 @@ export interface Engine {
   /** Asks the container to end, and makes it end after `graceSeconds`. */
   stop(id: string, options: { graceSeconds: number }): Promise<void>;
   /** Also one that runs. Its named volumes stay; those that only the image asked for go with it. */
-  remove(id: string): Promise<void>;
+  remove(id: string, options?: { keepVolumes?: boolean }): Promise<void>;
+  /** Extracts a tool into the container's `/.knot`. */
+  installTool(id: string, tool: ToolArchive): Promise<void>;
   volumes(labels: Readonly<Record<string, string>>): Promise<Volume[]>;
   /** Leaves one that exists as it is. */
   createVolume(volume: Volume): Promise<void>;

@@ -7,6 +7,7 @@ import { eventCalls } from "./events.ts";
 import { fileCalls } from "./files.ts";
 import { imageCalls } from "./images.ts";
 import { logCalls } from "./logs.ts";
+import { toolInstaller } from "./tools.ts";
 import { usageCalls } from "./usage.ts";
 import { volumeCalls } from "./volumes.ts";
 
@@ -56,6 +57,7 @@ export function openEngine({ name, host }: { name: EngineName; host: string }): 
     ...usageCalls(client),
     ...fileCalls(client),
     ...eventCalls(client),
+    installTool: toolInstaller(client),
     [Symbol.dispose]: () => client[Symbol.dispose](),
   };
 }

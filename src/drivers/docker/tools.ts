@@ -1,12 +1,12 @@
 /** Installs knot's tools in a volume that all spaces of an engine mount read-only. */
 import { z } from "zod";
 import type { Mount } from "../container_spec.ts";
-import type { ToolArchive } from "../driver.ts";
+import { type ToolArchive, TOOLS_VOLUME } from "../driver.ts";
 import type { EngineClient } from "./client.ts";
 import { fileCalls } from "./files.ts";
 
 /** `nocopy` keeps an image from seeding the shared volume with its own files. */
-export const TOOLS_MOUNT: Mount = { source: "knot-tools", target: "/.knot", modes: ["ro", "nocopy", "z"] };
+export const TOOLS_MOUNT: Mount = { source: TOOLS_VOLUME, target: "/.knot", modes: ["ro", "nocopy", "z"] };
 
 const INSPECTED = z.object({ Image: z.string(), Mounts: z.array(z.object({ Name: z.string().optional() })) });
 const CREATED = z.object({ Id: z.string() });

@@ -41,7 +41,7 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
   };
   const base = form.text("base");
   if (form.line("asked_for") !== template_id && (template?.custom_fields ?? []).length > 0) {
-    const stored = service.answersOf({ ...space, template_id }).map(({ name, value }) => [name, value]);
+    const stored = service.customFieldsOf({ ...space, template_id }).map(({ name, value }) => [name, value]);
     const custom_fields = Object.entries({ ...Object.fromEntries(stored), ...answers })
       .map(([name, value]) => ({ name, value }));
     const message = `Nothing is saved yet: “${template?.name}” has questions of its own.`;
@@ -67,7 +67,7 @@ function templateOf(site: Site, id: string): Template | undefined {
 
 function inputOf(site: Site, space: Space): Input {
   const { name, description, note, shell, template_id, node_id: selected_node_id } = space;
-  const custom_fields = site.spaces.service.answersOf(space);
+  const custom_fields = site.spaces.service.customFieldsOf(space);
   return { name, description, note, shell, selected_node_id, template_id, custom_fields };
 }
 

@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import type { Principal } from "../../accounts/mod.ts";
 import type { Template } from "../../resources/mod.ts";
-import { type Host, wayToHost } from "../../spaces/mod.ts";
+import { type Host, placementAdvice } from "../../spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { type FormBody, readForm } from "../form_body.ts";
 import { type Errors, ErrorSummary, labelOf, RequestKey, TextField } from "../parts/fields.tsx";
@@ -207,7 +207,7 @@ const Zones: FC<{ template: Template; hosts: readonly Host[]; chosen: Host | und
   if (chosen === undefined) {
     return (
       <p class="notice warn">
-        <strong>No server can run this template now.</strong> {wayToHost(template)}
+        <strong>No server can run this template now.</strong> {placementAdvice(template)}
       </p>
     );
   }
@@ -266,7 +266,7 @@ export const Questions: FC<
 const Summary: FC<{ site: Site; principal: Principal; template: Template; host: Host | undefined }> = (
   { site, principal, template, host },
 ) => {
-  const { limits, used } = site.spaces.service.amountsOf(principal.userId);
+  const { limits, used } = site.spaces.service.quotaOf(principal.userId);
   const isHere = host?.node_id === site.node.status().nodeId;
   return (
     <aside class="card sticky" aria-label="What you get">

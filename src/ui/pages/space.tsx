@@ -3,6 +3,7 @@ import type { Context } from "hono";
 import type { Child, FC } from "hono/jsx";
 import { type AuditItem, Permission, type Principal } from "../../accounts/mod.ts";
 import { bytesText, within } from "../../base/mod.ts";
+import { ConnectError } from "../../connect/mod.ts";
 import type { Space } from "../../spaces/mod.ts";
 import { Icon } from "../parts/icon.tsx";
 import { page } from "../parts/layout.tsx";
@@ -25,16 +26,16 @@ const ACTIVITIES = 8;
 /** A long audit log takes a second to look through: then its own page has to do, in ms. */
 const ACTIVITY_MS_MAX = 300;
 
-type Whereabouts = ReturnType<Site["spaces"]["whereIs"]>;
-
 /** The page of one space: what happens in it now? */
 export async function spacePage(c: Context<SignedIn>, site: Site, space: Space): Promise<Response> {
   const { principal } = c.var;
   const view = spaceViewer(site, principal)(space);
-  const place = site.spaces.whereIs(space);
-  const isRunning = view.standing === "running" && place.kind === "here";
-  const usage = isRunning ? site.usages.latest(place) : undefined;
-  const log = view.hasLog && place.kind === "here" ? await lastLines(site, place) : undefined;
+  const isRunning = view.standing === "running";
+  const usage = isRunning
+    ? site.usages.latest(space.space_id, () => site.spaces.connector.connect(principal, space, "usage"))
+    : undefined;
+  const canRead = view.hasLog && Boolean(space.state?.container_id) && view.server.reach === "reached";
+  const log = canRead ? await within(site.clock, LOG_MS_MAX, lastLines(site, principal, space)) : undefined;
   const nowMs = site.clock.wallMs();
   const parts = {
     head: (
@@ -45,7 +46,7 @@ export async function spacePage(c: Context<SignedIn>, site: Site, space: Space):
         liveMs={liveMs([view], isRunning ? LOG_LIVE_MS : undefined)}
       />
     ),
-    log: <Log view={view} place={place} log={log} />,
+    log: <Log view={view} log={log} />,
     usage: <UsageCard view={view} usage={usage} />,
   };
   if (isPartWanted(c)) return await c.html(Object.values(parts).map(String).join(""));
@@ -100,20 +101,16 @@ const Head: FC<{ view: SpaceView; nowMs: number; principal: Principal; liveMs: n
   );
 };
 
-/** Lines, or a sentence in place of them. */
-async function lastLines(site: Site, { engine, containerId }: Extract<Whereabouts, { kind: "here" }>): Promise<string> {
-  const timeout = new AbortController();
-  const cancel = site.clock.after(LOG_MS_MAX, () => timeout.abort());
-  const lines: string[] = [];
+/** Returns the end of the log, or the reason why it cannot be read; undefined if only the host can show it. */
+async function lastLines(site: Site, principal: Principal, space: Space): Promise<string | undefined> {
   try {
-    for await (const { time, text } of engine.logs(containerId, { tail: LOG_LINES, signal: timeout.signal })) {
-      lines.push(`${time.slice(11, 19)}  ${stripVTControlCharacters(text)}`);
-    }
-    return lines.join("\n");
+    using connection = await site.spaces.connector.connect(principal, space, "logs");
+    connection.closed.addEventListener("abort", site.clock.after(LOG_MS_MAX, () => connection.close()));
+    const lines = await Array.fromAsync(await connection.logs({ tail: LOG_LINES }));
+    return lines.map(({ time, text }) => `${time.slice(11, 19)}  ${stripVTControlCharacters(text)}`).join("\n");
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  } finally {
-    cancel();
+    const { code, message } = ConnectError.from(error);
+    return code === "misdirected" ? undefined : message;
   }
 }
 
@@ -129,8 +126,8 @@ const Card: FC<{ id: string; title: string; more?: Child; live?: boolean; childr
   </section>
 );
 
-const Log: FC<{ view: SpaceView; place: Whereabouts; log: string | undefined }> = (
-  { view: { path, server, standing, hasLog }, place, log },
+const Log: FC<{ view: SpaceView; log: string | undefined }> = (
+  { view: { path, server, standing, hasLog, space }, log },
 ) => {
   if (log === undefined) {
     return (
@@ -138,7 +135,7 @@ const Log: FC<{ view: SpaceView; place: Whereabouts; log: string | undefined }> 
         <p class="body">
           {!hasLog
             ? "Reading logs needs the permission View Logs."
-            : place.kind === "nowhere"
+            : !space.state?.container_id && standing !== "running"
             ? `It has no log yet${standing === "starting" ? "." : ": start the space first."}`
             : (
               <>
@@ -166,7 +163,7 @@ const Log: FC<{ view: SpaceView; place: Whereabouts; log: string | undefined }> 
 };
 
 const UsageCard: FC<{ view: SpaceView; usage: Usage | undefined }> = ({ view: { standing, server }, usage }) => {
-  if (standing !== "running" || !server.isHere) return <div id="usage" data-live=""></div>;
+  if (standing !== "running" || server.reach !== "reached") return <div id="usage" data-live=""></div>;
   return (
     <Card id="usage" title="Usage" more="now" live>
       {usage === undefined ? <p class="body quiet">Measuring…</p> : (

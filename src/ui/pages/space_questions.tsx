@@ -66,7 +66,7 @@ function serverOf({ server }: SpaceView): string {
 /** Their names are known on the space's own server only. */
 function Volumes({ site, view, stay }: { site: Site; view: SpaceView; stay: string }): Child {
   const { space_id: id } = view.space;
-  const kept = site.spaces.volumes.get(id);
+  const kept = site.spaces.ledger.get(id);
   return (
     <>
       <p>{`Its volumes ${stay}.`}</p>

@@ -3,7 +3,7 @@ import type { Child, FC } from "hono/jsx";
 import { Permission, type Principal } from "../../accounts/mod.ts";
 import { searchKey } from "../../base/mod.ts";
 import type { Template } from "../../resources/mod.ts";
-import type { KeptVolumes, Space } from "../../spaces/mod.ts";
+import type { DeletedSpace, Space } from "../../spaces/mod.ts";
 import { PAGE_ROWS_MAX, pageIn, searchIn } from "../listing.ts";
 import { Icon } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
@@ -81,7 +81,7 @@ function addressOf({ everybody, zone, search, page }: Look): string {
 }
 
 function roomText(site: Site, { userId }: Principal): string {
-  const { limits, used } = site.spaces.service.amountsOf(userId);
+  const { limits, used } = site.spaces.service.quotaOf(userId);
   return limits.max_spaces === 0 ? "" : `${used.spaces} of ${limits.max_spaces} in use`;
 }
 
@@ -140,7 +140,7 @@ const SpaceList: FC<{
 };
 
 /** Spaces whose volumes are still on this server. */
-const Deleted: FC<{ spaces: readonly KeptVolumes[] }> = ({ spaces }) =>
+const Deleted: FC<{ spaces: readonly DeletedSpace[] }> = ({ spaces }) =>
   spaces.length === 0 ? null : (
     <details class="sheet" id="deleted">
       <summary class="card-head">

@@ -271,7 +271,7 @@ Deno.test("an update that fails is told, and the space runs on", async () => {
   bench.engine.fault = ({ method }) => method === "pull" ? new DriverError("rejected", "no image box:2") : undefined;
   const annes = await bench.visitor("ann");
   await annes.post(`/spaces/${id}/update`);
-  const told = /notice warn">It could not be updated, and goes on with its container from before: no image box:2\./;
+  const told = /notice warn">The update failed, so the space uses its previous container: no image box:2\./;
   await until("the page says so", async () => {
     bench.clock.advance(1_000);
     return told.test(await (await annes.get("/spaces/web")).text());

@@ -2,7 +2,8 @@ import { Buffer } from "node:buffer";
 import type { Context } from "hono";
 import type { Child, FC } from "hono/jsx";
 import { systemEntropy } from "../../base/mod.ts";
-import { SHELLS, type Space, type SpaceStatus } from "../../spaces/mod.ts";
+import { outdatedMembers } from "../../node/mod.ts";
+import { authorize, SHELLS, type Space, type SpaceStatus, statusOf } from "../../spaces/mod.ts";
 import { takeFlash } from "../flash.ts";
 import { Icon } from "../parts/icon.tsx";
 import { barePage } from "../parts/layout.tsx";
@@ -31,35 +32,30 @@ const KEYS = [
 
 /** The page `/spaces/ID/terminal`: a shell that fills the window, or why there is none. `static/terminal.js` does the rest. */
 export async function terminalPage(c: Context<SignedIn>, site: Site): Promise<Response> {
-  const access = site.spaces.shells.access(c.var.principal, c.req.param("id") ?? "");
-  switch (access.kind) {
-    case "not_found":
-      return await notFoundPage(c, site, "You have no space of this name. It may have been renamed or deleted.");
-    case "forbidden":
-      return await forbiddenPage(c, site, asSentence(access.reason));
-    case "elsewhere": {
-      const address = webAddress(access.url);
-      return await noTerminal(c, site, access.space, {
-        standing: "running",
-        content: (
-          <>
-            <p>{`This space runs on ${access.hostname}, and its terminal can be opened there.`}</p>
-            {address === ""
-              ? null
-              : (
-                <a class="button primary" href={`${address}/spaces/${access.space.space_id}/terminal`}>
-                  Open it there
-                </a>
-              )}
-          </>
-        ),
-      });
-    }
-    case "off":
-      return await offPage(c, site, access);
-    case "open":
-      return await openPage(c, site, access);
+  const { principal } = c.var;
+  const space = site.spaces.service.get(principal, c.req.param("id") ?? "");
+  if (space === undefined) {
+    return await notFoundPage(c, site, "You have no space of this name. It may have been renamed or deleted.");
   }
+  const access = authorize(site.node, principal, space, "terminal");
+  if ("reason" in access) return await forbiddenPage(c, site, asSentence(access.reason));
+  const standing = statusOf(space);
+  if (standing !== "running" && standing !== "starting") return await offPage(c, site, { space, standing });
+  // A host that runs knot 0.2 accepts no forwarded connections.
+  const host = outdatedMembers(site.node.status()).find(({ id, self }) => id === space.node_id && !self)?.metadata;
+  if (host === undefined) return await openPage(c, site, { space, standing });
+  const address = webAddress(host.apiEndpoint);
+  return await noTerminal(c, site, space, {
+    standing,
+    content: (
+      <>
+        <p>{`This space runs on ${host.hostname}, and its terminal can be opened there.`}</p>
+        {address === ""
+          ? null
+          : <a class="button primary" href={`${address}/spaces/${space.space_id}/terminal`}>Open it there</a>}
+      </>
+    ),
+  });
 }
 
 function offPage(c: Context, site: Site, { space, standing }: { space: Space; standing: SpaceStatus }) {

@@ -52,10 +52,10 @@ Deno.test("a terminal's page says why a space does not run, and starts it", asyn
 
 Deno.test("a terminal's page is for the owner of a space that has terminals", async () => {
   await using b = await bench({}, { with_terminal: false });
-  assert.match(await (await (await b.visitor("ann")).get("/spaces/s1/terminal")).text(), /template has no terminal/);
+  assert.match(await (await (await b.visitor("ann")).get("/spaces/s1/terminal")).text(), /not enabled by the template/);
   const root = await b.visitor("root");
   const page = await root.get("/spaces/s1/terminal");
   assert.equal(page.status, 403);
-  assert.match(await page.text(), /Only its owner/);
+  assert.match(await page.text(), /is limited to the space/);
   assert.equal((await root.get("/spaces/none/terminal")).status, 404);
 });

@@ -1,7 +1,8 @@
 import { type Context, Hono } from "hono";
 import type { FC } from "hono/jsx";
 import { bytesText } from "../../base/mod.ts";
-import { type OtherServer, otherServers, type UnusedVolume } from "../../spaces/mod.ts";
+import type { UnusedVolume } from "../../hosting/mod.ts";
+import { type OtherServer, otherServers } from "../../spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { PAGE_ROWS_MAX } from "../listing.ts";
 import { usesSpaces } from "../menu.ts";
@@ -50,7 +51,7 @@ function gone(c: Context): Response {
 
 async function listPage(c: Context<SignedIn>, site: Site, complaint?: Complaint): Promise<Response> {
   const { principal } = c.var;
-  const { unusedVolumes, engines } = site.spaces;
+  const { unusedVolumes, drivers } = site.spaces;
   const volumes = await unusedVolumes.list(principal, { sizesMsMax: SIZES_MS_MAX });
   const shown = volumes.slice(0, PAGE_ROWS_MAX);
   const content = (
@@ -65,7 +66,7 @@ async function listPage(c: Context<SignedIn>, site: Site, complaint?: Complaint)
         ? (
           <div class="card empty">
             <h2>
-              {engines.answering.length === 0 ? "No container engine answers on this server" : "None on this server"}
+              {drivers.available.length === 0 ? "No container engine answers on this server" : "None on this server"}
             </h2>
           </div>
         )

@@ -18,7 +18,9 @@ export const STANDINGS = {
 /** How the state of a space looks, and its word. */
 export function lookOf({ standing, space, server }: SpaceView) {
   if (standing === "running" && server.reach !== "reached") return { kind: "warn", label: "Not reached" } as const;
-  if (standing === "running" && space.state?.health === "ill") return { kind: "warn", label: "Not well" } as const;
+  if (standing === "running" && space.state?.health === "unhealthy") {
+    return { kind: "warn", label: "Not well" } as const;
+  }
   return STANDINGS[standing];
 }
 

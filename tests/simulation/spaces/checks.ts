@@ -1,5 +1,5 @@
 import type { Container } from "../../../src/drivers/mod.ts";
-import { hoursAt } from "../../../src/spaces/schedule.ts";
+import { scheduleAt } from "../../../src/spaces/schedule.ts";
 import { type Space, spaceOf } from "../../../src/spaces/space.ts";
 import { LASTING, PLANS } from "./plans.ts";
 import type { World } from "./world.ts";
@@ -46,7 +46,7 @@ function problemsOf(
   nowMs: number,
 ): string[] {
   const { schedule } = PLANS[template_id];
-  const isOpen = schedule === undefined || hoursAt(schedule, { nowMs, timezone: "UTC" }).isOpen;
+  const isOpen = schedule === undefined || scheduleAt(schedule, { nowMs, timezone: "UTC" }).isOpen;
   const running = containers.filter((container) => container.state === "running");
   const phase = state?.phase ?? "stopped";
   const rules: Array<[holds: boolean, problem: string]> = [

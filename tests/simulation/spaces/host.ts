@@ -1,9 +1,9 @@
 import { type Accounts, createAccounts } from "../../../src/accounts/mod.ts";
 import { type Clock, type Logger, type Random } from "../../../src/base/mod.ts";
 import { DriverError, type EngineName } from "../../../src/drivers/mod.ts";
+import { createSpaces, type Spaces } from "../../../src/hosting/mod.ts";
 import type { Node, Write, WriteOutcome } from "../../../src/node/mod.ts";
 import { createResources, type Resources } from "../../../src/resources/mod.ts";
-import { createSpaces, type Spaces } from "../../../src/spaces/mod.ts";
 import { MemoryNode } from "../../fakes/memory_node.ts";
 import { type Fault, type SimulatedCall, SimulatedEngine } from "../../fakes/simulated_engine.ts";
 import type { VirtualClock } from "../virtual_clock.ts";
@@ -13,6 +13,8 @@ import { renderPlan } from "./plans.ts";
 const COMMIT_MS_MAX = 20, CALL_MS_MAX = 2_000, PULL_MS_MAX = 60_000;
 /** One call in so many goes wrong while there is weather. */
 const FAULT_EVERY = 12;
+/** A reconciliation step passes through the ledger several times between two timers. */
+const PROMISE_CHAIN_MAX = 120;
 
 /** Nobody signs in. The folder does not exist; `deno task simulate` may write there alone. */
 const ACCOUNTS = {
@@ -35,7 +37,7 @@ export interface HostParts {
   readonly random: Random;
   readonly log: Logger;
   readonly complain: Complain;
-  readonly announce: (runtimes: readonly EngineName[]) => void;
+  readonly announce: (runtimes: readonly string[]) => void;
 }
 
 /** A machine with a disk and container engines, and the server process on it, which may die at any moment. */
@@ -64,6 +66,7 @@ export class Host {
     this.#parts = parts;
     this.nodeId = parts.nodeId;
     const { clock, random } = parts;
+    clock.promiseChainMax = PROMISE_CHAIN_MAX;
     this.disk = new MemoryNode(this.#wallClock(), { nodeId: parts.nodeId });
     this.engines = parts.engines.map((name) => {
       const delayMs = ({ method }: SimulatedCall) => 1 + random.below(method === "pull" ? PULL_MS_MAX : CALL_MS_MAX);
@@ -94,13 +97,13 @@ export class Host {
       node,
       nodeId: this.nodeId,
       resources: { ...resources, renderJob: renderPlan },
-      audit: { find: () => Promise.resolve({ count: 0, items: [] }), record: () => {} },
+      accounts: { ...accounts, audit: { find: () => Promise.resolve({ count: 0, items: [] }), record: () => {} } },
       engines: this.engines.map((engine) => mortal(engine, life)),
       clock: mortal(this.#wallClock(), life),
       entropy,
       log,
       server: { url: "http://knot.test", zone: "", timezone: "UTC" },
-      open: (sealed) => sealed,
+
       announce,
     });
     this.#process = { spaces, accounts, resources, life };

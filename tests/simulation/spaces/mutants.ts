@@ -1,27 +1,32 @@
 import type { Mutant } from "../mutant_list.ts";
 
-const NEXT_STEP = "src/spaces/next_step.ts", STEPS = "src/spaces/steps.ts", KEEPER = "src/spaces/keeper.ts";
+const PLAN = "src/reconciler/plan.ts", RECONCILER = "src/reconciler/reconciler.ts";
 
 function mutant(name: string, file: string, pattern: RegExp, replacement: string): Mutant {
   return { name: `spaces: ${name}`, simulator: "spaces", patches: [{ file, pattern, replacement }] };
 }
 
-/** Bugs in the keeping of spaces that its simulator must find. */
+/** Reconciliation bugs that the spaces simulator must detect. */
 export const SPACE_MUTANTS: readonly Mutant[] = [
-  mutant("a second container is left", NEXT_STEP, /if \(surplus !== undefined\) return .*;/, ""),
-  mutant("a stopped space may be started by hand", NEXT_STEP, /if \(isOn\) return \{ kind: "stop", container \};/, ""),
-  mutant("a new click is not answered", NEXT_STEP, /if \(wanted\.request !== .*\) return answer.*;/, ""),
-  mutant("a crash loop goes on for ever", NEXT_STEP, /if \(quickEnds < QUICK_ENDS_MAX\)/, "if (quickEnds < Infinity)"),
-  mutant("an update leaves the old container", NEXT_STEP, /!hasLasted;/, "true;"),
-  mutant("containers of others count as ours", STEPS, /return found\.filter\(.*\);/, "return found;"),
+  mutant("a surplus container is kept", PLAN, /if \(surplus !== undefined\) return .*;/, ""),
+  mutant("a manually started container keeps running", PLAN, /if \(active\) return \{ kind: "stop", instance \};/, ""),
+  mutant("a new request is ignored", PLAN, /if \(desired\.request !== .*\) return acceptRequest.*;/, ""),
+  mutant("a crash loop never fails", PLAN, /if \(crashes < CRASHES_MAX\)/, "if (crashes < Infinity)"),
+  mutant("an update keeps the old container", PLAN, /!isStable;/, "true;"),
+  mutant("other servers' containers are managed", "src/drivers/docker/labels.ts", /!isMember\(creator\)/, "true"),
+  mutant("a deleted space keeps its container", RECONCILER, /await executor\.release\(.*;/, ""),
   mutant(
-    "a forgotten server's containers are left",
-    STEPS,
-    /server !== nodeId && record\.fields\.node_id === server/,
-    "false",
+    "a former member's containers are not adopted",
+    "src/reconciler/adoption.ts",
+    /if \(space\.node_id !== nodeId\) await .*;/,
+    "",
   ),
-  mutant("a deleted space keeps its container", STEPS, /await engine\.remove\(id\);/, ""),
-  mutant("a failed start is tried for ever", KEEPER, /const isLast = isRefused \|\| .*;/, "const isLast = isRefused;"),
-  mutant("what failed is not tried again", KEEPER, /this\.#again\(spaceId, Math\.min.*;/, ""),
-  mutant("no look once a minute", KEEPER, /this\.#cancelSweep = this\.#parts\.clock\.after.*;/, ""),
+  mutant(
+    "a failing start is retried indefinitely",
+    RECONCILER,
+    /const isFinal = isPermanent \|\| .*;/,
+    "const isFinal = isPermanent;",
+  ),
+  mutant("a failed step is not retried", RECONCILER, /this\.#queue\.addAfter\(spaceId, Math\.min.*;/, ""),
+  mutant("there is no periodic resync", RECONCILER, /(?<=#isResyncDue = false;\n {4})this\.#resyncs\.addAfter.*;/, ""),
 ];

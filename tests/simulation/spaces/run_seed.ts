@@ -1,5 +1,5 @@
 import { OPERATOR } from "../../../src/accounts/mod.ts";
-import { hoursAt } from "../../../src/spaces/schedule.ts";
+import { scheduleAt } from "../../../src/spaces/schedule.ts";
 import { findings, idle, running } from "./checks.ts";
 import { somethingHappens } from "./people.ts";
 import { SHIFT } from "./plans.ts";
@@ -83,7 +83,7 @@ export async function runSpacesSeed(seed: number): Promise<void> {
 function hoursChangeSoon({ hosts, clock }: World): boolean {
   return hosts.some(({ clockOffsetMs }) => {
     const nowMs = clock.wallMs() + clockOffsetMs;
-    return hoursAt(SHIFT, { nowMs, timezone: "UTC" }).untilMs - nowMs <= REST_MINUTES * MINUTE_MS;
+    return scheduleAt(SHIFT, { nowMs, timezone: "UTC" }).untilMs - nowMs <= REST_MINUTES * MINUTE_MS;
   });
 }
 

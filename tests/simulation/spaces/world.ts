@@ -29,7 +29,7 @@ export class World {
   readonly log = silentLog();
   readonly findings: string[] = [];
   isLineDown = false;
-  readonly #runtimes = new Map<string, readonly EngineName[]>();
+  readonly #runtimes = new Map<string, readonly string[]>();
 
   constructor(seed: number) {
     this.random = seededRandom(seed);
@@ -151,7 +151,7 @@ function newsOf(from: Host, to: Host): RecordState[] {
 
 export function memberOf(
   id: string,
-  { self, runtimes }: { self: boolean; runtimes?: readonly EngineName[] },
+  { self, runtimes }: { self: boolean; runtimes?: readonly string[] },
 ): MemberStatus {
   return {
     id,

@@ -1,0 +1,138 @@
+import { Buffer } from "node:buffer";
+import { type Context, Hono } from "hono";
+import { z } from "zod";
+import { Permission } from "../accounts/mod.ts";
+import { check } from "../base/mod.ts";
+import { feedInput, runCommand } from "../connect/mod.ts";
+import type { Process } from "../drivers/mod.ts";
+import { answer } from "./answer.ts";
+import { ApiError } from "./api_error.ts";
+import { mediaType, readBody } from "./body.ts";
+import type { Gate } from "./gate.ts";
+import type { ApiParts, SignedIn } from "./parts.ts";
+import { callSpace, streamLines, streamResponse, withConnection } from "./space_connection.ts";
+
+const TAR = { "Content-Type": "application/x-tar" };
+const COMMAND_SECONDS = 60, COMMAND_SECONDS_MAX = 3_600;
+const LINES_MAX = 10_000;
+
+const line = z.string().max(8_192);
+/** Request body of `run-command`. */
+export const RunRequest = z.object({
+  command: line.min(1),
+  args: z.array(line).max(1_000).nullish(),
+  timeout: z.number().min(0).max(COMMAND_SECONDS_MAX).nullish(),
+  workdir: line.nullish(),
+});
+/** Request body of `exec`. */
+export const ExecRequest = z.object({
+  command: z.array(line).min(1).max(1_000),
+  workdir: line.default(""),
+  /** Base64 stdin. For larger input, send it as the body, with `command` and `workdir` in the query. */
+  input: z.base64().default(""),
+});
+
+/** Routes under `/api/spaces/{id}` for logs, usage, commands and files. */
+export function operationRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
+  const run = gate.permit(Permission.RunCommands);
+  const copy = gate.permit(Permission.CopyFiles, { secret: true });
+  return new Hono<SignedIn>()
+    .get("/:id/logs", gate.permit(Permission.ViewLogs), (c) => getLogs(c, parts))
+    .get(
+      "/:id/usage/current",
+      gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] }),
+      (c) => getUsage(c, parts),
+    )
+    .post("/:id/run-command", run, (c) => postRunCommand(c, parts))
+    .post("/:id/exec", run, (c) => postExec(c, parts))
+    .get("/:id/files", copy, (c) => getFiles(c, parts))
+    .put("/:id/files", copy, (c) => putFiles(c, parts))
+    .get("/:id/volumes", copy, (c) => getVolumes(c, parts));
+}
+
+function getLogs(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+  const requested = c.req.query("tail") ?? "1000";
+  const tail = /^\d+$/.test(requested) ? Math.min(LINES_MAX, Number(requested)) : LINES_MAX;
+  const follow = c.req.query("follow") === "true";
+  return withConnection(
+    c,
+    parts,
+    "logs",
+    async (connection) => streamLines(c, connection, await connection.logs({ tail, follow })),
+  );
+}
+
+async function getUsage(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+  const usage = await callSpace(c, parts, "usage", (connection) => connection.usage());
+  return answer(c, {
+    cpu_percent: usage.cpuPercent,
+    memory_used_bytes: usage.memoryBytes,
+    memory_limit_bytes: usage.memoryLimitBytes,
+    disk_used_bytes: 0,
+    disk_limit_bytes: 0,
+  });
+}
+
+async function postRunCommand(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+  const { command, args, timeout, workdir } = checked(RunRequest, await readBody(c));
+  const request = { command: [command, ...args ?? []], workdir: workdir ?? undefined };
+  const options = { clock: parts.clock, timeoutMs: (timeout || COMMAND_SECONDS) * 1_000, signal: c.req.raw.signal };
+  return answer(c, { ...await callSpace(c, parts, "exec", (connection) => runCommand(connection, request, options)) });
+}
+
+async function postExec(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+  const isRaw = mediaType(c) === "application/octet-stream";
+  const fields = isRaw ? { command: c.req.queries("command"), workdir: c.req.query("workdir") } : await readBody(c);
+  const { input, ...request } = checked(ExecRequest, fields);
+  return await withConnection(c, parts, "exec", async (connection) => {
+    const process = await connection.exec(request);
+    void feedInput(process, isRaw ? c.req.raw.body ?? [] : new Blob([Buffer.from(input, "base64")]).stream());
+    return streamLines(c, connection, outputLines(process));
+  });
+}
+
+async function* outputLines(process: Process): AsyncGenerator<object> {
+  for await (const { stream, bytes } of process.output) yield { [stream]: Buffer.from(bytes).toString("base64") };
+  yield { exit_code: await process.exitCode() ?? -1 };
+}
+
+async function getFiles(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+  if (c.req.method === "HEAD") {
+    const isDirectory = await callSpace(c, parts, "files", (connection) => connection.isDirectory(pathIn(c)));
+    return c.body(null, 200, { "Knot-Folder": String(isDirectory) });
+  }
+  return await withConnection(
+    c,
+    parts,
+    "files",
+    async (connection) => streamResponse(c, connection, await connection.readFiles(pathIn(c)), TAR),
+  );
+}
+
+async function putFiles(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+  const owner = c.req.query("owner") === "folder" ? "user" : "archive";
+  const archive = c.req.raw.body ?? new Blob([]).stream();
+  await callSpace(c, parts, "files", (connection) => connection.writeFiles({ directory: pathIn(c), owner }, archive));
+  return c.body(null, 200);
+}
+
+function getVolumes(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+  return withConnection(
+    c,
+    parts,
+    "export",
+    async (connection) => streamResponse(c, connection, await connection.exportVolumes(), TAR),
+  );
+}
+
+function pathIn(c: Context): string {
+  const path = c.req.query("path") ?? "";
+  if (path.startsWith("/") && !path.includes("\0")) return path;
+  throw new ApiError(400, "Give an absolute path: ?path=/home", { fields: { path: "must be an absolute path" } });
+}
+
+function checked<T>(schema: z.ZodType<T>, input: unknown): T {
+  const result = check(schema, input);
+  if (result.ok) return result.value;
+  throw new ApiError(400, "Invalid request", { fields: result.fields });
+}

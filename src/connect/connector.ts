@@ -1,0 +1,122 @@
+import type { Principal } from "../accounts/mod.ts";
+import type { PullProgress } from "../drivers/mod.ts";
+import type { ConnectAction, Space } from "../spaces/mod.ts";
+import type { AccessGuard } from "./access_guard.ts";
+import { exportVolumes, writeFiles } from "./archives.ts";
+import {
+  type AgentOperations,
+  ConnectError,
+  type ConnectOptions,
+  type Connector,
+  type ConnectRequest,
+  type EditorStatus,
+  type LocalSpace,
+  type RemoteConnect,
+  type SpaceConnection,
+  type SpaceOperations,
+} from "./connection.ts";
+import { GuardedConnection } from "./guarded_connection.ts";
+import type { LocalSpaces } from "./local_spaces.ts";
+import type { TerminalSessions } from "./terminal/sessions.ts";
+
+/** Dependencies of {@link SpaceConnector}. */
+export interface ConnectorDeps {
+  readonly nodeId: string;
+  readonly guard: AccessGuard;
+  readonly localSpaces: LocalSpaces;
+  readonly terminals: TerminalSessions;
+
+  readonly pullProgress: (spaceId: string) => PullProgress | undefined;
+  /** Absent on a server without a cluster. */
+  readonly remote?: RemoteConnect;
+  readonly agent?: (local: LocalSpace) => AgentOperations;
+  readonly editor?: (local: LocalSpace) => Promise<EditorStatus>;
+}
+
+/** Connects to spaces on this server directly, and to others through their host. */
+export class SpaceConnector implements Connector {
+  readonly #deps: ConnectorDeps;
+
+  constructor(deps: ConnectorDeps) {
+    this.#deps = deps;
+  }
+
+  async connect(
+    principal: Principal | undefined,
+    space: Space,
+    action: ConnectAction,
+    options: ConnectOptions = {},
+  ): Promise<SpaceConnection> {
+    const { guard, nodeId, remote } = this.#deps;
+    guard.admit(principal, space, action);
+    const caller = principal && { userId: principal.userId, credential: principal.credential };
+    const request = { ...options, spaceId: space.space_id, action, caller };
+    if (space.node_id === nodeId) return this.#connectLocally(request);
+    if (remote === undefined) throw runsElsewhere(space);
+    const connection = await remote(space.node_id, request);
+    connection.closed.throwIfAborted();
+    const lifetime = this.#watch(request);
+    lifetime.signal.addEventListener("abort", () => connection.close());
+    connection.closed.addEventListener("abort", () => lifetime.abort(ConnectError.from(connection.closed.reason)));
+    return new GuardedConnection(connection, action, lifetime);
+  }
+
+  accept(request: ConnectRequest): Promise<SpaceConnection> {
+    return Promise.try(() => {
+      const { guard, nodeId } = this.#deps;
+      const { principal, space } = guard.check(request);
+      if (space.node_id !== nodeId) throw runsElsewhere(space);
+      guard.admit(principal, space, request.action);
+      return this.#connectLocally(request);
+    });
+  }
+
+  #connectLocally(request: ConnectRequest): SpaceConnection {
+    const lifetime = this.#watch(request);
+    return new GuardedConnection(this.#localOperations(request, lifetime.signal), request.action, lifetime);
+  }
+
+  /** Returns a controller that aborts when the request's authorization ends. */
+  #watch(request: ConnectRequest): AbortController {
+    const lifetime = new AbortController();
+    lifetime.signal.addEventListener("abort", this.#deps.guard.watch(request, (error) => lifetime.abort(error)));
+    return lifetime;
+  }
+
+  /** Each operation looks the instance up again, so a connection outlives a restart of its space. */
+  #localOperations(request: ConnectRequest, signal: AbortSignal): SpaceOperations {
+    const { localSpaces, terminals, pullProgress, agent = unsupported, editor = unsupported } = this.#deps;
+    const { spaceId } = request;
+    const inside = <T>(use: (local: LocalSpace) => T) => use(localSpaces.get(spaceId));
+    const running = () => localSpaces.running(spaceId);
+    return {
+      exec(command) {
+        // scp, rsync and git resolve remote paths against the home directory.
+        const isSshCommand = request.action === "ssh" && command.command.length > 0;
+        return inside((local) => local.exec(isSshCommand ? { workdir: "~", ...command } : command));
+      },
+      terminal: (terminal) => Promise.resolve(terminals.attach(request, terminal)),
+      dial: (address) => agent(running()).dial(address),
+      listen: (address) => agent(running()).listen(address),
+      sftp: () => agent(running()).sftp(),
+      ports: () => agent(running()).ports(),
+      editor: () => editor(running()),
+      logs: (options) =>
+        inside(({ driver, instance }) => Promise.resolve(driver.logs(instance, { ...options, signal }))),
+      usage: () => inside(({ driver, instance }) => driver.usage(instance)),
+      pullProgress: () => Promise.resolve(pullProgress(spaceId)),
+      readFiles: (path) => inside(({ driver, instance }) => driver.files.read(instance, path)),
+      writeFiles: (target, archive) => inside((local) => writeFiles(local, target, archive)),
+      isDirectory: (path) => inside(({ driver, instance }) => driver.files.isDirectory(instance, path)),
+      exportVolumes: () => inside(exportVolumes),
+    };
+  }
+}
+
+function runsElsewhere({ name }: Space): ConnectError {
+  return new ConnectError("misdirected", `Space "${name}" runs on another server`);
+}
+
+function unsupported(): never {
+  throw new ConnectError("unavailable", "The host server does not support this kind of access");
+}

@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { EchoShell } from "../../tests/fakes/echo_shell.ts";
+import type { Command } from "../drivers/mod.ts";
+import { launch } from "./launch.ts";
+
+async function launchRecorded(script: string) {
+  const commands: Array<readonly string[]> = [];
+  const exec = ({ command }: Command) => {
+    commands.push(command);
+    return Promise.resolve(new EchoShell(command));
+  };
+  return { commands, process: await launch(exec, { command: script }, { spaceId: "s", shell: "sh", environment: [] }) };
+}
+
+Deno.test("closing a process hangs it up even if its output was never read", async () => {
+  const { process, commands } = await launchRecorded("sleep 100");
+  await process.hangUp();
+  assert.match(commands[1].join(" "), /kill -HUP .* 42$/);
+});
+
+Deno.test("a process that has exited is not signaled, and its output has no banner", async () => {
+  const { process, commands } = await launchRecorded("echo done");
+  const output = await Array.fromAsync(process.output, ({ bytes }) => new TextDecoder().decode(bytes));
+  await process.hangUp();
+  assert.deepEqual([output, commands.length], [["done\n"], 1]);
+});

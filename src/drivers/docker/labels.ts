@@ -1,0 +1,35 @@
+/** Labels that identify knot's containers, volumes and networks. Their names and values are stable across releases. */
+export const LABELS = {
+  space: "knot.space",
+  server: "knot.server",
+  request: "knot.request",
+  specHash: "knot.made-from",
+  template: "knot.template",
+  /** JSON array: the mount points of the container's volumes. */
+  directories: "knot.folders",
+  /** JSON array: the names of the volumes that the template declares. */
+  volumes: "knot.volumes",
+  /** On a private network: its user's ID. */
+  user: "knot.user",
+} as const;
+
+/** Labels by name. */
+export type Labels = Readonly<Record<string, string>>;
+
+/** This server's identity, which decides what it may touch in an engine that it shares with other servers. */
+export interface Ownership {
+  readonly serverId: string;
+  /** Checks whether a server is a member of this cluster. */
+  readonly isMember: (serverId: string) => boolean;
+}
+
+/** Checks whether this server created an object, or a server that is no longer a member. */
+export function isManaged({ serverId, isMember }: Ownership, labels: Labels): boolean {
+  const creator = labels[LABELS.server];
+  return labels[LABELS.space] !== undefined && creator !== undefined && (creator === serverId || !isMember(creator));
+}
+
+/** Returns the labels that assign an object to a space of this server. */
+export function spaceLabels({ serverId }: Ownership, spaceId: string): Labels {
+  return { [LABELS.space]: spaceId, [LABELS.server]: serverId };
+}

@@ -1,0 +1,133 @@
+import { type Accounts, OwnedIds } from "../accounts/mod.ts";
+import type { Clock, Entropy, Logger } from "../base/mod.ts";
+import {
+  AccessGuard,
+  type Connector,
+  type ConnectorDeps,
+  LocalSpaces,
+  SpaceConnector,
+  TerminalSessions,
+} from "../connect/mod.ts";
+import { dockerDrivers, type Driver, type DriverName, DriverRegistry, type Engine } from "../drivers/mod.ts";
+import type { Node } from "../node/mod.ts";
+import {
+  Adoption,
+  Executor,
+  HealthChecks,
+  Observer,
+  Reconciler,
+  type ServerValues,
+  StatusWriter,
+  TemplateValues,
+  UnusedVolumes,
+  VolumeLedger,
+  VolumeRetention,
+  Workloads,
+} from "../reconciler/mod.ts";
+import type { Resources } from "../resources/mod.ts";
+import { RunPolicies, SpaceService } from "../spaces/mod.ts";
+
+/** Dependencies of {@link createSpaces}. */
+export interface SpacesDeps extends Pick<ConnectorDeps, "remote" | "agent" | "editor"> {
+  readonly node: Node;
+  readonly nodeId: string;
+  readonly resources: Resources;
+  readonly accounts: Accounts;
+  /** Container engines in order of preference. They need not be running. */
+  readonly engines: readonly Engine[];
+  /** Further drivers, ranked after the engines. */
+  readonly schedulers?: readonly Driver[];
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+  readonly log: Logger;
+  readonly server: ServerValues;
+  /** Announces the available drivers to the cluster. */
+  readonly announce: (drivers: readonly DriverName[]) => void;
+}
+
+/** The spaces subsystem of one server. */
+export interface Spaces {
+  readonly service: SpaceService;
+  readonly policies: RunPolicies;
+  readonly connector: Connector;
+  readonly localSpaces: LocalSpaces;
+  readonly terminals: TerminalSessions;
+  readonly reconciler: Reconciler;
+  readonly drivers: DriverRegistry;
+  readonly ledger: VolumeLedger;
+  readonly unusedVolumes: UnusedVolumes;
+  /** Starts reconciling this server's spaces. */
+  start(): void;
+  /** Closes all connections and stops reconciling. Workloads keep running. */
+  close(): Promise<void>;
+}
+
+/** Creates the subsystem without starting it. */
+export function createSpaces(deps: SpacesDeps): Spaces {
+  const { node, nodeId, accounts, server: { zone, timezone } } = deps;
+  const isMember = (serverId: string) => node.status().members.some(({ id }) => id === serverId);
+  const drivers: DriverRegistry = new DriverRegistry({
+    ...deps,
+    drivers: [...dockerDrivers(deps.engines, { serverId: nodeId, isMember }), ...deps.schedulers ?? []],
+    onAvailabilityChange: deps.announce,
+    onConnect: () => reconciler.resync(),
+    onInstanceChange: (spaceId) => reconciler.enqueue(spaceId),
+  });
+  const owned = new OwnedIds(node, "space");
+  const ledger = new VolumeLedger(node);
+  const policies = new RunPolicies({ ...deps, owned, timezone });
+  const localSpaces = new LocalSpaces({ ...deps, drivers });
+  const shared = { ...deps, zone, audit: accounts.audit, drivers, owned, ledger, policies, localSpaces };
+  const { reconciler, health } = createReconciler(shared);
+  const guard = new AccessGuard(shared);
+  const terminals = new TerminalSessions({ ...shared, guard });
+  const pullProgress = (spaceId: string) => reconciler.pullProgress(spaceId);
+  return {
+    service: new SpaceService({ ...shared, deletedSpaces: ledger }),
+    policies,
+    connector: new SpaceConnector({ ...shared, guard, terminals, pullProgress }),
+    localSpaces,
+    terminals,
+    reconciler,
+    drivers,
+    ledger,
+    unusedVolumes: new UnusedVolumes(shared),
+    start() {
+      reconciler.start();
+      drivers.start();
+    },
+    async close() {
+      drivers.close();
+      const closing = Promise.all([terminals.close(), reconciler.close()]);
+      guard.close();
+      await closing;
+      health.close();
+      owned.close();
+    },
+  };
+}
+
+function createReconciler(deps: SpacesDeps & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces">) {
+  const { node, resources, accounts, server, localSpaces } = deps;
+  const values = new TemplateValues({
+    node,
+    server,
+    variables: () => resources.variableValues(),
+    decrypt: (ciphertext) => accounts.sealer.open(ciphertext),
+  });
+  // Vite rejects requests for host names that it does not know.
+  const domain = server.wildcardDomain?.replace(/:\d+$/, "");
+  const environment = domain ? [`__VITE_ADDITIONAL_SERVER_ALLOWED_HOSTS=${domain}`] : [];
+  const workloads = new Workloads({ ...deps, values, environment });
+  const health = new HealthChecks({ ...deps, onChange: (spaceId) => reconciler.enqueue(spaceId) });
+  const observer = new Observer({ ...deps, health });
+  const status = new StatusWriter({ ...deps, zone: server.zone, observer, health, workloads });
+  const shared = { ...deps, observer, status, workloads };
+  const reconciler: Reconciler = new Reconciler({
+    ...shared,
+    executor: new Executor({ ...shared, beforeStop: (instance) => localSpaces.drain(instance) }),
+    adoption: new Adoption(shared),
+    retention: new VolumeRetention(shared),
+  });
+  return { reconciler, health, workloads };
+}

@@ -1,0 +1,13 @@
+/** Converges the spaces that this server hosts to their desired state, and tracks their volumes and health. */
+export { Adoption } from "./adoption.ts";
+export { Executor } from "./executor.ts";
+export { HealthChecks } from "./health.ts";
+export { Observer } from "./observer.ts";
+export { Reconciler, type ReconcilerEvent } from "./reconciler.ts";
+export { StatusWriter } from "./status_writer.ts";
+export { type ServerValues, TemplateValues } from "./template_values.ts";
+export { bindingOf, parseBinding } from "./volumes/bindings.ts";
+export { type LedgerEntry, VolumeLedger } from "./volumes/ledger.ts";
+export { VolumeRetention } from "./volumes/retention.ts";
+export { type UnusedVolume, UnusedVolumes } from "./volumes/unused.ts";
+export { Workloads } from "./workloads.ts";

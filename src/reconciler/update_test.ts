@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import type { Plan } from "../../tests/simulation/spaces/plans.ts";
+import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { OPERATOR } from "../accounts/mod.ts";
+import { DriverError } from "../drivers/mod.ts";
+import { reasonOf } from "../spaces/space.ts";
+
+const MINUTE_MS = 60_000;
+
+/** A space that runs, and what its container is. */
+async function running() {
+  const server = new QuietServer();
+  await server.begin();
+  const id = await server.ranOnce("web", "home");
+  await server.run(id);
+  const [engine] = server.host.engines;
+  const containers = () => server.during(engine.containers({}));
+  const update = async (plan: Partial<Plan>) => {
+    const job = JSON.stringify({ platform: "docker", volumes: ["SPACE-home"], ...plan });
+    await server.during(server.host.disk.write([{ op: "update", kind: "template", id: "home", fields: { job } }]));
+    await server.during(server.spaces.service.act(OPERATOR, id, "update"));
+    await server.clock.run(10 * MINUTE_MS);
+  };
+  return { server, engine, id, containers, update, before: (await containers())[0] };
+}
+
+/** Why a new container may be impossible: by the template, or by what the engine refuses. */
+const FAILURES: ReadonlyArray<readonly [what: string, plan: Partial<Plan>, refused: string, reason: RegExp]> = [
+  ["whose image is missing", { image: "box:2" }, "pull", /: cannot pull$/],
+  ["whose job is wrong", { isBroken: true }, "", /makes no sense/],
+  ["that the engine refuses", {}, "create", /: cannot create$/],
+  ["that does not start", {}, "start", /: cannot start$/],
+  ["that ends at once", { command: "exit 3" }, "", /exited with code 3, 3 times/],
+];
+
+for (const [what, plan, refused, reason] of FAILURES) {
+  Deno.test(`a space whose update makes a container ${what} goes on as it was`, async () => {
+    const { server, engine, id, containers, update, before } = await running();
+    engine.fault = ({ method, subject }) =>
+      method === refused && subject !== before.id ? new DriverError("rejected", `cannot ${method}`) : undefined;
+    await update(plan);
+    const space = server.space(id)!;
+    assert.equal(space.state?.phase, "running", space.state?.reason);
+    assert.match(reasonOf(space), reason);
+    assert.deepEqual(await containers(), [before]);
+  });
+}
+
+Deno.test("an update replaces the old container once the new one has lasted", async () => {
+  const { server, id, containers, update, before } = await running();
+  await update({ volumes: [] });
+  const [after, ...others] = await containers();
+  assert.deepEqual([others, after.name, after.state], [[], before.name, "running"]);
+  assert.notEqual(after.id, before.id);
+  assert.equal(reasonOf(server.space(id)!), "");
+});
+
+Deno.test("a space whose template changes while its image comes can be updated", async () => {
+  const server = new QuietServer();
+  await server.begin();
+  const [engine] = server.host.engines;
+  engine.fault = ({ method }) => {
+    const job = JSON.stringify({ platform: "docker", volumes: [] });
+    if (method === "pull") {
+      void server.host.disk.write([{ op: "update", kind: "template", id: "home", fields: { job } }]);
+    }
+    return undefined;
+  };
+  const id = await server.create("web", "home");
+  await server.run(id);
+  assert.equal(server.spaces.service.isOutdated(server.space(id)!), true);
+});

@@ -1,0 +1,103 @@
+/**
+ * Pure rules that decide which runtime volume a template's volume refers to.
+ *
+ * A binding is a volume's identity, `OWNER:USER_ID:KEY`, which survives renames. It is mapped to a runtime name once.
+ */
+import { TOOLS_VOLUME } from "../../drivers/mod.ts";
+import { shortHash } from "../../spaces/mod.ts";
+import type { JobVolume } from "../../templates/mod.ts";
+
+const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/;
+const SUFFIX_LENGTH = 8;
+
+/** The volumes of one space in one runtime. */
+export interface VolumeHolder {
+  readonly space_id: string;
+  readonly space: { readonly user_id: string };
+  /** Runtime names by rendered name. */
+  readonly volumes: Readonly<Record<string, string>>;
+  /** Runtime names by binding. */
+  readonly bindings: Readonly<Record<string, string>>;
+  /** Runtime names that the current instance does not mount. */
+  readonly dropped: readonly string[];
+}
+
+/** Returns a volume's binding. A volume that the image declares belongs to the space, and its key is its mount point. */
+export function bindingOf({ owner, key }: { owner: JobVolume["owner"] | "image"; key: string }, userId = ""): string {
+  return `${owner}:${owner === "user" ? userId : ""}:${key}`;
+}
+
+/** Splits a binding into its parts. */
+export function parseBinding(binding: string): { owner: string; userId: string; key: string } {
+  const [owner, userId, ...key] = binding.split(":");
+  return { owner, userId, key: key.join(":") };
+}
+
+/**
+ * Returns the runtime name of a volume: the recorded one, else the rendered name. If that name belongs to another owner,
+ * for example a renamed user, the volume gets a suffix instead of that owner's files.
+ *
+ * @param isLiteral the template spells the name out, so no user chose it
+ */
+export function resolveVolume(
+  volume: JobVolume,
+  { own, others, isLiteral }: { own: VolumeHolder; others: readonly VolumeHolder[]; isLiteral: boolean },
+): string {
+  const userId = own.space.user_id;
+  const binding = bindingOf(volume, userId);
+  const holders = [own, ...others];
+  const recorded = (volume.owner === "space" ? [own] : holders).find(({ bindings }) => binding in bindings);
+  if (recorded !== undefined) return recorded.bindings[binding];
+
+  const name = Object.hasOwn(own.volumes, volume.name) ? own.volumes[volume.name] : volume.name;
+  const canShare = (holder: VolumeHolder) => {
+    const owners = Object.keys(holder.bindings).filter((other) => holder.bindings[other] === name).map(parseBinding);
+    if (holder === own) return owners.every((other) => other.owner !== "user" || other.userId === userId);
+    if (volume.owner === "space") return false;
+    if (owners.length === 0) return isLiteral || holder.space.user_id === userId;
+    return owners.every((other) => other.owner === volume.owner && (other.owner !== "user" || other.userId === userId));
+  };
+  if (name !== TOOLS_VOLUME && holders.filter((holder) => holds(holder, name)).every(canShare)) return name;
+  return `${volume.name}-${shortHash([binding, volume.owner === "space" && own.space_id]).slice(0, SUFFIX_LENGTH)}`;
+}
+
+/**
+ * Returns the bindings for volumes that a space holds by name only. A volume is recognized by its rendered name or, if
+ * the user or space has been renamed, as the only mounted one whose name fits the key.
+ *
+ * @param isSameSpec the template is unchanged since the volumes were mounted
+ */
+export function identifyVolumes(
+  volumes: readonly JobVolume[],
+  { own, others, isSameSpec }: { own: VolumeHolder; others: readonly VolumeHolder[]; isSameSpec: boolean },
+): Record<string, string> {
+  const userId = own.space.user_id;
+  const bindings = { ...own.bindings };
+  const bindWhere = (matches: (volume: JobVolume, rendered: string, name: string) => boolean) => {
+    for (const volume of volumes.filter((volume) => !(bindingOf(volume, userId) in bindings))) {
+      const candidates = Object.entries(own.volumes)
+        .filter(([rendered, name]) => !Object.values(bindings).includes(name) && matches(volume, rendered, name));
+      if (candidates.length === 1) bindings[bindingOf(volume, userId)] = candidates[0][1];
+    }
+  };
+  const isPrivate = (name: string) => !others.some((other) => other.space.user_id !== userId && holds(other, name));
+  bindWhere((volume, rendered, name) => rendered === volume.name && !own.dropped.includes(name));
+  // Each binding removes a candidate, which can make another match unique.
+  for (const _ of volumes) {
+    bindWhere(({ key }, rendered, name) =>
+      !own.dropped.includes(name) && fitsKey(rendered, key) && (isSameSpec || isPrivate(name))
+    );
+  }
+  return bindings;
+}
+
+/** Checks whether a space has, or once had, a volume. */
+export function holds({ volumes }: Pick<VolumeHolder, "volumes">, name: string): boolean {
+  return Object.values(volumes).includes(name);
+}
+
+function fitsKey(name: string, key: string): boolean {
+  if (UUID.test(name) !== (/\.id\}/.test(key) || UUID.test(key.replace(/\{.*?\}/g, "")))) return false;
+  const pattern = key.split(/\{.*?\}/).map((literal) => literal.replace(/\W/g, "\\$&")).join(".+");
+  return new RegExp(`^${pattern}(-[\\da-f]{${SUFFIX_LENGTH}})?$`).test(name);
+}

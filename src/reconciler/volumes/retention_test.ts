@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { QuietServer } from "../../../tests/simulation/spaces/quiet_server.ts";
+import { OPERATOR } from "../../accounts/mod.ts";
+import { DriverError } from "../../drivers/mod.ts";
+
+const MINUTE_MS = 60_000, DAY_MS = 24 * 60 * MINUTE_MS;
+
+Deno.test("a deletion can be undone, and undone again, with the same volumes", async () => {
+  const server = new QuietServer();
+  await server.begin();
+  const first = await server.ranOnce("web", "home");
+  await server.during(server.spaces.service.update(OPERATOR, first, { note: "Port 8080" }));
+  await server.delete(first);
+  assert.deepEqual(server.spaces.service.deletedSpaces(OPERATOR).map(({ space }) => space.name), ["web"]);
+
+  const second = await server.undelete(first);
+  assert.deepEqual(server.spaces.service.deletedSpaces(OPERATOR), []);
+  const { name, note, state } = server.space(second)!;
+  assert.deepEqual([name, note, state?.phase], ["web", "Port 8080", "stopped"]);
+  await server.runOnce(second);
+  await server.delete(second);
+  await server.runOnce(await server.undelete(second));
+  assert.deepEqual(await server.volumes(), ["home-web-home"], "each one had the first one's volume");
+  assert.equal((await server.during(server.spaces.service.undelete(OPERATOR, first))).kind, "not_found");
+});
+
+Deno.test("volumes of a deleted space go after a week, those that others have stay", async () => {
+  const server = new QuietServer();
+  await server.begin();
+  const [gone] = [await server.ranOnce("a1", "shared"), await server.ranOnce("a2", "shared")];
+  await server.delete(gone);
+  await server.clock.run(6.9 * DAY_MS);
+  assert.deepEqual(await server.volumes(), ["cache", "shared-a1-data", "shared-a2-data"]);
+  await server.clock.run(0.3 * DAY_MS);
+  assert.deepEqual(await server.volumes(), ["cache", "shared-a2-data"]);
+  assert.deepEqual(server.spaces.service.deletedSpaces(OPERATOR), []);
+});
+
+Deno.test("a week counts only while the server runs", async () => {
+  const server = new QuietServer();
+  await server.begin();
+  await server.delete(await server.ranOnce("web", "home"));
+  server.host.kill();
+  await server.clock.run(30 * DAY_MS);
+  server.host.start();
+  await server.clock.run(2 * 60 * MINUTE_MS);
+  assert.deepEqual(await server.volumes(), ["home-web-home"]);
+});
+
+Deno.test("a space that is deleted after a week in which the engine was ill has its own week", async () => {
+  const server = new QuietServer();
+  await server.begin();
+  const id = await server.ranOnce("web", "home");
+  const [engine] = server.host.engines;
+  const works = engine.fault;
+  engine.fault = (call) => call.method === "containers" ? new DriverError("transient", "it is ill") : works(call);
+  await server.clock.run(8 * DAY_MS);
+  engine.fault = works;
+  await server.delete(id);
+  await server.clock.run(2 * 60 * MINUTE_MS);
+  assert.deepEqual(await server.volumes(), ["home-web-home"]);
+});
+
+Deno.test("volumes of a space that the server has lost sight of stay: nobody has deleted it", async () => {
+  const server = new QuietServer();
+  await server.begin();
+  const id = "lost";
+  const labels = { "knot.space": id, "knot.server": server.host.nodeId };
+  await server.during(server.host.engines[0].createVolume({ name: "lost-home", labels }));
+  const fields = { space: { name: "web", user_id: "ana" }, engine: "docker", volumes: { home: "lost-home" } };
+  await server.host.disk.write([{ op: "create", kind: "kept_volume", id, fields }]);
+  await server.clock.run(8 * DAY_MS);
+  assert.deepEqual(await server.volumes(), ["lost-home"]);
+});

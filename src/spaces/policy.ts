@@ -1,0 +1,83 @@
+import { OPERATOR } from "../accounts/mod.ts";
+import type { Clock } from "../base/mod.ts";
+import { isGone } from "../node/mod.ts";
+import { fitsComputeQuota, type QuotaDeps, quotaOf } from "./quota.ts";
+import { ALWAYS_OPEN, scheduleAt, type ScheduleWindow } from "./schedule.ts";
+import type { Space } from "./space.ts";
+
+const UNIT_MS: Readonly<Record<string, number>> = { minute: 60_000, hour: 3_600_000, day: 86_400_000 };
+/** Schedules have a resolution of one minute, so a smaller clock difference does not matter. */
+const CLOCK_TOLERANCE_MS = 60_000;
+/** How long a starting server waits for a peer to confirm its clock before it relies on the clock alone. */
+const PEER_WAIT_MS = 5 * 60_000;
+
+/** When a space may run, according to its owner's account and its template. */
+export interface RunPolicy {
+  /** Why the space must not run at all. */
+  readonly blocked: string | undefined;
+  readonly schedule: ScheduleWindow;
+  /** Checks whether the template starts the space when its schedule opens, and the owner's quota allows it. */
+  readonly canAutoStart: () => boolean;
+  /** Infinity if unlimited. */
+  readonly maxUptimeMs: number;
+  readonly restartsUnhealthy: boolean;
+}
+
+/** Dependencies of {@link RunPolicies}. */
+export interface RunPoliciesDeps extends QuotaDeps {
+  readonly clock: Clock;
+  /** IANA name of the time zone that schedules are evaluated in. */
+  readonly timezone: string;
+}
+
+/** Evaluates the {@link RunPolicy} of spaces on this server's clock. */
+export class RunPolicies {
+  readonly #deps: RunPoliciesDeps;
+  readonly #startedMs: number;
+
+  constructor(deps: RunPoliciesDeps) {
+    this.#deps = deps;
+    this.#startedMs = deps.clock.monotonicMs();
+  }
+
+  /** Returns the current policy. Time limits are suspended while this server's clock is in doubt. */
+  of({ template_id, user_id }: Space): RunPolicy {
+    const { resources, clock, timezone } = this.#deps;
+    const template = resources.templates.get(OPERATOR, template_id);
+    const blocked = this.#blockedReason(user_id);
+    const unlimited: RunPolicy = {
+      blocked,
+      schedule: ALWAYS_OPEN,
+      canAutoStart: () => false,
+      maxUptimeMs: Infinity,
+      restartsUnhealthy: template?.health_check_auto_restart === true,
+    };
+    if (template === undefined) return unlimited;
+    const { schedule_enabled, schedule, auto_start, max_uptime, max_uptime_unit, compute_units } = template;
+    if ((!schedule_enabled && max_uptime === 0) || !this.isClockTrusted()) return unlimited;
+    return {
+      ...unlimited,
+      schedule: schedule_enabled ? scheduleAt(schedule, { nowMs: clock.wallMs(), timezone }) : ALWAYS_OPEN,
+      canAutoStart: () =>
+        schedule_enabled && auto_start && blocked === undefined &&
+        fitsComputeQuota(quotaOf(this.#deps, user_id), compute_units),
+      maxUptimeMs: max_uptime > 0 ? max_uptime * (UNIT_MS[max_uptime_unit] ?? Infinity) : Infinity,
+    };
+  }
+
+  /** Checks that peers confirm this server's clock, or that no peer has been reachable to contradict it. */
+  isClockTrusted(): boolean {
+    const { node, clock } = this.#deps;
+    if (node.isClockSure()) return Math.abs(node.agreedWallMs() - clock.wallMs()) < CLOCK_TOLERANCE_MS;
+    return clock.monotonicMs() - this.#startedMs >= PEER_WAIT_MS &&
+      node.status().members.every((member) => member.self || isGone(member));
+  }
+
+  /** An owner whose record has not been replicated here yet blocks nothing. */
+  #blockedReason(userId: string): string | undefined {
+    const { node } = this.#deps;
+    const owner = node.get("user", userId);
+    if (owner?.fields.active === false) return "The owner's account is deactivated.";
+    return owner === undefined && node.ids("user").includes(userId) ? "The owner's account was deleted." : undefined;
+  }
+}
