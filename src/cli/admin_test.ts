@@ -63,7 +63,7 @@ Deno.test("knot admin talks to a server that was still starting when it looked f
   const starting: AdminSeats = {
     ...admins,
     connect: (dataDir) => log.includes("locked") ? admins.connect(dataDir) : Promise.resolve(undefined),
-    openOffline: () => (log.push("locked"), Promise.reject(new Error("Cannot open data folder"))),
+    openOffline: () => (log.push("locked"), Promise.reject(new Error("Cannot open data directory"))),
   };
   const ran = await runIn({ admin: starting }, "admin", "reset-totp", "ann", "--data-dir", "/d");
   assert.deepEqual([ran.code, ran.stderr, log], [0, "", ["locked", "connect /d", "given back"]]);
@@ -231,7 +231,7 @@ Deno.test("knot cluster members prints a table that another server's escape sequ
     self: true,
     state: "alive",
     roundTripMs: 0,
-    problem: "its disk refuses writes",
+    problem: "its disk is full, failing or not responding",
   };
   const { code, stdout } = await runIn(
     { admin: cluster([MEMBER, self]).admins, io: { nowMs: () => 6_000 } },
@@ -242,7 +242,7 @@ Deno.test("knot cluster members prints a table that another server's escape sequ
   assert.deepEqual(stdout.split("\n"), [
     "ZONE          HOSTNAME  ID      STATE  ADDRESS  VERSION  PATH    LAST CONTACT  ROUND TRIP  RECORDS  IN SYNC  OWN KEY   CLUSTER KEY  PROBLEM",
     "au\\u001b[31m  box       00000a  alive  a:3100   0.1.0    direct  5 s ago       1.3 ms      7        yes      qQf7rY2m  240c78ef",
-    "?             ?         00000b  alive  n2       ?        -       this server   -           ?        ?        ?         ?            its disk refuses writes",
+    "?             ?         00000b  alive  n2       ?        -       this server   -           ?        ?        ?         ?            its disk is full, failing or not responding",
     "",
   ]);
 });

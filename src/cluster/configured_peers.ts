@@ -31,7 +31,7 @@ export class ConfiguredPeers {
   ) {
     for (const address of addresses) {
       const nothing = { retry: undefined, id: undefined, answered: false, askedMs: -Infinity };
-      this.#peers.set(address, { ...nothing, address, result: "no answer yet" });
+      this.#peers.set(address, { ...nothing, address, result: "no response yet" });
     }
   }
 

@@ -181,20 +181,23 @@ export class Core implements MembershipObserver {
       this.#problems.impostorOf(id),
     ];
     if (id === this.#options.nodeId) {
-      problems.push(this.#diskRefuses ? "its disk refuses writes" : undefined, this.#problems.ownClock);
+      problems.push(
+        this.#diskRefuses ? "its disk is full, failing or not responding" : undefined,
+        this.#problems.ownClock,
+      );
     } else if (isLive(state)) problems.push(...this.#problems.of(id));
     else {
       const failure = state === "dead" ? this.#problems.lastFailure(id) : undefined;
-      problems.push(failure && `could not be connected to: ${failure}`, this.#replacementOf(id, metadata));
+      problems.push(failure && `last connection attempt failed: ${failure}`, this.#replacementOf(id, metadata));
     }
     return problems.filter((problem) => problem !== undefined).join("; ") || undefined;
   }
 
-  /** A server that lost its data folder comes back under another id, and leaves this one behind. */
+  /** A server that lost its data directory comes back under another id, and leaves this one behind. */
   #replacementOf(id: NodeId, metadata: NodeMetadata | undefined): string | undefined {
     for (const other of this.membership.members.all()) {
       if (other.id === id || !isLive(other.state) || other.metadata?.address !== metadata?.address) continue;
-      return `another server is at its address: if that took its place, have it forgotten with "knot cluster forget ${id}"`;
+      return `another server is at its address: if that is its replacement, run "knot cluster forget ${id}"`;
     }
     return undefined;
   }
@@ -212,7 +215,7 @@ export class Core implements MembershipObserver {
         this.#problems.failed(event.to, event.reason);
         if (this.#peers.failed(event.to.address, event.reason)) {
           const { address } = event.to;
-          this.#env.log("warn", "Cannot reach a configured peer: trying on", { address, reason: event.reason });
+          this.#env.log("warn", "Cannot reach a configured peer: retrying", { address, reason: event.reason });
         }
         return;
       case "own_address":

@@ -70,7 +70,7 @@ export class Problems {
     }
     this.#unreachable.delete(id);
     if (!known.isTold) return;
-    this.env.log("info", "A member can be connected to again", { member: id, address: this.#addressOf(id) });
+    this.env.log("info", "Connections to a member succeed again", { member: id, address: this.#addressOf(id) });
     this.env.emit({ kind: "status" });
   }
 
@@ -91,10 +91,14 @@ export class Problems {
     if (refuses !== this.#refusing.has(id)) {
       if (refuses) this.#refusing.add(id);
       else this.#refusing.delete(id);
-      this.env.log(refuses ? "warn" : "info", `A member's disk ${refuses ? "refuses writes" : "takes writes again"}`, {
-        member: id,
-        address: this.#addressOf(id),
-      });
+      this.env.log(
+        refuses ? "warn" : "info",
+        refuses ? "A member's disk is not writable" : "A member's disk is writable again",
+        {
+          member: id,
+          address: this.#addressOf(id),
+        },
+      );
       this.env.emit({ kind: "status" });
     }
     const offset = this.membership.contact(id).clockOffsetMs ?? 0;
@@ -121,7 +125,7 @@ export class Problems {
   impostorOf(id: NodeId): string | undefined {
     const impostor = this.#impostors.get(id);
     if (impostor === undefined || this.env.now.monotonicMs - impostor.atMs > IMPOSTOR_SHOWN_MS) return undefined;
-    return `another server, at ${impostor.address}, uses its id with another key pair and is refused`;
+    return `another server, at ${impostor.address}, uses its ID with a different key pair and is rejected`;
   }
 
   /** Its disk refuses writes, by its own last word. */
@@ -144,8 +148,8 @@ export class Problems {
   of(id: NodeId): string[] {
     const problems: string[] = [];
     const unreachable = this.#unreachable.get(id);
-    if (unreachable?.isTold) problems.push(`cannot be connected to: ${unreachable.reason}`);
-    if (this.#refusing.has(id)) problems.push("its disk refuses writes");
+    if (unreachable?.isTold) problems.push(`connection failed: ${unreachable.reason}`);
+    if (this.#refusing.has(id)) problems.push("its disk is full, failing or not responding");
     const aheadMs = this.membership.contact(id).clockOffsetMs ?? 0;
     // Where our own clock is off, that of the others only seems to be.
     if (this.#clockAheadMs === undefined && Math.abs(aheadMs) >= CLOCK_OFF_MS) {
@@ -181,7 +185,7 @@ export class Problems {
 
   #tell({ id, metadata }: Member, known: Unreachable): void {
     known.isTold = true;
-    this.env.log("warn", "A live member cannot be connected to: is its advertised address right, and TCP open?", {
+    this.env.log("warn", "Connections to a live member fail: check its advertised address and TCP firewall rules", {
       member: id,
       address: metadata?.address,
       reason: known.reason,
@@ -195,9 +199,11 @@ export class Problems {
     const aheadMs = this.#aheadOfMost(wasOff ? CLOCK_RIGHT_MS : CLOCK_OFF_MS);
     this.#clockAheadMs = aheadMs;
     if ((aheadMs !== undefined) === wasOff) return;
-    if (aheadMs === undefined) this.env.log("info", "This server's clock is right again", {});
+    if (aheadMs === undefined) this.env.log("info", "This server's clock is in sync again", {});
     else {
-      this.env.log("warn", "This server's clock is wrong: set it right", { clock: `${inWords(aheadMs)} the others'` });
+      this.env.log("warn", "This server's clock is wrong: enable time synchronization (NTP)", {
+        clock: `${inWords(aheadMs)} the others'`,
+      });
     }
     this.env.emit({ kind: "status" });
   }

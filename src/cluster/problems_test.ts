@@ -28,7 +28,7 @@ Deno.test("Problems tells once of a live member that cannot be connected to", ()
   assert.deepEqual(tried(), ["b:1"]);
   watch.failed({ id: "b", address: "elsewhere:1" }, 'Cannot connect to "elsewhere:1": it timed out');
   watch.failed({ id: "b", address: "elsewhere:1" }, "it timed out");
-  assert.deepEqual(watch.of("b"), ["cannot be connected to: it timed out"]);
+  assert.deepEqual(watch.of("b"), ["connection failed: it timed out"]);
   assert.ok(watch.isUnreachable("b"));
   run(36_000);
   assert.deepEqual(tried(), ["b:1", "b:1"], "it is tried again, so that its end is noticed");
@@ -75,7 +75,7 @@ Deno.test("Problems names a member whose disk refuses writes", () => {
   const { watch, levels } = watching("ab");
   watch.said("b", { diskRefuses: true });
   watch.said("b", { diskRefuses: true });
-  assert.deepEqual(watch.of("b"), ["its disk refuses writes"]);
+  assert.deepEqual(watch.of("b"), ["its disk is full, failing or not responding"]);
   assert.ok(watch.refusesWrites("b"));
   watch.said("b", {});
   assert.deepEqual(watch.of("b"), []);
@@ -115,7 +115,7 @@ Deno.test("Problems finds an advertised address that leads nowhere", () => {
   watch.connected("b", "10.0.0.9:53122");
   run(5_000);
   watch.failed({ address: "b:1" }, "it refused");
-  assert.deepEqual(watch.of("b"), ["cannot be connected to: it refused"]);
+  assert.deepEqual(watch.of("b"), ["connection failed: it refused"]);
   assert.ok(!watch.isUnreachable("b"), "it is not by datagrams alone that it is reached");
   watch.connected("b", "b:1");
   assert.deepEqual(watch.of("b"), []);

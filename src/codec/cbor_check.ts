@@ -76,7 +76,7 @@ class Scanner {
 
   #simple(info: number): void {
     if (info >= FALSE && info <= NULL) return;
-    if (info < FLOAT16 || info > FLOAT64) throw refused(`simple value ${info} is not one of ours`);
+    if (info < FLOAT16 || info > FLOAT64) throw refused(`simple value ${info} is not supported`);
     this.#take(1 << (info - 24));
   }
 

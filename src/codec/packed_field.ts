@@ -59,7 +59,7 @@ export function sortedTexts(countMax: number): Field<readonly string[]> {
           texts.push(text);
         } else texts[texts.length - 1] = text += String.fromCharCode(byte);
         if (texts.length === 0 || texts.length > countMax || text.length > SORTED_UNITS_MAX) {
-          throw new FormatError(`Cannot read message: up to ${countMax} texts that begin alike are missing`);
+          throw new FormatError(`Cannot read message: up to ${countMax} front-coded strings were expected`);
         }
       }
       return texts;

@@ -183,7 +183,7 @@ export class Beliefs {
     const said = metadata?.publicKey ?? "";
     if (known === "" || said === "" || known === said) return false;
     const { address } = metadata!;
-    this.env.log("warn", "Ignored news of a member that came with another key pair", { member: id, address });
+    this.env.log("warn", "Ignored a member update with a different key pair", { member: id, address });
     return true;
   }
 
@@ -197,7 +197,7 @@ export class Beliefs {
     const applied = this.members.apply(update, this.env.now.monotonicMs);
     if (applied.kind === "full") {
       const { address } = update.metadata ?? {};
-      return this.env.log("warn", "The member list is full: a new member is not taken in", {
+      return this.env.log("warn", "The member list is full: rejected a new member", {
         member: update.id,
         address,
       });
@@ -287,7 +287,7 @@ export class Beliefs {
     const refuted = this.#say({ incarnation: incarnation + 1, state: "alive" });
     this.members.apply(refuted, this.env.now.monotonicMs);
     this.gossip.spread(refuted);
-    this.env.log("debug", "Refuted a statement about this server", { said: state, by, incarnation });
+    this.env.log("debug", "Refuted an update about this server", { said: state, by, incarnation });
     this.observer.memberChanged(this.own, "alive");
   }
 }

@@ -28,7 +28,7 @@ export class OwnPlace {
     if (own.state === "left") return "ignore";
     if (leaving) return hasLeft(update.state) ? "apply" : "ignore";
     if (update.state === "left") {
-      this.#expelled("This server was removed from the cluster: started again, it joins as a new one");
+      this.#expelled("This server was removed from the cluster: after a restart it joins as a new server");
       return "apply"; // Remembered, so that the next start takes a new id.
     }
     if (update.incarnation < own.incarnation) return "ignore";
@@ -57,14 +57,14 @@ export class OwnPlace {
 
   /** Both see the same of each other. The one that started later gives way: it is the copy, as a rule. */
   #settle({ bootId, address, startedAtMs }: NodeMetadata, { metadata }: Member): void {
-    this.env.log("warn", "Another server runs with this server's id: was its data folder copied?", { address });
+    this.env.log("warn", "Another server runs with this server's id: check for a copied data directory", { address });
     const laterMs = metadata!.startedAtMs - startedAtMs;
     if (laterMs < 0 || (laterMs === 0 && metadata!.bootId < bootId)) return;
     this.#expelled(
       `Another server, at "${address}", runs with this server's id and keeps it, since it started earlier ` +
         `(${
           new Date(startedAtMs).toISOString()
-        }): whichever of the two has a copied data folder must be started with an empty one`,
+        }): whichever of the two has a copied data directory must be started with an empty one`,
     );
   }
 

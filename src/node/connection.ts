@@ -31,7 +31,8 @@ export type Rejection =
 
 const OTHER_TRANSPORT: Rejection = {
   reason: "other_transport",
-  text: "it speaks HTTP or TLS, this cluster TCP and UDP: all servers of a cluster use the same transport",
+  text:
+    "the peer uses HTTP or TLS, but this cluster uses TCP and UDP: all servers of a cluster must use the same transport",
 };
 
 /** What a connection tells its owner. */

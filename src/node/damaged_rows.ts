@@ -26,7 +26,7 @@ export async function setDamagedAside(
   if (damaged.length === 0) return;
   store.refuseFaults?.(); // A torn tree hides rows that nobody misses, and loses those that are written to it.
   for (const { key, reason } of damaged.slice(0, LINES_MAX)) {
-    log.error("Cannot read a row of the database: it is set aside", { row: key.join("/"), reason });
+    log.error("Quarantined an unreadable database row", { row: key.join("/"), reason });
   }
   const hasLost = damaged.some(({ key }) => key[0] === "record");
   log.error("The database has damaged rows", { rows: damaged.length, wayOut: wayOutOf({ clustered, hasLost }) });
@@ -42,9 +42,9 @@ export async function setDamagedAside(
 
 function wayOutOf({ clustered, hasLost }: { clustered: boolean; hasLost: boolean }): string {
   if (!hasLost) {
-    return "what they held is found out again, no record was among them; look at the disk, and see knot admin check";
+    return "no records were affected; check the disk, and run knot admin check";
   }
   return clustered
-    ? "what they held comes from the other servers; look at the disk, and see knot admin check"
-    : "what they held is missing: put a backup of the file in its place; see knot admin check";
+    ? "the records will be restored from the other servers; check the disk, and run knot admin check"
+    : "the records are lost: restore a backup, and run knot admin check";
 }

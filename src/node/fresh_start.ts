@@ -37,7 +37,7 @@ export async function setLocalDataAside({ how, dataDir, peers, clock, log }: {
   const tried = `Cannot start with --${how}`;
   if (peers.length === 0) {
     throw new FreshStartError(
-      `${tried}: no other server is configured that could fill this one; name one in server.cluster.peers`,
+      `${tried}: no other server is configured to sync from; add one to server.cluster.peers`,
     );
   }
   const formerNodeId = how === "adopt" ? await mayAdopt({ dataDir, tried, log }) : await nodeIdIn({ dataDir, log });
@@ -45,13 +45,13 @@ export async function setLocalDataAside({ how, dataDir, peers, clock, log }: {
   if (path === undefined) {
     throw new FreshStartError(`${tried}: there is no database in "${dataDir}"; start without --${how}`);
   }
-  log.warn("The local data were set aside: the server starts empty, under a new id, and is filled from the cluster", {
+  log.warn("Moved the local database aside: the server starts empty with a new ID and syncs from the cluster", {
     path,
     formerNodeId,
     wayBack: `stop the server, move "${path}" (and its -wal) back to its old name, remove knot.lock, and start again`,
   });
   if (formerNodeId === undefined) {
-    log.warn("Cannot read this server's former id: take it out of the cluster with knot cluster forget", { dataDir });
+    log.warn("Cannot read this server's former ID: remove it with knot cluster forget", { dataDir });
   }
   return { path, formerNodeId };
 }
@@ -82,14 +82,14 @@ async function mayAdopt(
   const { nodeId, clusterId, members } = await readOwnPlace(store);
   if (clusterId === undefined) {
     throw new FreshStartError(
-      `${tried}: this server belongs to no cluster yet and joins one by itself; start without --adopt`,
+      `${tried}: this server belongs to no cluster yet and joins one automatically; start without --adopt`,
     );
   }
   const theirs = members.filter(({ id, state }) => id !== nodeId && state !== "left")
     .map(({ metadata }) => metadata?.clusterId ?? "").filter((known) => known !== "");
   if (theirs.length > 0 && theirs.every((known) => known === clusterId)) {
     throw new FreshStartError(
-      `${tried}: this server belongs to the cluster already; start without --adopt. To fill it anew, use --reseed`,
+      `${tried}: this server belongs to the cluster already; start without --adopt. To repopulate it, use --reseed`,
     );
   }
   return nodeId;

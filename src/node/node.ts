@@ -163,7 +163,8 @@ export class ClusterNode implements Node {
     while (!this.#core.isIdle && clock.monotonicMs() < untilMs) await pause(clock, 10);
     this.abandon();
     await this.#messenger?.close();
-    const reason = "The server stopped before its disk had answered: look whether this was saved";
+    const reason =
+      "The server stopped during the commit, so the outcome is unknown: check whether the change was saved";
     for (const answer of this.#writers.values()) answer({ kind: "unavailable", reason, mayBeSaved: true });
     this.#writers.clear();
   }
@@ -382,9 +383,9 @@ export class ClusterNode implements Node {
 
   #storeChanged(state: StoreState): void {
     const { log } = this.#options;
-    if (state.kind === "writable") log.info("The database takes writes again", {});
+    if (state.kind === "writable") log.info("The database is writable again", {});
     else {
-      log.error("The database refuses writes: reads go on, and it is tried again", { reason: state.reason });
+      log.error("The database is not writable: serving reads and retrying", { reason: state.reason });
     }
     const health = state.kind === "writable" ? "healthy" : state.isStalled ? "stalled" : "failing";
     this.#dispatch({ kind: "disk", health });

@@ -4,7 +4,7 @@ import { printableStatus } from "./printable_status.ts";
 
 Deno.test("printableStatus() leaves nothing that another server chose as it could trick a reader", () => {
   const evil = "x\u202e\u001b[2J";
-  const member = memberStatus("gb", { label: evil, problem: `cannot be connected to: ${evil}` });
+  const member = memberStatus("gb", { label: evil, problem: `connection failed: ${evil}` });
   const texts = { address: evil, zone: evil, hostname: evil, version: evil, apiEndpoint: evil };
   const shown = printableStatus({ ...member, metadata: { ...member.metadata!, ...texts } });
   assert.deepEqual(JSON.stringify(shown).match(/\\\\u202e\\\\u001b/g)?.length, 7);

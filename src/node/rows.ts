@@ -81,9 +81,9 @@ export function recordOf(key: RowKey, value: Uint8Array): ReturnType<typeof unpa
 /** The member of a row. @throws {Error} if it is none, or belongs under another key */
 export function memberOf(key: RowKey, value: Uint8Array): MemberUpdate {
   const { facts, ...member } = JSON.parse(decoder.decode(value));
-  if (member.id !== key[1]) throw new Error("it holds no such member");
+  if (member.id !== key[1]) throw new Error("the member ID does not match the key");
   if (typeof member.state !== "string" || !Number.isSafeInteger(member.incarnation)) {
-    throw new Error("it holds half a member");
+    throw new Error("the member is incomplete");
   }
   // Up to version 0.1 these had other names, and members had no keys.
   const { lineage, copying, ...metadata } = facts ?? {};
@@ -115,7 +115,7 @@ async function readText(store: RecordStore, key: RowKey): Promise<string | undef
   } catch (error) {
     throw new StoreError(
       `Cannot read row "${key.join("/")}" of the database: ${(error as Error).message}. ` +
-        `Put a backup of the file in its place, or start once with "knot server --reseed" and let the cluster fill it again`,
+        `Restore a backup, or start once with "knot server --reseed" to sync from the cluster`,
     );
   }
 }

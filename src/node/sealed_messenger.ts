@@ -37,10 +37,10 @@ const WARNING_KEYS_MAX = 256;
 
 /** What the log says of whom we turned away; the rest is noise of strangers. */
 const REJECTIONS: Readonly<Record<string, string>> = {
-  other_key: "Turned away a server that has another cluster key",
+  other_key: "Rejected a server with a different cluster key",
   other_pair: "Two servers use one id with different key pairs",
-  other_protocol: "Turned away a server with an incompatible protocol: update the older one",
-  other_transport: "Turned away a server that uses the other transport",
+  other_protocol: "Rejected a server with an incompatible protocol: upgrade the older one",
+  other_transport: "Rejected a server that uses the other transport",
 };
 
 /** Our own address may be among the peers; copies, stragglers of a restart and calls for who was here before are daily bread. */
@@ -295,7 +295,7 @@ export class SealedMessenger implements Messenger {
   #warnRejected(from: string, reason: string, detail: string | undefined): void {
     if (HARMLESS.has(reason)) return this.#warnings.debug("Dropped traffic", { from, reason }, reason);
     const host = from.slice(0, from.lastIndexOf(":"));
-    const message = REJECTIONS[reason] ?? "Dropped traffic on the cluster port that no server of this cluster sent";
+    const message = REJECTIONS[reason] ?? "Dropped unauthenticated traffic on the cluster port";
     this.#warnings.warn(message, { from, reason, detail }, host);
   }
 }

@@ -47,6 +47,6 @@ export async function upgradeStore(store: RecordStore, log: Logger): Promise<voi
     }
     log.info("Upgraded the database from version 0.1", { rows: mutations.length });
   } catch (error) {
-    log.warn("Cannot upgrade the database: the next start goes on with it", { reason: (error as Error).message });
+    log.warn("Cannot upgrade the database: retrying at the next start", { reason: (error as Error).message });
   }
 }

@@ -11,7 +11,7 @@ const FIXTURE = new URL("../../tests/fixtures/knot_0_1_0.db", import.meta.url);
 const GONE = "01a28541-22a6-76fa-ac77-bfaf2559bc90";
 const TOKEN_HASH = "53df49c68b8be8f590751278cc67824c40702da7a1087f20a94ed3c81ff1c5cb";
 
-/** Starts a server on a data folder, looks at it, and stops it. */
+/** Starts a server on a data directory, looks at it, and stops it. */
 async function withNode<T>(dataDir: string, look: (node: ClusterNode) => Promise<T>): Promise<T> {
   await using store = await openKvStore({ dataDir, log: silentLogger, clock: systemClock });
   const { nodeId } = await openServerIdentity(store, { entropy: systemEntropy, wallMs: 0 });
@@ -62,7 +62,7 @@ async function contents(node: ClusterNode) {
   };
 }
 
-Deno.test("a server finds all that version 0.1.0 left in its data folder", async () => {
+Deno.test("a server finds all that version 0.1.0 left in its data directory", async () => {
   const dataDir = await Deno.makeTempDir({ prefix: "knot-upgrade-" });
   try {
     await Deno.copyFile(FIXTURE, `${dataDir}/${DATABASE_FILE}`);

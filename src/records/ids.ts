@@ -18,7 +18,7 @@ const UUID_V7_PATTERN = /^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}
 export function recordId(wallMs: number, entropy: Uint8Array): string {
   assert(
     entropy.length === RECORD_ID_ENTROPY_BYTES,
-    `Cannot make record id: got ${entropy.length} bytes of entropy, need ${RECORD_ID_ENTROPY_BYTES}`,
+    `Cannot create record ID: got ${entropy.length} bytes of entropy, need ${RECORD_ID_ENTROPY_BYTES}`,
   );
   return v7({ msecs: Math.floor(wallMs), random: entropy });
 }

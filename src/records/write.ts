@@ -94,5 +94,5 @@ function deleted(current: RecordState, author: Author): WriteResult {
 
 const SPOILED: WriteResult = {
   kind: "refused",
-  reason: "The record was written with the last timestamp that there is: delete it and make another",
+  reason: "The record has the maximum timestamp and cannot be edited: delete and recreate it",
 };

@@ -189,7 +189,7 @@ Deno.test("applyWrite() wins over all that its author saw, whatever the clock", 
 Deno.test("applyWrite() can delete a record that has the last timestamp of all", () => {
   const last = { timestamp: "f".repeat(48), value: encodeValue("x") };
   const spoiled: RecordState = { kind: "user", id: "u1", fields: new Map([["email", last]]), sets: new Map() };
-  assert.match(refusal(spoiled, update({ fields: { email: "y" } }), 5), /delete it/);
+  assert.match(refusal(spoiled, update({ fields: { email: "y" } }), 5), /delete and recreate it/);
   assert.equal(applied(spoiled, remove, 5).deletedAt, last.timestamp);
 });
 

@@ -96,7 +96,7 @@ export class Commits {
           jobs.push(job);
         } catch (error) { // A bug of ours: what waits behind it still has to happen.
           this.env.log("error", "Cannot apply a change", { error });
-          job.failed("It cannot be applied: the log says why");
+          job.failed("The change cannot be applied: see the server log");
         }
       }
       this.#waiting.splice(0, taken);

@@ -77,7 +77,7 @@ export class Delivery implements Job {
   stored(): void {
     for (const { kind, id, ...state } of this.#lost) {
       const name = uniqueNames({ kind, id, ...state })[0]?.name;
-      this.env.log("warn", "An edit that was made here is lost: its record was deleted elsewhere before", {
+      this.env.log("warn", "Discarded a local edit, because another server had already deleted the record", {
         recordKind: kind,
         id,
         name,
@@ -87,7 +87,7 @@ export class Delivery implements Job {
   }
 
   failed(reason: string): void {
-    this.env.log("warn", "Cannot store records of another server", { from: this.from, reason });
+    this.env.log("warn", "Cannot store replicated records", { from: this.from, reason });
     this.#end(undefined);
   }
 

@@ -55,7 +55,7 @@ Deno.test("Delivery logs once that an edit made here is lost to a deletion", () 
   deliver(disk, deletions);
   deliver(disk, deletions);
   assert.deepEqual(disk.env.lines, [
-    "warn: An edit that was made here is lost: its record was deleted elsewhere before",
+    "warn: Discarded a local edit, because another server had already deleted the record",
   ]);
   assert.equal(disk.table.count("group"), 0);
 });

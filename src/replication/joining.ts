@@ -67,7 +67,7 @@ export class Joining {
         itsCluster: clusterId,
         ourCluster: this.peers.clusterId,
         wayOut:
-          "start one of them once with knot server --adopt: it sets its own data aside and takes over the other's",
+          "start one of them once with knot server --adopt: it moves its own data aside and joins the other cluster",
       });
     }
   }
@@ -89,7 +89,7 @@ export class Joining {
     const isAnybodyThere = this.peers.live.some((id) => !this.peers.isJoining(id));
     this.#looksAlone = isAnybodyThere ? 0 : this.#looksAlone + 1;
     if (this.#looksAlone < LOOKS_MAX) return this.env.after(LOOK_MS, "join");
-    this.#end("Nobody is there who has all of the cluster's records: this server serves what it has");
+    this.#end("No fully synced member is reachable: serving incomplete data");
   }
 
   #adopt(clusterId: string): void {
@@ -101,7 +101,7 @@ export class Joining {
         this.#isAdopting = false;
         this.#isJoining = true;
         this.peers.clusterId = clusterId;
-        this.env.log("info", "Joins a cluster", { clusterId });
+        this.env.log("info", "Joining a cluster", { clusterId });
         this.#announce();
         this.env.after(LOOK_MS, "join");
         // Nobody answers who has not heard yet that we belong together.
@@ -109,7 +109,7 @@ export class Joining {
       },
       failed: (reason) => {
         this.#isAdopting = false; // The next word of a member begins it anew.
-        this.env.log("warn", "Cannot store the id of the cluster: trying on", { reason });
+        this.env.log("warn", "Cannot store the cluster ID: retrying", { reason });
       },
     };
     if (!this.commits.add(job)) this.#isAdopting = false;

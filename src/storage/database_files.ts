@@ -15,14 +15,14 @@ const COMPANIONS = ["-wal", "-shm"] as const;
 const PAGE_BYTES_MIN = 512;
 
 /** What to do when the file is beyond repair; ends every message about that. */
-export const RESEED_WAY_OUT =
-  `Put a backup in its place, or start once with "knot server --reseed": it moves the file aside, and the cluster ` +
-  `fills this server again`;
+export const RESEED_REMEDY =
+  `Restore a backup, or start once with "knot server --reseed": it moves the file aside, and the cluster ` +
+  `repopulates this server`;
 
 /** What to do when the file was taken away from a server that runs; what it still holds goes with its process. */
-export const REMOVED_WAY_OUT =
-  'Stop this server, put the file or a backup in its place, and start it again; without any, start once with "knot server ' +
-  '--reseed": the cluster fills this server';
+export const REMOVED_REMEDY =
+  'Stop this server, restore the file or a backup, and start it again. If you have neither, start once with "knot server ' +
+  '--reseed": the cluster repopulates this server';
 
 /**
  * Refuses a folder that lost a file since its last server: SQLite would begin with an empty database, or with an old
@@ -35,25 +35,29 @@ export const REMOVED_WAY_OUT =
 export async function refuseLostFiles({ path, lock }: { path: string; lock: LockFile }): Promise<boolean> {
   const [bytes, logBytes] = [await sizeOf(path), await sizeOf(`${path}-wal`)];
   if (bytes === undefined && logBytes !== undefined) {
-    throw new StoreError(`Cannot open "${path}": it is gone, only its log "${path}-wal" is left. ${RESEED_WAY_OUT}`);
+    throw new StoreError(
+      `Cannot open "${path}": the database is missing, and only its log "${path}-wal" is left. ${RESEED_REMEDY}`,
+    );
   }
   if (bytes === undefined && lock.found !== undefined) {
     throw new StoreError(
-      `Cannot open "${path}": it is gone, though the last server left it there. ${RESEED_WAY_OUT}; ` +
-        `to begin with nothing, remove "${lock.path}"`,
+      `Cannot open "${path}": the database is missing, although it existed at the last shutdown. ${RESEED_REMEDY}; ` +
+        `to start with an empty database, remove "${lock.path}"`,
     );
   }
   if (bytes === undefined || (bytes === 0 && lock.found === undefined)) return false; // An interrupted first start is empty.
-  if (bytes === 0) throw new StoreError(`Cannot open "${path}": it is empty, though it held data. ${RESEED_WAY_OUT}`);
+  if (bytes === 0) {
+    throw new StoreError(`Cannot open "${path}": the file is empty, although it held data. ${RESEED_REMEDY}`);
+  }
   if (lock.found === "open" && logBytes === undefined) {
     throw new StoreError(
-      `Cannot open "${path}": its log "${path}-wal" is gone, and with it the last writes of a server that was killed. ` +
-        `Put it back, or ${lowerFirst(RESEED_WAY_OUT)}; to go on without those writes, remove "${lock.path}"`,
+      `Cannot open "${path}": its log "${path}-wal" is missing, and with it the last writes of a server that was killed. ` +
+        `Put it back, or ${lowerFirst(RESEED_REMEDY)}; to continue without those writes, remove "${lock.path}"`,
     );
   }
   // With a log beside it the last page may be in there, whole.
   if ((logBytes ?? 0) === 0 && bytes % PAGE_BYTES_MIN > 0) {
-    throw new StoreError(`Cannot open "${path}": its end is torn off, or it is no database. ${RESEED_WAY_OUT}`);
+    throw new StoreError(`Cannot open "${path}": the file is truncated or is not a database. ${RESEED_REMEDY}`);
   }
   return lock.found !== undefined;
 }
@@ -104,7 +108,7 @@ async function move(from: string, to: string): Promise<void> {
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new StoreError(
-      `Cannot move "${from}" aside to "${to}": ${reason}. Let the user that runs knot own the folder`,
+      `Cannot move "${from}" aside to "${to}": ${reason}. Make the user that runs knot the owner of the directory`,
       { cause },
     );
   }

@@ -12,7 +12,10 @@ Deno.test("openKvStore() refuses a database that was emptied, and says how to go
     await begin(dataDir);
     await Deno.truncate(path);
     for (const _ of ["once", "and again"]) {
-      await assert.rejects(openKvStore({ dataDir }), refusal(path, /it is empty, though it held data.*--reseed/));
+      await assert.rejects(
+        openKvStore({ dataDir }),
+        refusal(path, /the file is empty, although it held data.*--reseed/),
+      );
     }
     assert.equal((await Deno.stat(path)).size, 0);
   }));
@@ -33,7 +36,7 @@ Deno.test("openKvStore() refuses a folder whose database is gone, and says how t
     for (const _ of ["once", "and again"]) {
       await assert.rejects(
         openKvStore({ dataDir }),
-        refusal(path, /it is gone, though .*--reseed.*remove ".*knot.lock"/),
+        refusal(path, /missing, although .*--reseed.*remove ".*knot.lock"/),
       );
     }
   }));
@@ -43,7 +46,7 @@ Deno.test("openKvStore() refuses a killed server's database without its log, eve
     await killed(dataDir);
     await Deno.remove(`${path}-wal`);
     for (const _ of ["once", "and again"]) {
-      await assert.rejects(openKvStore({ dataDir }), refusal(`${path}-wal`, /is gone, and with it the last writes/));
+      await assert.rejects(openKvStore({ dataDir }), refusal(`${path}-wal`, /is missing, and with it the last writes/));
     }
     await Deno.remove(join(dataDir, LOCK_FILE)); // The way out that the message names.
     await (await openKvStore({ dataDir }))[Symbol.asyncDispose]();
@@ -53,17 +56,17 @@ Deno.test("openKvStore() refuses a log whose database is gone, and one that was 
   inFolder(async ({ dataDir, path }) => {
     await killed(dataDir);
     await Deno.truncate(`${path}-wal`, 100);
-    await assert.rejects(openKvStore({ dataDir }), refusal(path, /nothing is left in it/));
+    await assert.rejects(openKvStore({ dataDir }), refusal(path, /has no rows/));
     await Deno.writeFile(`${path}-wal`, new Uint8Array());
     await Deno.remove(path);
-    await assert.rejects(openKvStore({ dataDir }), refusal(path, /it is gone, only its log/));
+    await assert.rejects(openKvStore({ dataDir }), refusal(path, /the database is missing, and only its log/));
   }));
 
 Deno.test("openKvStore() refuses a file whose last page is torn, which SQLite would fill with zeros", () =>
   inFolder(async ({ dataDir, path }) => {
     await begin(dataDir);
     await Deno.truncate(path, (await Deno.stat(path)).size - 1_000);
-    await assert.rejects(openKvStore({ dataDir }), refusal(path, /its end is torn off.*--reseed/));
+    await assert.rejects(openKvStore({ dataDir }), refusal(path, /is truncated.*--reseed/));
   }));
 
 Deno.test("openKvStore() needs no -shm file, nor a whole one", () =>

@@ -1,5 +1,5 @@
 import type { CancelTimer, Clock, Logger } from "../base/mod.ts";
-import { REMOVED_WAY_OUT } from "./database_files.ts";
+import { REMOVED_REMEDY } from "./database_files.ts";
 
 /** The files are looked for so often, in milliseconds: what is acknowledged in between goes with them. */
 const LOOK_MS = 5_000;
@@ -53,11 +53,11 @@ export class FileWatch implements Disposable {
         else if (found !== id) problem ??= `"${path}" was removed or replaced while this server has it open`;
       }
     } catch (cause) {
-      return this.log.debug("Cannot look after the database's files", { cause });
+      return this.log.debug("Cannot check the database files", { cause });
     }
     this.#problem = problem; // Only now: what is gone must not look well while it is looked for.
     if (this.#problem === undefined || this.#problem === before) return;
-    this.log.error("The database is not at its place any more", { reason: this.#problem, wayOut: REMOVED_WAY_OUT });
+    this.log.error("The database file was removed or replaced", { reason: this.#problem, wayOut: REMOVED_REMEDY });
     this.#found();
   }
 

@@ -1,6 +1,6 @@
 import { v7 as uuidv7, validate, version } from "uuid";
 import type { Entropy } from "../base/mod.ts";
-import { RESEED_WAY_OUT } from "./database_files.ts";
+import { RESEED_REMEDY } from "./database_files.ts";
 import { type RecordStore, type RowKey, StoreError } from "./store.ts";
 
 /** The server identity stored in a data directory. */
@@ -69,6 +69,6 @@ async function readText(store: RecordStore, key: RowKey): Promise<string | undef
 
 function notOurs(what: string, value: string): StoreError {
   return new StoreError(
-    `Cannot read ${what} "${value.slice(0, 80)}" from the store: it is damaged. ${RESEED_WAY_OUT}`,
+    `Cannot read ${what} "${value.slice(0, 80)}" from the store: it is damaged. ${RESEED_REMEDY}`,
   );
 }

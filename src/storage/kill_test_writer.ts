@@ -1,5 +1,5 @@
 /**
- * The process that `kill_test.ts` kills: commits rows 0, 1, 2, … to the data folder that its argument names, many at a
+ * The process that `kill_test.ts` kills: commits rows 0, 1, 2, … to the data directory that its argument names, many at a
  * time, and prints the number of each once it was acknowledged. Each commit has two rows of its own, and sets a small and
  * a large row that all share.
  */

@@ -22,7 +22,7 @@ export interface Generation {
   readonly sum?: number;
 }
 
-const CHANGED = "its bytes are not those that were written: the disk or its memory changed them";
+const CHANGED = "checksum mismatch: the disk or memory corrupted the row";
 const ROWS = "row";
 const INLINE = 0;
 const SPLIT = 1;

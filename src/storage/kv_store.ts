@@ -1,7 +1,7 @@
 import { join, resolve } from "node:path";
 import { type Clock, type Logger, rateLimited, silentLogger, systemClock } from "../base/mod.ts";
 import { type Batch, CommitQueue, INLINE_VALUE_BYTES_MAX } from "./commit_queue.ts";
-import { DATABASE_FILE, hasLog, LOCK_FILE, refuseLostFiles, RESEED_WAY_OUT } from "./database_files.ts";
+import { DATABASE_FILE, hasLog, LOCK_FILE, refuseLostFiles, RESEED_REMEDY } from "./database_files.ts";
 import {
   damagedBytes,
   decodeRow,
@@ -85,9 +85,9 @@ async function removeGarbage({ large, path, log }: { large: LargeValues; path: s
   try {
     const removed = await large.removeGarbage();
     if (removed === 0) return;
-    log.debug("Removed old parts of large values", { path, removed });
+    log.debug("Removed unused chunks of large values", { path, removed });
   } catch (cause) {
-    log.warn("Old parts of large values stay for now", { path, cause });
+    log.warn("Cannot remove unused chunks of large values", { path, cause });
   }
 }
 
@@ -203,7 +203,7 @@ class KvStore implements SnapshotStore {
 
   async commit(mutations: readonly Mutation[]): Promise<void> {
     if (this.#closing) throw this.#failure("write to", new Error("the store is closed"));
-    if (this.#files === undefined) throw this.#failure("write to", new Error("it was opened to be read"));
+    if (this.#files === undefined) throw this.#failure("write to", new Error("the store is read-only"));
     if (this.#files.problem !== undefined) throw this.#failure("write to", new Error(this.#files.problem));
     if (this.#torn !== undefined) throw this.#failure("write to", this.#torn);
     await this.#queue.push(mutations);
@@ -212,7 +212,7 @@ class KvStore implements SnapshotStore {
   refuseFaults(): void {
     const [fault] = checkDatabaseFile(this.#path);
     if (fault === undefined) return;
-    throw new StoreError(`Cannot open "${this.#path}": the file itself is damaged (${fault}). ${RESEED_WAY_OUT}`);
+    throw new StoreError(`Cannot open "${this.#path}": the file itself is damaged (${fault}). ${RESEED_REMEDY}`);
   }
 
   onTrouble(listener: () => void): void {

@@ -78,7 +78,7 @@ Deno.test("openKvStore() names a file that is not a database, and leaves it as i
   inFolder(async (dataDir) => {
     const path = join(dataDir, DATABASE_FILE);
     await Deno.writeTextFile(path, "a letter to my mother, longer than the header of SQLite".repeat(3));
-    await rejects(openKvStore({ dataDir }), namesFile(path, /no database/));
+    await rejects(openKvStore({ dataDir }), namesFile(path, /not a database/));
     match(await Deno.readTextFile(path), /^a letter/);
   }));
 
@@ -124,7 +124,7 @@ Deno.test("openKvStore() refuses the file of a newer knot, and the Deno KV file 
     await rejects(openKvStore({ dataDir }), namesFile(path, /not a knot database/));
   }));
 
-Deno.test("openKvStore() names a data folder that is a file", () =>
+Deno.test("openKvStore() names a data directory that is a file", () =>
   inFolder(async (folder) => {
     const dataDir = join(folder, "taken");
     await Deno.writeTextFile(dataDir, "");
@@ -166,9 +166,9 @@ Deno.test("openKvStore() reports values of which the disk changed a bit, and rea
     await using store = await openKvStore({ dataDir });
     await rejects(
       store.get(["small", "first"]),
-      namesFile(path, /row "small\/first" of .*not those that were written.*--reseed/),
+      namesFile(path, /row "small\/first" of .*checksum mismatch.*--reseed/),
     );
-    await rejects(store.get(["large"]), namesFile(path, /not those that were written/));
+    await rejects(store.get(["large"]), namesFile(path, /checksum mismatch/));
     deepStrictEqual(await store.get(["old"]), Uint8Array.of(1, 2, 3));
     const found: Array<[string, number | undefined]> = [];
     const rows = await Array.fromAsync(store.list([], {

@@ -48,7 +48,7 @@ export class LargeValues {
       try {
         this.#suspects.push(decodeAnnounced(value));
       } catch (error) { // Its value may be whole all the same: the row that points to it says so when it is read.
-        this.#log.warn("Cannot read what announces a large value", { key, reason: (error as Error).message });
+        this.#log.warn("Cannot read the header of a large value", { key, reason: (error as Error).message });
       }
     }
   }
@@ -118,7 +118,7 @@ export class LargeValues {
 
   #suspect(generation: Generation): void {
     if (this.#suspects.length < GARBAGE_MAX) this.#suspects.push(generation);
-    else this.#log.warn("Parts of a large value stay until the next start", { key: generation.key });
+    else this.#log.warn("Unused chunks of a large value remain until the next start", { key: generation.key });
   }
 
   async #isUsed(generation: Generation): Promise<boolean> {

@@ -43,8 +43,8 @@ export async function holdLockFile({ path, dataDir, clock }: {
     if (!await lockWithin(file, clock)) {
       const [holder] = await readWords(path);
       throw new StoreError(
-        `Cannot open data folder "${dataDir}": another knot server${holder && ` (process ${holder})`} uses it. ` +
-          `Stop that server, or give this one its own folder (--data-dir); "knot admin" commands talk to the running ` +
+        `Cannot open data directory "${dataDir}": another knot server${holder && ` (process ${holder})`} uses it. ` +
+          `Stop that server, or give this one its own directory (--data-dir); "knot admin" commands talk to the running ` +
           `server by themselves`,
       );
     }

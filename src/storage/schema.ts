@@ -1,5 +1,5 @@
 import { SCHEMA_KEY } from "./kv_layout.ts";
-import { RESEED_WAY_OUT } from "./database_files.ts";
+import { RESEED_REMEDY } from "./database_files.ts";
 import { StoreError } from "./store.ts";
 
 /** Brings a file from version `to − 1` to `to`. Must be safe to run again after it was interrupted. */
@@ -34,13 +34,13 @@ export async function openSchema({ kv, path, hadData = false, readOnly = false, 
   const found = await readVersion(kv, path);
   if (found === undefined && hadData) {
     throw new StoreError(
-      `Cannot open "${path}": nothing is left in it, though it held data: the file or its log "${path}-wal" is torn. ` +
-        RESEED_WAY_OUT,
+      `Cannot open "${path}": the database has no rows, although it held data: the file or its log "${path}-wal" is corrupt. ` +
+        RESEED_REMEDY,
     );
   }
   if (readOnly && found !== undefined && found <= newest) return;
   if (readOnly && found === undefined) {
-    throw new StoreError(`Cannot read "${path}": it is empty. ${RESEED_WAY_OUT}`);
+    throw new StoreError(`Cannot read "${path}": it is empty. ${RESEED_REMEDY}`);
   }
   if (found === undefined) return await writeVersion(kv, newest);
   if (found > newest) {
@@ -63,7 +63,7 @@ async function readVersion(kv: Deno.Kv, path: string): Promise<number | undefine
   }
   if (value === null && await isEmpty(kv)) return undefined;
   throw new StoreError(
-    `Cannot open "${path}": it is not a knot database. Give the server another folder (--data-dir), or move the file away`,
+    `Cannot open "${path}": it is not a knot database. Give the server another directory (--data-dir), or move the file away`,
   );
 }
 

@@ -1,4 +1,4 @@
-import { REMOVED_WAY_OUT, RESEED_WAY_OUT } from "./database_files.ts";
+import { REMOVED_REMEDY, RESEED_REMEDY } from "./database_files.ts";
 import { StoreError } from "./store.ts";
 
 /** The file is torn: what is written to it may be out of reach the moment after. */
@@ -10,20 +10,20 @@ const UNREADABLE = /disk i\/o|unable to open/i;
 const WAYS_OUT: ReadonlyArray<readonly [RegExp, string]> = [
   [/disk is full|no space left|quota/i, "Free some space on that disk"],
   [
-    /not a database|malformed|invalid utf8|invalid column type|encoding|format|parts of a large value|not those that were written/i,
-    RESEED_WAY_OUT,
+    /not a database|malformed|invalid utf8|invalid column type|encoding|format|parts of a large value|checksum mismatch/i,
+    RESEED_REMEDY,
   ],
-  [/disk i\/o/i, "Make sure that the disk is not full, then look at the system's log for its faults"],
+  [/disk i\/o/i, "Make sure that the disk is not full, then check the system log for disk errors"],
   [/unable to open database file/i, "It must be a file that the user that runs knot may write"],
-  [/read-only file system/i, "Mount that disk for writing, or name another folder (server.data_dir)"],
+  [/read-only file system/i, "Mount that disk read-write, or choose another directory (server.data_dir)"],
   [
     /permission denied|readonly|not permitted/i,
-    "Let the user that runs knot own the folder and all in it, or name another one (server.data_dir)",
+    "Make the user that runs knot the owner of the directory and its contents, or choose another one (server.data_dir)",
   ],
-  [/was removed or replaced/i, REMOVED_WAY_OUT],
+  [/was removed or replaced/i, REMOVED_REMEDY],
   [/locked/i, "Another program has the file open; stop it"],
-  [/is a directory/i, "Move that folder away: a file must be there"],
-  [/not a directory|file exists/i, "Name a folder (--data-dir), not a file"],
+  [/is a directory/i, "Move that directory away: the path must be a file"],
+  [/not a directory|file exists/i, "Specify a directory (--data-dir), not a file"],
 ];
 
 /** An error of the database or the file system as one that names the file, the cause and the way out. */

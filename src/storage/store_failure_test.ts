@@ -2,14 +2,17 @@ import assert from "node:assert/strict";
 import { storeFailure } from "./store_failure.ts";
 
 const WAYS_OUT: ReadonlyArray<readonly [cause: string, wayOut: RegExp]> = [
-  ["Permission denied (os error 13): open 'data/knot.lock'", /own the folder and all in it, or name another/],
-  ["attempt to write a readonly database", /own the folder and all in it, or name another/],
-  ["Read-only file system (os error 30): mkdir 'data'", /Mount that disk for writing, or name another/],
-  ["disk I/O error", /Make sure that the disk is not full, then look at the system's log/],
+  [
+    "Permission denied (os error 13): open 'data/knot.lock'",
+    /owner of the directory and its contents, or choose another/,
+  ],
+  ["attempt to write a readonly database", /owner of the directory and its contents, or choose another/],
+  ["Read-only file system (os error 30): mkdir 'data'", /Mount that disk read-write, or choose another/],
+  ["disk I/O error", /Make sure that the disk is not full, then check the system log/],
   ["database or disk is full", /Free some space/],
   [
     "it was removed or replaced",
-    /a backup in its place, and start it again; without any, start once with "knot server --reseed"/,
+    /a backup, and start it again. If you have neither, start once with "knot server --reseed"/,
   ],
 ];
 

@@ -31,10 +31,12 @@ export async function askForChallenge(question: ChallengeQuestion): Promise<stri
     return challenge;
   }
   const said = typeof error === "string" ? quoted(error) : undefined;
-  if (transport === "none") throw failure(question, "other_transport", "it is a knot server without cluster mode");
+  if (transport === "none") {
+    throw failure(question, "other_transport", "the peer is a knot server without cluster mode");
+  }
   if (typeof transport === "string") {
     const way =
-      "it is a knot server whose cluster uses TCP and UDP, and all servers of a cluster use the same transport";
+      "the peer is a knot server whose cluster uses TCP and UDP, and all servers of a cluster must use the same transport";
     throw failure(question, "other_transport", way);
   }
   if (status === 403 && said) {
@@ -42,19 +44,19 @@ export async function askForChallenge(question: ChallengeQuestion): Promise<stri
       throw failure(
         question,
         "other_key",
-        "it has another cluster key; server.cluster.key must be the same everywhere",
+        "the peer has a different cluster key; server.cluster.key must be the same everywhere",
       );
     }
-    throw failure(question, "unreachable", `it does not admit us: ${said}`);
+    throw failure(question, "unreachable", `the peer rejected this server: ${said}`);
   }
   if ((status === 429 || status === 503) && said) throw failure(question, "unreachable", `it is busy: ${said}`);
   if (status >= 502 && status <= 504) {
-    throw failure(question, "unreachable", `a proxy answers there, but not the server behind it (HTTP ${status})`);
+    throw failure(question, "unreachable", `a proxy responds, but not the server behind it (HTTP ${status})`);
   }
   if (location) {
     throw failure(question, "not_knot", `it redirects to ${quoted(location)}; use that server's own address`);
   }
-  throw failure(question, "not_knot", `what answers there (HTTP ${status}) is not a knot server in cluster mode`);
+  throw failure(question, "not_knot", `the endpoint (HTTP ${status}) is not a knot server in cluster mode`);
 }
 
 async function ask({ to, url, client, signal, response }: ChallengeQuestion) {
@@ -101,7 +103,7 @@ const FETCH_FAILURES: ReadonlyArray<readonly [words: RegExp, reason: DialFailure
   ],
   [/invalid peer certificate/, "untrusted", "its TLS certificate is not trusted; name its CA in server.tls.ca_file"],
   [/dns error/, "unresolved", "the name cannot be resolved"],
-  [/Connection refused/, "unreachable", "it refused the connection"],
+  [/Connection refused/, "unreachable", "the peer refused the connection"],
 ];
 
 function explainFetchFailure(error: unknown, url: ClusterUrl): { reason: DialFailure; cause: string } {
@@ -111,11 +113,11 @@ function explainFetchFailure(error: unknown, url: ClusterUrl): { reason: DialFai
     if (pattern.test(words)) return { reason, cause };
   }
   if (/invalid HTTP version|corrupt message|InvalidContentType/.test(words)) {
-    const hint = url.tls ? "what answers there does not speak TLS" : "what answers there does not speak plain HTTP";
+    const hint = url.tls ? "the endpoint does not speak TLS" : "the endpoint does not speak plain HTTP";
     return { reason: "not_knot", cause: `${hint}; check the scheme, and whether its cluster uses TCP and UDP` };
   }
   if (/connection closed|unexpected (eof|EOF)|reset by peer|handshake eof|close_notify/.test(words)) {
-    return { reason: "unreachable", cause: "it closed the connection; does its cluster use TCP and UDP?" };
+    return { reason: "unreachable", cause: "the peer closed the connection; does its cluster use TCP and UDP?" };
   }
   return { reason: "unreachable", cause: quoted(words.replace(/^error sending request.*?: client error /, "")) };
 }

@@ -36,12 +36,12 @@ export function clusterRoute(options: ClusterRouteOptions): Handler {
       case "accepted":
         return undefined;
       case "other_key":
-        log.warn("Turned away a server that has another cluster key", { remote: host }, host);
+        log.warn("Rejected a server with a different cluster key", { remote: host }, host);
         return { verdict, error: "The cluster key differs: server.cluster.key must be the same on all servers" };
       case "expired":
-        return { verdict, error: "The challenge has expired: ask for a new one" };
+        return { verdict, error: "The challenge has expired: request a new one" };
       case "garbage": {
-        log.warn("Turned away a cluster connection without a valid proof", { remote: host }, host);
+        log.warn("Rejected an unauthenticated cluster connection", { remote: host }, host);
         const wanted = `"${SUBPROTOCOL}" and a response to the challenge`;
         return { verdict, error: `A cluster connection needs the subprotocols ${wanted}` };
       }
@@ -51,7 +51,7 @@ export function clusterRoute(options: ClusterRouteOptions): Handler {
   function upgrade(c: Context, host: string, remote: string): Response {
     let drop: ((reason: string) => void) | undefined;
     const place = options.strangers.enter(host, (reason) => drop?.(reason));
-    if (!place) return c.json({ error: "Too many connections from this address have not proved the cluster key" }, 429);
+    if (!place) return c.json({ error: "Too many unauthenticated connections from this address" }, 429);
     try {
       const { socket, response } = Deno.upgradeWebSocket(c.req.raw, {
         protocol: SUBPROTOCOL,
@@ -68,7 +68,7 @@ export function clusterRoute(options: ClusterRouteOptions): Handler {
 
   return (c) => {
     const { host, remote } = remoteOf(c);
-    if (!options.serving()) return c.json({ error: "The cluster is not running on this server just now" }, 503);
+    if (!options.serving()) return c.json({ error: "The cluster is not running on this server" }, 503);
     const offered = offeredProtocols(c.req.header("sec-websocket-protocol"));
     const wantsUpgrade = c.req.header("upgrade")?.toLowerCase() === "websocket";
     // A client cannot see why its upgrade failed; asked the same question without the upgrade, we tell.

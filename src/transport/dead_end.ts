@@ -8,7 +8,7 @@ export function deadEnd(host: string, addresses: readonly string[]): string | un
   if (ipFamily(host) !== 0 || isLocalName(host) || addresses.length === 0 || !addresses.every(isOwnAlone)) {
     return undefined;
   }
-  return `the name "${host}" leads to ${addresses[0]}, where only this machine itself is: look at its /etc/hosts`;
+  return `the name "${host}" leads to ${addresses[0]}, which other machines cannot reach: check /etc/hosts`;
 }
 
 /** Addresses that mean another machine to nobody (RFC 1122 §3.2.1.3, RFC 4291 §2.5). */

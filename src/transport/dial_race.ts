@@ -77,7 +77,7 @@ export function raceToConnect<T>(race: DialRace<T>): Promise<T> {
 
 function connectFailure(error: unknown): string {
   if (error instanceof Deno.errors.ConnectionRefused) return "refused the connection";
-  if (error instanceof Deno.errors.TimedOut) return "does not answer";
+  if (error instanceof Deno.errors.TimedOut) return "does not respond";
   const message = error instanceof Error ? error.message : String(error);
   return `failed: ${message.replace(/ \(os error \d+\)$/, "")}`;
 }

@@ -22,12 +22,12 @@ export class Dials {
   async run<T>(to: Address, attempt: (signal: AbortSignal) => Promise<T>): Promise<T> {
     if (this.#stopped) throw stoppedError(to);
     if (this.#pending.size >= DIALS_MAX) {
-      throw new DialError(`Cannot connect to "${to}": ${DIALS_MAX} dials are under way`);
+      throw new DialError(`Cannot connect to "${to}": ${DIALS_MAX} dials are in progress`);
     }
     const controller = new AbortController();
     this.#pending.set(controller, to);
     const seconds = DIAL_TIMEOUT_MS / 1_000;
-    const timedOut = new DialError(`Cannot connect to "${to}": no answer within ${seconds} s`);
+    const timedOut = new DialError(`Cannot connect to "${to}": no response within ${seconds} s`);
     const cancelTimer = this.#clock.after(DIAL_TIMEOUT_MS, () => controller.abort(timedOut));
     try {
       return await Promise.race([attempt(controller.signal), aborted(controller.signal)]);

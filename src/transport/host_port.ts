@@ -156,7 +156,7 @@ class HostPortTransport implements Transport {
     return own?.kind === "host" && (isLocalName(own.host) || isOwnAlone(own.host));
   }
 
-  /** Said once for each name: what answers there, or does not, is no other server. */
+  /** Said once for each name: the endpoint, or does not, is no other server. */
   #lookAt(to: Address, targets: readonly Target[]): void {
     const address = parseHostPort(to);
     if (address?.kind !== "host" || to === this.#options.advertiseAddr || this.#isLocal()) return;
@@ -183,7 +183,7 @@ class HostPortTransport implements Transport {
 
   async #resolve(to: Address): Promise<Target[]> {
     if (isUrlAddress(to)) {
-      const way = "this server uses TCP and UDP, and all servers of a cluster use the same transport";
+      const way = "this server uses TCP and UDP, and all servers of a cluster must use the same transport";
       throw new DialError(`Cannot connect to "${to}": it is a websocket address, but ${way}`, {
         reason: "other_transport",
       });
@@ -212,7 +212,7 @@ class HostPortTransport implements Transport {
     }
     const accepted = stream = this.#adopt(conn, place);
     const heard = contained(this.#options.log, "accepted", () => accepted.start(handlers.accepted(accepted)));
-    if (!heard) accepted.abort("its owner failed to accept it");
+    if (!heard) accepted.abort("the accept handler failed");
   }
 
   #adopt(conn: Deno.TcpConn, place: StrangerPlace | undefined): TcpStream {

@@ -101,7 +101,7 @@ export class MemoryStream implements Stream, LinkEnd {
 
   receive(chunk: Uint8Array): void {
     if (this.#early) this.#early.push(chunk);
-    else if (this.#state === "open" && !this.#delivery!.data(chunk)) this.abort("its owner failed to handle its data");
+    else if (this.#state === "open" && !this.#delivery!.data(chunk)) this.abort("the data handler failed");
   }
 
   ended(reason: string): void {

@@ -127,7 +127,7 @@ export class MemoryTransport implements Transport {
     const stream = this.createStream(remote, () => place.leave());
     wire(stream);
     const heard = contained(this.#log, "accepted", () => stream.start(this.#handlers!.accepted(stream)));
-    if (!heard) stream.abort("its owner failed to accept it");
+    if (!heard) stream.abort("the accept handler failed");
     return true;
   }
 }
@@ -157,7 +157,7 @@ class MemoryDial {
   start(): void {
     const { clock } = this.#network;
     const seconds = DIAL_TIMEOUT_MS / 1_000;
-    this.#cancelDeadline = clock.after(DIAL_TIMEOUT_MS, () => this.#fail(`no answer within ${seconds} s`));
+    this.#cancelDeadline = clock.after(DIAL_TIMEOUT_MS, () => this.#fail(`no response within ${seconds} s`));
     this.#carry(this.#options.from.address, this.#options.to, () => this.#arrived());
   }
 
@@ -187,7 +187,7 @@ class MemoryDial {
   #arrived(): void {
     const { from, to } = this.#options;
     const host = this.#network.at(to);
-    const refuse = () => this.#carry(to, from.address, () => this.#fail("it refused the connection"));
+    const refuse = () => this.#carry(to, from.address, () => this.#fail("the peer refused the connection"));
     if (host === undefined || host === "off") return refuse();
     this.#carry(to, from.address, () => {
       const near = this.#near!;

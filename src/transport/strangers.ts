@@ -49,15 +49,19 @@ export class Strangers {
     const origin = originOf(host);
     const count = this.#countByOrigin.get(origin) ?? 0;
     if (count >= STRANGERS_PER_ADDRESS_MAX) {
-      this.#log.warn("Turned away a connection: too many unproved ones from its address", { remote: host }, origin);
+      this.#log.warn(
+        "Rejected a connection: too many unauthenticated connections from its address",
+        { remote: host },
+        origin,
+      );
       return undefined;
     }
     if (this.#present.size >= STRANGERS_MAX) {
       const [oldest] = this.#present;
-      this.#log.warn("Closed the oldest unproved connection: too many in all", { remote: host });
-      this.#expel(oldest, "made room: too many unproved connections");
+      this.#log.warn("Closed the oldest unauthenticated connection: the limit was reached", { remote: host });
+      this.#expel(oldest, "evicted: too many unauthenticated connections");
     }
-    const reason = `the peer did not prove the cluster key within ${PROOF_TIMEOUT_MS / 1_000} s`;
+    const reason = `the peer did not authenticate within ${PROOF_TIMEOUT_MS / 1_000} s`;
     const stranger: Stranger = {
       origin,
       drop,

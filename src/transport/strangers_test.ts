@@ -18,7 +18,7 @@ Deno.test("Strangers drops a connection that did not prove itself in time, and n
   proved.leave();
   proved.leave();
   clock.advance(PROOF_TIMEOUT_MS);
-  assert.deepEqual(dropped, ["the peer did not prove the cluster key within 5 s"]);
+  assert.deepEqual(dropped, ["the peer did not authenticate within 5 s"]);
   assert.equal(strangers.count, 0);
   assert.equal(clock.timers, 0);
 });

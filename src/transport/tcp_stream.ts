@@ -129,7 +129,7 @@ export class TcpStream implements Stream {
         const length = await this.#conn.read(buffer);
         if (length === null) return this.abort("closed by the peer");
         if (this.#state === "closing") continue;
-        if (!this.#delivery!.data(buffer.slice(0, length))) return this.abort("its owner failed to handle its data");
+        if (!this.#delivery!.data(buffer.slice(0, length))) return this.abort("the data handler failed");
         if (length === buffer.length && length < READ_BYTES_LAST) buffer = new Uint8Array(length * 2);
       }
     } catch (error) {

@@ -91,14 +91,17 @@ class Websockets implements WebsocketTransport {
   // deno-lint-ignore require-await -- Other transports have to wait.
   async start(handlers: TransportHandlers): Promise<void> {
     if (!clusterUrl(this.address)) {
-      throw new Error(`Cannot take websockets at "${this.address}": it is not a URL like wss://knot1.example.com/`);
+      throw new Error(`Cannot accept WebSockets at "${this.address}": it is not a URL like wss://knot1.example.com/`);
     }
     this.#client = this.#makeClient(this.#options.caCerts ?? []);
     this.#handlers = handlers;
   }
 
   sendPacket(to: Address, payload: Uint8Array): void {
-    this.#options.log.debug("Dropped a packet: websockets carry none", { to, bytes: payload.length });
+    this.#options.log.debug("Dropped a packet: the WebSocket transport has no datagrams", {
+      to,
+      bytes: payload.length,
+    });
   }
 
   async dial(to: Address, handlers: StreamHandlers, theirKey?: Uint8Array): Promise<Stream> {
@@ -180,7 +183,7 @@ class Websockets implements WebsocketTransport {
       if (!parseHostPort(to)) {
         throw new DialError(`Cannot connect to "${to}": it is not a URL like wss://host/`, { reason: "bad_address" });
       }
-      const way = "this server uses websockets, and all servers of a cluster use the same transport";
+      const way = "this server uses websockets, and all servers of a cluster must use the same transport";
       throw new DialError(`Cannot connect to "${to}": it is a host:port address, but ${way}`, {
         reason: "other_transport",
       });
@@ -215,7 +218,7 @@ class Websockets implements WebsocketTransport {
       const { log } = this.#options;
       if (this.#stopped) return stream.abort("this server is stopping");
       const heard = contained(log, "accepted", () => stream.start(this.#handlers!.accepted(stream)));
-      if (!heard) stream.abort("its owner failed to accept it");
+      if (!heard) stream.abort("the accept handler failed");
     };
     return (reason) => stream.abort(reason);
   }

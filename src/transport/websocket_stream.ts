@@ -144,7 +144,7 @@ export class WebsocketStream implements Stream {
   }
 
   #deliver(chunk: Uint8Array): void {
-    if (this.#state === "open" && !this.#delivery!.data(chunk)) this.abort("its owner failed to handle its data");
+    if (this.#state === "open" && !this.#delivery!.data(chunk)) this.abort("the data handler failed");
   }
 
   #scheduleFlush(): void {

@@ -61,7 +61,7 @@ Deno.test("websocketTransport() says what it has met in place of a peer", async 
     [
       "a proxy before a server that is down",
       () => new Response("<html>", { status: 502 }),
-      /a proxy answers there, but not the server behind it \(HTTP 502\)/,
+      /a proxy responds, but not the server behind it \(HTTP 502\)/,
       "unreachable",
     ],
     ["a redirect", () => Response.redirect("http://other/"), /redirects to http:\/\/other\//, "not_knot"],
@@ -118,7 +118,7 @@ Deno.test("websocketTransport() says when a peer has another cluster key", async
   await using far = await world.open(acceptor, options);
   await using near = await other.open(new Acceptor(), options);
   await assert.rejects(near.transport.dial(far.address, new Heard()), {
-    message: /another cluster key; server\.cluster\.key must be the same/,
+    message: /different cluster key; server\.cluster\.key must be the same/,
     reason: "other_key",
   });
   assert.equal(acceptor.streams.length, 0);

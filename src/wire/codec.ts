@@ -16,6 +16,6 @@ export function messageBytes(message: Message): Uint8Array {
  */
 export function readMessage(bytes: Uint8Array): Message {
   const plain = decodeCbor(bytes);
-  if (!Array.isArray(plain)) throw new FormatError("Cannot read message: it is no list");
+  if (!Array.isArray(plain)) throw new FormatError("Cannot read message: expected an array");
   return decodeMessage(MESSAGES, plain);
 }

@@ -77,7 +77,7 @@ export function unpackMessage(
     return packed.subarray(FORM_BYTES);
   }
   if (packed[0] !== DEFLATED || packed.length <= DEFLATED_AT) {
-    throw new FormatError("Cannot unpack message: it has no known form", "malformed");
+    throw new FormatError("Cannot unpack message: unknown encoding", "malformed");
   }
   const length = new DataView(packed.buffer, packed.byteOffset).getUint32(FORM_BYTES);
   const deflated = packed.subarray(DEFLATED_AT);
@@ -95,7 +95,7 @@ function inflate(deflated: Uint8Array, length: number): Uint8Array {
   try {
     message = inflateSync(deflated, { out: new Uint8Array(length + 1) }); // It stops silently at the end of `out`.
   } catch {
-    throw new FormatError("Cannot unpack message: it is no deflate stream", "malformed");
+    throw new FormatError("Cannot unpack message: invalid deflate stream", "malformed");
   }
   return ofLength(message, length);
 }
@@ -112,7 +112,7 @@ function inflateNatively(deflated: Uint8Array, length: number): Uint8Array {
     if ((error as { code?: string }).code === OUTPUT_TOO_LARGE) {
       throw new FormatError("Cannot unpack message: it is too long", "too_large");
     }
-    throw new FormatError("Cannot unpack message: it is no deflate stream", "malformed");
+    throw new FormatError("Cannot unpack message: invalid deflate stream", "malformed");
   }
   return ofLength(new Uint8Array(message.buffer, message.byteOffset, message.length), length); // No `Buffer`.
 }

@@ -162,7 +162,7 @@ export class PacketSessions {
       case "lost":
         return datagram.length === COUNTER_AT ? this.#takeLoss(from, datagram) : rejected("garbage");
       case undefined:
-        return rejected("other_protocol", { detail: "it has a form of a newer version" });
+        return rejected("other_protocol", { detail: "the packet type is from a newer version" });
       default:
         return rejected("garbage");
     }

@@ -52,15 +52,20 @@ const EXPECTED: Readonly<Record<"initiator" | "responder", Partial<Record<Form, 
 const REFUSALS: ReadonlyArray<{ reason: HandshakeRefusal; ofThem: string; byThem: string }> = [
   {
     reason: "not_us",
-    ofThem: "it does not know this server's public key: it looks for who was here before, or is none of ours",
+    ofThem:
+      "the peer does not know this server's public key: it expects a previous server at this address, or is not a member",
     byThem: "another server is at this address now",
   },
-  { reason: "forged", ofThem: "its handshake is not authentic", byThem: "our handshake was changed on its way" },
-  { reason: "other_key", ofThem: "it has another cluster key", byThem: "it has another cluster key" },
+  { reason: "forged", ofThem: "its handshake is not authentic", byThem: "the handshake was modified in transit" },
+  {
+    reason: "other_key",
+    ofThem: "the peer has a different cluster key",
+    byThem: "the peer has a different cluster key",
+  },
   {
     reason: "other_pair",
-    ofThem: "it uses the id of a server that has another key pair: start it with an empty data folder",
-    byThem: "it knows this server's id with another key pair: start this server with an empty data folder",
+    ofThem: "the peer uses the ID of a server that has another key pair: start it with an empty data directory",
+    byThem: "the peer knows this server's ID with another key pair: start this server with an empty data directory",
   },
   { reason: "own", ofThem: "the address is this server's own", byThem: "the address is this server's own" },
 ];
@@ -94,16 +99,16 @@ export class StreamHandshake {
   /** Takes the next message, if all of it is there. @param write what is to be sent, also after a failure */
   step(incoming: ByteQueue, write: Uint8Array[]): HandshakeStep {
     const start = incoming.peek(HEADER_BYTES);
-    if (!startsLikeHeader("stream", start)) return failed("garbage", "what it sent is no knot cluster stream");
+    if (!startsLikeHeader("stream", start)) return failed("garbage", "the peer does not use the knot cluster protocol");
     if (start.length < HEADER_BYTES) return { kind: "waiting" };
     const header = readHeader("stream", start);
-    if (header === undefined) return failed("garbage", "what it sent is no knot cluster stream");
+    if (header === undefined) return failed("garbage", "the peer does not use the knot cluster protocol");
     if (!protocolsMeet(header)) {
       if (this.#role === "responder") write.push(this.#refusal("forged")); // Its header says the same on the other side.
       return failed("other_protocol", describeOtherProtocol(header));
     }
     const bytes = header.form && EXPECTED[this.#role][header.form];
-    if (bytes === undefined) return failed("garbage", "it sent something out of turn");
+    if (bytes === undefined) return failed("garbage", "the peer sent an unexpected handshake message");
     const message = incoming.take(bytes)?.slice();
     if (message === undefined) return { kind: "waiting" };
     switch (header.form) {
@@ -133,7 +138,7 @@ export class StreamHandshake {
 
   #takeAsk(message: Uint8Array, write: Uint8Array[]): HandshakeStep {
     const { keys, bootId } = this.#options;
-    if (this.#wasAsked) return failed("garbage", "it sent something out of turn");
+    if (this.#wasAsked) return failed("garbage", "the peer sent an unexpected handshake message");
     const keyId = message.subarray(HEADER_BYTES, HEADER_BYTES + KEY_ID_BYTES);
     if (!equalBytes(keyId, keys.cluster.id)) {
       return this.#refuse({ kind: "refused", reason: "other_key", keyId }, write);
@@ -148,7 +153,7 @@ export class StreamHandshake {
   }
 
   #takeTell(message: Uint8Array, write: Uint8Array[]): HandshakeStep {
-    if (this.#greeting !== undefined) return failed("garbage", "it sent something out of turn");
+    if (this.#greeting !== undefined) return failed("garbage", "the peer sent an unexpected handshake message");
     const bootAt = HEADER_BYTES + KEY_BYTES;
     const isOwn = bytesToHex(message.subarray(bootAt)) === this.#options.bootId;
     if (isOwn) return this.#refuse({ kind: "refused", reason: "own" }, []); // A responder takes no refusal.
@@ -165,7 +170,7 @@ export class StreamHandshake {
   }
 
   #takeAnswer(answer: Uint8Array): HandshakeStep {
-    if (this.#greeting === undefined) return failed("garbage", "it sent something out of turn");
+    if (this.#greeting === undefined) return failed("garbage", "the peer sent an unexpected handshake message");
     const outcome = this.#greeting.read(answer);
     return outcome.kind === "refused" ? this.#refuse(outcome, []) : outcome;
   }

@@ -147,11 +147,11 @@ export class StreamSession {
     if (start.length < FRAME_LENGTH_BYTES) return false;
     const length = start[0] << 8 | start[1];
     const isExpected = this.#phase === "open" ? length >= TAG_BYTES : length === TAG_BYTES;
-    if (!isExpected) return this.#fail("garbage", `it sent a frame of ${length} bytes`);
+    if (!isExpected) return this.#fail("garbage", `the peer sent a frame of ${length} bytes`);
     const framed = this.#incoming.take(FRAME_LENGTH_BYTES + length);
     if (framed === undefined) return false;
     const plaintext = this.#transport!.receive.open(framed.subarray(FRAME_LENGTH_BYTES));
-    if (plaintext === undefined) return this.#fail("forged", "a frame was changed on its way, or sent by someone else");
+    if (plaintext === undefined) return this.#fail("forged", "a frame failed authentication");
     if (this.#phase === "proof") {
       this.#phase = "open";
       return true;
@@ -186,16 +186,16 @@ export class StreamSession {
   #takeFrame(plaintext: Uint8Array, messages: Uint8Array[]): boolean {
     let part = plaintext;
     if (!this.#assembly.isOpen) {
-      if (part.length < LENGTH_BYTES) return this.#fail("garbage", "it sent a message without length");
+      if (part.length < LENGTH_BYTES) return this.#fail("garbage", "the peer sent a message without length");
       const length = readLength(part);
       if (length > this.#limits.messageBytesMax + PACKING_BYTES_MAX) {
-        return this.#fail("too_large", `it announced a message of ${length} bytes`);
+        return this.#fail("too_large", `the peer announced a message of ${length} bytes`);
       }
       part = part.subarray(LENGTH_BYTES);
       if (part.length === length) return this.#takeMessage(part, messages); // Nearly all: nothing is to be joined.
       this.#assembly.begin(length);
     }
-    if (!this.#assembly.fits(part)) return this.#fail("garbage", "it sent more than it had announced");
+    if (!this.#assembly.fits(part)) return this.#fail("garbage", "the peer sent more than it had announced");
     const packed = this.#assembly.add(part);
     return packed === undefined || this.#takeMessage(packed, messages);
   }

@@ -143,8 +143,8 @@ Deno.test("an id that comes with another key pair is refused, and both sides say
   const [initiator, responder] = members({ initiator: { keys: keysOf(66) } });
   const talk = converse(initiator, responder);
   assert.equal(talk.responder?.failure?.nodeId, PEERS.initiator.nodeId);
-  assert.match(talk.responder!.failure!.text, /uses the id of a server that has another key pair/);
-  assert.match(talk.initiator!.failure!.text, /knows this server's id with another key pair/);
+  assert.match(talk.responder!.failure!.text, /uses the ID of a server that has another key pair/);
+  assert.match(talk.initiator!.failure!.text, /knows this server's ID with another key pair/);
 });
 
 Deno.test("one that looks for who was here before is told so", () => {

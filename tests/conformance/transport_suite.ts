@@ -240,7 +240,7 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
       "the unproved stream to end",
       () => unproved.endings.length === 1 && strict.heard[1].endings.length === 1,
     );
-    assert.match(strict.heard[1].endings[0], new RegExp(`prove.*${PROOF_TIMEOUT_MS / 1_000} s`));
+    assert.match(strict.heard[1].endings[0], new RegExp(`authenticate.*${PROOF_TIMEOUT_MS / 1_000} s`));
     assert.deepEqual(proved.endings, []);
   });
 

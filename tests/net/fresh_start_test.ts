@@ -112,7 +112,7 @@ clusterTest("rows that cannot be read keep no server down: the others send what 
   await damageRows(victim, ["meta", "lineage"], 1);
   const refused = await knot(["server", "--config", victim.configFile]);
   assert.equal(refused.code, 1);
-  assert.match(refused.stderr, /row "meta\/lineage" of .*not those that were written.*--reseed/);
+  assert.match(refused.stderr, /row "meta\/lineage" of .*checksum mismatch.*--reseed/);
   const [problem] = [await knot(["admin", "check", "--config", victim.configFile])];
   assert.match(problem.stderr, /row "meta\/lineage".*--reseed/s);
 });

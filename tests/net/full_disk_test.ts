@@ -37,7 +37,7 @@ Deno.test({
       assert.match(body.error, /disk refuses writes/);
       assert.match((await admin.request("GET", "/metrics")).body, /^knot_store_writable 0$/m);
       const self = (await admin.get("/api/cluster-info")).find(({ metadata }: Member) => metadata.self === "true");
-      assert.equal(self.metadata.problem, "its disk refuses writes");
+      assert.equal(self.metadata.problem, "its disk is full, failing or not responding");
 
       assert.deepEqual(await groupNames(admin), ["before"]);
       const again = await small.api.signIn(ADMIN.email, ADMIN.password);
@@ -61,7 +61,7 @@ Deno.test({
         return names.filter((name) => name.startsWith("meanwhile")).length === GROUPS_MEANWHILE;
       });
       await admin.create("/api/groups", { name: "after" });
-      const complaints = small.process.lines.filter((line) => /disk is full|refuses writes/.test(line));
+      const complaints = small.process.lines.filter((line) => /disk is full|not writable/.test(line));
       assert.ok(complaints.length > 0 && complaints.length <= LINES_MAX, complaints.join("\n"));
       assert.ok(!small.process.lines.some((line) => /^\s+at /.test(line)), "no stack traces");
     }),

@@ -81,7 +81,10 @@ Deno.test(`a server that was forgotten comes back after ${DELETED} deletions on 
 
     await away.start();
     await away.process.finished; // It hears that it was removed, and says what to do.
-    assert.match(away.process.lines.join("\n"), /was removed from the cluster: started again, it joins as a new one/);
+    assert.match(
+      away.process.lines.join("\n"),
+      /was removed from the cluster: after a restart it joins as a new server/,
+    );
     await away.start();
     await away.ready();
     await cluster.until("all show the same", async () => {

@@ -19,7 +19,7 @@ interface Damage {
 
 const DAMAGES: readonly Damage[] = [
   { what: "a torn database", ended: "stopped", spoil: half, refusal: /knot\.db".*malformed.*--reseed/ },
-  { what: "a torn last page", ended: "stopped", spoil: tornPage, refusal: /knot\.db".*end is torn off/ },
+  { what: "a torn last page", ended: "stopped", spoil: tornPage, refusal: /knot\.db".*is truncated/ },
   { what: "a torn database of which all is still in the -wal file", ended: "killed", spoil: tornPage },
   { what: "a database overwritten in the middle", ended: "stopped", spoil: scribble, refusal: /knot\.db".*malformed/ },
   { what: "an emptied database", ended: "stopped", spoil: (path) => Deno.truncate(path), refusal: /empty.*--reseed/ },
@@ -27,7 +27,7 @@ const DAMAGES: readonly Damage[] = [
     what: "a letter in place of the database",
     ended: "stopped",
     spoil: (path) => Deno.writeTextFile(path, "Dear Ann, the weather here is fine. ".repeat(20)),
-    refusal: /knot\.db".*no database.*--reseed/,
+    refusal: /knot\.db".*not a database.*--reseed/,
   },
   {
     what: "a folder in place of the database",

@@ -4,7 +4,7 @@ import type { Verdict } from "./verdict.ts";
 /** Errors that faults of ours explain. */
 const EXPLAINED: readonly string[] = [
   "Cannot commit to the database",
-  "The database refuses writes: reads go on, and it is tried again",
+  "The database is not writable: serving reads and retrying",
 ];
 
 /** Warnings that only a peer with a fault of its own, or an attacker, may cause; here there is neither. */

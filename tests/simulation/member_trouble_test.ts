@@ -28,7 +28,7 @@ Deno.test("a member that answers datagrams and takes no streams is shown so, wit
   const { simulation, servers: [first, blocked, third], seen } = await cluster(11, 3);
   const lines: string[] = [];
   simulation.log.onLine(({ name, level, message }) => {
-    if (name === first.name && message.includes("connected to")) lines.push(level);
+    if (name === first.name && message.startsWith("Connections to")) lines.push(level);
   });
   const mend = cut(simulation, [first, blocked], ["stream"]);
   await simulation.until(
@@ -40,7 +40,7 @@ Deno.test("a member that answers datagrams and takes no streams is shown so, wit
     180_000,
     { lookMs: 5_000 },
   );
-  assert.match(seen(blocked).problem!, /^cannot be connected to: ./);
+  assert.match(seen(blocked).problem!, /^connection failed: ./);
   assert.equal(seen(blocked).state, "alive");
   assert.deepEqual([seen(third).streamsBlocked, seen(third).problem], [false, undefined]);
   mend();
@@ -110,7 +110,8 @@ Deno.test("all servers show that one's disk refuses writes, and begin no compari
   };
   full.store.weather.full = true;
   assert.equal(await write(), "committed");
-  const says = (observer: SimulatedServer) => seen(full, observer).problem === "its disk refuses writes";
+  const says = (observer: SimulatedServer) =>
+    seen(full, observer).problem === "its disk is full, failing or not responding";
   await simulation.until("all show it", () => [first, full, third].every(says), 20_000, { lookMs: 100 });
   assert.equal(seen(full).inSync, false);
   full.store.weather.full = false;
@@ -144,7 +145,7 @@ Deno.test("a server that comes back with another key pair is refused, and shown 
   simulation.replaceDisk(lost, lost.store.rows().filter(({ key }) => !isSecret(key)));
   await simulation.start(lost);
   const explained = (observer: SimulatedServer) =>
-    /uses its id with another key pair/.test(seen(lost, observer).problem ?? "");
+    /uses its ID with a different key pair/.test(seen(lost, observer).problem ?? "");
   await simulation.until("it is explained", () => explained(first) && explained(third), 120_000, { lookMs: 100 });
   await simulation.clock.run(30_000);
   assert.deepEqual([seen(lost).state, seen(lost, third).state], ["dead", "dead"]);
