@@ -156,6 +156,10 @@ export async function startServer(
   });
   spaces.start();
   parts.defer(() => spaces.close());
+  if (server.ssh.listen !== "") {
+    const sshPort = spaces.ssh.listen(parseHostPort(server.ssh.listen)!);
+    node.announceServices({ sshAddress: `${new URL(url).hostname}:${sshPort}` });
+  }
   serveSpaceConnections({ links, connector: spaces.connector, clock });
 
   serveAuditLog(links, accounts.audit);

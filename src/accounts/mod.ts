@@ -5,7 +5,7 @@
 export type * from "./contract.ts";
 export * from "./outcome.ts";
 export { type AccountsConfig, createAccounts } from "./accounts.ts";
-export { AttemptLimiter } from "./attempt_limiter.ts";
+export { addressKey, AttemptLimiter } from "./attempt_limiter.ts";
 export { AUDIT_ROWS_MAX, type AuditItem, type AuditQuery, type AuditService, eventOf } from "./audit_log.ts";
 export { authorizedKeysProblem, parseAuthorizedKeys, sshFingerprint, type SshKey } from "./authorized_keys.ts";
 export { ClusterKey } from "./cluster_key.ts";

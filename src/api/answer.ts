@@ -17,7 +17,8 @@ export function answer(c: Context, value: unknown, status: ContentfulStatusCode 
   return c.body(packMessage(value), status, { "Content-Type": MESSAGE_PACK });
 }
 
-function wantsMessagePack(c: Context): boolean {
+/** Checks whether the response is sent as MessagePack. */
+export function wantsMessagePack(c: Context): boolean {
   const accepted = (c.req.header("Accept") ?? "").split(",").map((part) => part.split(";")[0].trim().toLowerCase());
   return accepted.includes(MESSAGE_PACK) && !accepted.includes("application/json");
 }

@@ -26,13 +26,17 @@ const TURN_BYTES_MAX = 1024 * 1024;
  *
  * @throws {ApiError} 415 for another media type, 413 for too many bytes or values, 400 for what cannot be read
  */
-export async function readBody(c: Context, bytesMax = BODY_BYTES_MAX): Promise<unknown> {
+export async function readBody(
+  c: Context,
+  bytesMax = BODY_BYTES_MAX,
+  { binaryField }: { binaryField?: string } = {},
+): Promise<unknown> {
   const type = mediaType(c);
   if (type === "" && await isEmpty(c)) return {}; // `curl -X POST` sends neither.
   if (type !== "application/json" && type !== MESSAGE_PACK) {
     throw new ApiError(415, "Cannot read the request: send application/json or application/msgpack");
   }
-  const body = type === MESSAGE_PACK ? await messagePackOf(c, bytesMax) : await jsonOf(c, bytesMax);
+  const body = type === MESSAGE_PACK ? await messagePackOf(c, bytesMax, binaryField) : await jsonOf(c, bytesMax);
   if (isTooDeep(body)) throw new ApiError(400, "Cannot read the request: its body is nested too deeply");
   return withJsonNames(body);
 }
@@ -51,10 +55,10 @@ async function jsonOf(c: Context, bytesMax: number): Promise<unknown> {
   return parsed("JSON", () => json.parse());
 }
 
-async function messagePackOf(c: Context, bytesMax: number): Promise<unknown> {
+async function messagePackOf(c: Context, bytesMax: number, binaryField: string | undefined): Promise<unknown> {
   const bytes = Buffer.concat(await Array.fromAsync(partsOf(c, bytesMax)));
   if (hasMoreMessagePackValues(bytes, BODY_VALUES_MAX)) throw TOO_MANY_VALUES;
-  const value = parsed("MessagePack", () => unpackMessage(bytes));
+  const value = parsed("MessagePack", () => unpackMessage(bytes, binaryField));
   // The parser puts U+FFFD for what is no UTF-8, and says nothing.
   if (!isTooDeep(value) && !bytes.includes("\ufffd") && hasLostText(value)) {
     throw new ApiError(400, "Cannot read the request: a text in its body is not UTF-8");
@@ -74,6 +78,7 @@ function parsed<T>(format: string, parse: () => T): T {
 }
 
 function hasLostText(value: unknown): boolean {
+  if (value instanceof Uint8Array) return false;
   if (typeof value === "string") return value.includes("\ufffd");
   return typeof value === "object" && value !== null && Object.values(value).some(hasLostText);
 }

@@ -88,6 +88,6 @@ export function hasMoreMessagePackValues(bytes: Uint8Array, max: number): boolea
 
 /** Whether a parsed body is nested more deeply than any of ours. */
 export function isTooDeep(value: unknown, depth = 0): boolean {
-  if (typeof value !== "object" || value === null) return false;
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
   return depth >= BODY_DEPTH_MAX || Object.values(value).some((part) => isTooDeep(part, depth + 1));
 }

@@ -32,7 +32,7 @@ const ELSEWHERE = ["POST /api/setup", "GET /api/events"];
 const FORGIVING = ["POST /api/users/:id/reset-totp", "POST /api/templates/validate"];
 
 /** What spaces do needs an engine, which there is none of here: `tests/engines` tries it. */
-const isForEngines = (path: string) => /^\/(api|proxy)\/(spaces|volumes)/.test(path);
+const isForEngines = (path: string) => /^\/((api|proxy)\/(spaces|volumes)|logs|space-io)/.test(path);
 
 /** Makes what the paths name, where it is not there any more, and tells its id or name. */
 async function idIn(bench: ApiBench, path: string, by: "id" | "name"): Promise<string> {

@@ -5,6 +5,10 @@ import { Unpackr } from "msgpackr/unpack";
 const packr = new Packr({ useRecords: false, mapsAsObjects: true });
 const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true, int64AsType: "number" });
 
+/** Header sizes by first byte. Short maps and strings have a one-byte header. */
+const MAP_HEADER_BYTES: Readonly<Record<number, number>> = { 0xde: 3, 0xdf: 5 };
+const STRING_HEADER_BYTES: Readonly<Record<number, number>> = { 0xd9: 2, 0xda: 3, 0xdb: 5 };
+
 /** Media type of MessagePack, as the original's client sends and accepts it. */
 export const MESSAGE_PACK = "application/msgpack";
 
@@ -18,7 +22,7 @@ export function packMessage(value: unknown): Uint8Array<ArrayBuffer> {
  * `Name` in JSON. Such names become those of JSON, at any depth; all others stay. It is the only place that knows of Go's names.
  */
 export function withJsonNames(value: unknown): unknown {
-  if (typeof value !== "object" || value === null) return value;
+  if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map(withJsonNames);
   return Object.fromEntries(Object.entries(value).map(([name, part]) => [jsonName(name), withJsonNames(part)]));
 }
@@ -30,8 +34,23 @@ function jsonName(name: string): string {
   return words.replace(/(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g, "_").toLowerCase();
 }
 
-/** @throws {Error} on bytes that are no single MessagePack value */
-export function unpackMessage(bytes: Uint8Array): unknown {
+/**
+ * Decodes a value. A string in the top-level field `binaryField` is returned as bytes, since Go strings need not be UTF-8.
+ *
+ * @throws {Error} unless the bytes are exactly one MessagePack value
+ */
+export function unpackMessage(bytes: Uint8Array, binaryField?: string): unknown {
   if (bytes[0] === 0xc1) throw new Error("Cannot read MessagePack: byte 0xc1 is never used"); // The library has a value for it.
-  return unpackr.unpack(bytes);
+  const message = unpackr.unpack(bytes);
+  const mapHeaderBytes = bytes[0] >> 4 === 0x8 ? 1 : MAP_HEADER_BYTES[bytes[0]];
+  if (binaryField === undefined || mapHeaderBytes === undefined || bytes.length === mapHeaderBytes) return message;
+  const entries = bytes.subarray(mapHeaderBytes);
+  let index = 0, key = "";
+  unpackr.unpackMultiple(entries, (value, start = 0, end) => {
+    if (index++ % 2 === 0) key = String(value);
+    else if (typeof value === "string" && jsonName(key) === binaryField) {
+      message[key] = entries.subarray(start + (STRING_HEADER_BYTES[entries[start]] ?? 1), end);
+    }
+  });
+  return message;
 }

@@ -30,6 +30,7 @@ export function createMetrics(parts: ApiParts): Metrics {
     labelNames: ["method", "status"],
     registers: [registry],
   });
+  for (const metric of parts.spaces.ssh.metrics.all) registry.registerMetric(metric);
   addProcessGauges(registry, parts);
   addStoreGauges(registry, parts);
   addOperationGauges(registry, parts);

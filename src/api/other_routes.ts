@@ -1,8 +1,9 @@
 import { z } from "zod";
 import { KINDS } from "../resources/mod.ts";
-import { NewSpace, SpaceChange } from "../spaces/mod.ts";
+import { IdleExtension, NewSpace, SpaceChange } from "../spaces/mod.ts";
 import { shownSchema } from "./shown.ts";
 import { ExecRequest, RunRequest } from "./space_operations.ts";
+import { STREAM_ROUTES } from "./streams/descriptions.ts";
 import { moreOfUserSchema } from "./users.ts";
 
 /** What the API's document says of one route. */
@@ -237,6 +238,8 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
     }),
   },
   "GET /proxy/spaces/{id}/terminal/{shell}": { about: "Opens a terminal in it, as a websocket", statuses: [101] },
+  ...STREAM_ROUTES,
+  "POST /api/spaces/{id}/extend": { about: "Postpones a space's idle stop", body: IdleExtension },
   "POST /api/spaces/{id}/run-command": {
     about: "Runs a command in it, and waits for its end",
     body: RunRequest,

@@ -22,6 +22,8 @@ import { ServedVersions } from "./served_versions.ts";
 import { serverInfoRoutes } from "./server_info.ts";
 import { sessionRoutes } from "./sessions.ts";
 import { setupRoutes } from "./setup.ts";
+import { spaceFileRoutes } from "./space_files.ts";
+import { streamRoutes } from "./streams/routes.ts";
 import { templateRoutes } from "./templates.ts";
 import { operationRoutes } from "./space_operations.ts";
 import { spaceRoutes } from "./spaces.ts";
@@ -47,6 +49,7 @@ export function apiRoutes(parts: ApiParts): Api {
   const awaited = new AwaitedRecords(parts);
   const shared = { parts, served: new ServedVersions(), awaited };
   const events = eventRoutes(parts, gate);
+  const streams = streamRoutes(parts, createGate(parts, Permission.UseSpaces));
   const terminals = terminalRoutes(parts, createGate(parts, Permission.UseSpaces));
   const app = new Hono({ getPath: askedPath });
 
@@ -78,6 +81,8 @@ export function apiRoutes(parts: ApiParts): Api {
   app.route("/api/spaces", operationRoutes(parts, spaces));
   app.route("/api/spaces", spaceRoutes(parts, spaces));
   app.route("/proxy/spaces", terminals.routes);
+  app.route("/api/spaces", spaceFileRoutes(parts, spaces));
+  app.route("/", streams.routes);
   app.route("/api/sessions", sessionRoutes(parts, gate));
   app.route("/api/audit-logs", auditLogRoutes(parts, gate));
   app.route("/api/search", searchRoutes(parts, gate));
@@ -91,6 +96,11 @@ export function apiRoutes(parts: ApiParts): Api {
     if (methods.length === 0) return answerError(c, new ApiError(404, "There is no such route"));
     c.header("Allow", methods.join(", "));
     return answerError(c, new ApiError(405, `This route takes ${methods.join(", ")}, not ${c.req.method}`));
+  });
+  // Pages have no WebSockets, and would reject the upgrade as a cross-site request.
+  app.use("*", async (c, next) => {
+    if (c.req.header("Upgrade")?.toLowerCase() === "websocket") throw new ApiError(404, "There is no such route");
+    await next();
   });
   app.onError((error, c) => {
     if (error instanceof ApiError) return answerError(c, error);
@@ -107,6 +117,7 @@ export function apiRoutes(parts: ApiParts): Api {
     close() {
       events.close();
       terminals.close();
+      streams.close();
       awaited.close();
     },
   };

@@ -1,6 +1,6 @@
 import { timeText } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
-import { reasonOf, type Space, statusOf } from "../spaces/mod.ts";
+import { idleStatusOf, reasonOf, type Space, statusOf } from "../spaces/mod.ts";
 import type { ApiParts } from "./parts.ts";
 
 /** The flags of which the original's clients make a state. */
@@ -29,6 +29,7 @@ function commonBody(parts: ApiParts, space: Space) {
   const { nodeId, members } = node.status();
   const member = members.find(({ id }) => id === space.node_id);
   const isReached = space.node_id === nodeId || (member !== undefined && !isGone(member));
+  const idleStopAtMs = idleStatusOf(node, space)?.stopAtMs;
   const isRunning = statusOf(space) === "running";
   const has = (feature: string) => template[feature] === true;
   return {
@@ -59,6 +60,7 @@ function commonBody(parts: ApiParts, space: Space) {
     has_vscode_tunnel: false,
     vscode_tunnel_name: "",
     started_at: timeText(space.state?.phase === "running" ? space.state.since_ms : 0),
+    idle_stop_at: idleStopAtMs === undefined ? null : timeText(idleStopAtMs),
     icon_url: space.icon_url,
     healthy: isRunning && space.state?.health !== "unhealthy",
     health_known: isRunning && ["healthy", "unhealthy"].includes(space.state?.health ?? ""),

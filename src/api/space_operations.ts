@@ -3,7 +3,7 @@ import { type Context, Hono } from "hono";
 import { z } from "zod";
 import { Permission } from "../accounts/mod.ts";
 import { check } from "../base/mod.ts";
-import { feedInput, runCommand } from "../connect/mod.ts";
+import { feedInput, programOrShellLine, runCommand } from "../connect/mod.ts";
 import type { Process } from "../drivers/mod.ts";
 import { answer } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
@@ -75,7 +75,10 @@ async function getUsage(c: Context<SignedIn>, parts: ApiParts): Promise<Response
 
 async function postRunCommand(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
   const { command, args, timeout, workdir } = checked(RunRequest, await readBody(c));
-  const request = { command: [command, ...args ?? []], workdir: workdir ?? undefined };
+  const request = {
+    command: args?.length ? [command, ...args] : programOrShellLine(command),
+    workdir: workdir ?? undefined,
+  };
   const options = { clock: parts.clock, timeoutMs: (timeout || COMMAND_SECONDS) * 1_000, signal: c.req.raw.signal };
   return answer(c, { ...await callSpace(c, parts, "exec", (connection) => runCommand(connection, request, options)) });
 }

@@ -1,6 +1,6 @@
 import { type Context, Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
-import type { LifecycleAction, Space } from "../spaces/mod.ts";
+import { extendSpace, type LifecycleAction, type Space } from "../spaces/mod.ts";
 import { answer, answerCreated, answerDone, answerList } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
@@ -36,6 +36,13 @@ export function spaceRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   });
 
   routes.get("/:id", use, (c) => answer(c, spaceBody(parts, found(c))));
+
+  routes.post("/:id/extend", use, async (c) => {
+    const input = await readBody(c);
+    const outcome = await extendSpace(parts, c.var.principal, found(c), input);
+    if (outcome.kind !== "updated") throw refusalError(outcome, "space");
+    return answerDone(c, outcome);
+  });
 
   routes.put("/:id", use, async (c) => {
     const write = writeOptions(c);

@@ -12,3 +12,4 @@ export { type Endpoint, EndpointStream } from "./endpoint_stream.ts";
 export { type IncomingChannel, Multiplexer, type MultiplexerOptions, type OpenedChannel } from "./multiplexer.ts";
 export { ExactReader } from "./reader.ts";
 export { messagesOf, receiveValues, sendBytes, sendJson, sendValues } from "./messages.ts";
+export { fromWebSocket } from "./websocket.ts";

@@ -2,6 +2,7 @@ import type { Principal } from "../accounts/mod.ts";
 import type { PullProgress } from "../drivers/mod.ts";
 import type { ConnectAction, Space } from "../spaces/mod.ts";
 import type { AccessGuard } from "./access_guard.ts";
+import { type ActivitySink, withActivity } from "./activity.ts";
 import { exportVolumes, writeFiles } from "./archives.ts";
 import {
   type AgentOperations,
@@ -26,6 +27,7 @@ export interface ConnectorDeps {
   readonly localSpaces: LocalSpaces;
   readonly terminals: TerminalSessions;
 
+  readonly idle: ActivitySink;
   readonly pullProgress: (spaceId: string) => PullProgress | undefined;
   /** Absent on a server without a cluster. */
   readonly remote?: RemoteConnect;
@@ -73,7 +75,9 @@ export class SpaceConnector implements Connector {
 
   #connectLocally(request: ConnectRequest): SpaceConnection {
     const lifetime = this.#watch(request);
-    return new GuardedConnection(this.#localOperations(request, lifetime.signal), request.action, lifetime);
+    const touch = () => this.#deps.idle.touch(request.spaceId);
+    const operations = withActivity(this.#localOperations(request, lifetime.signal), touch);
+    return new GuardedConnection(operations, request.action, lifetime);
   }
 
   /** Returns a controller that aborts when the request's authorization ends. */

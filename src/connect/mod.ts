@@ -9,5 +9,6 @@ export { architectureOf, directoryTool, ensureTool, type Tool } from "./agent/to
 export { AccessGuard } from "./access_guard.ts";
 export { type ConnectorDeps, SpaceConnector } from "./connector.ts";
 export { LocalSpaces } from "./local_spaces.ts";
-export { type CommandResult, feedInput, runCommand } from "./run_command.ts";
+export { type CommandResult, feedInput, programOrShellLine, runCommand } from "./run_command.ts";
 export { TerminalSessions } from "./terminal/sessions.ts";
+export { deleteFile, readFile, writeFile, writeSymlink } from "./single_files.ts";

@@ -52,6 +52,11 @@ export async function runCommand(
   return { success: error === "", output, error };
 }
 
+/** Builds a command that runs the program named `text` if there is one, and otherwise runs `text` in the user's shell. */
+export function programOrShellLine(text: string): string[] {
+  return ["sh", "-c", 'case $(command -v -- "$1") in */*) exec "$1"; esac; exec "$SHELL" -c "$1"', "knot", text];
+}
+
 /** Copies `input` to a process's stdin and closes it. Never rejects. */
 export async function feedInput(
   process: Process,

@@ -14,6 +14,7 @@ import {
   Adoption,
   Executor,
   HealthChecks,
+  IdleTimers,
   Observer,
   Reconciler,
   type ServerValues,
@@ -26,6 +27,7 @@ import {
 } from "../reconciler/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import { RunPolicies, SpaceService } from "../spaces/mod.ts";
+import { SshServer } from "../ssh/mod.ts";
 
 /** Dependencies of {@link createSpaces}. */
 export interface SpacesDeps extends Pick<ConnectorDeps, "remote" | "agent" | "editor"> {
@@ -50,6 +52,7 @@ export interface Spaces {
   readonly service: SpaceService;
   readonly policies: RunPolicies;
   readonly connector: Connector;
+  readonly ssh: SshServer;
   readonly localSpaces: LocalSpaces;
   readonly terminals: TerminalSessions;
   readonly reconciler: Reconciler;
@@ -77,15 +80,24 @@ export function createSpaces(deps: SpacesDeps): Spaces {
   const ledger = new VolumeLedger(node);
   const policies = new RunPolicies({ ...deps, owned, timezone });
   const localSpaces = new LocalSpaces({ ...deps, drivers });
-  const shared = { ...deps, zone, audit: accounts.audit, drivers, owned, ledger, policies, localSpaces };
+  const idle: IdleTimers = new IdleTimers({
+    ...deps,
+    onChange: (spaceId) => reconciler.enqueue(spaceId),
+    notify: (spaceId, text) => terminals.notify(spaceId, text),
+  });
+  const shared = { ...deps, idle, zone, audit: accounts.audit, drivers, owned, ledger, policies, localSpaces };
   const { reconciler, health } = createReconciler(shared);
   const guard = new AccessGuard(shared);
   const terminals = new TerminalSessions({ ...shared, guard });
   const pullProgress = (spaceId: string) => reconciler.pullProgress(spaceId);
+  const service = new SpaceService({ ...shared, deletedSpaces: ledger });
+  const connector = new SpaceConnector({ ...shared, guard, terminals, pullProgress });
+  const ssh = new SshServer({ ...deps, service, connector });
   return {
-    service: new SpaceService({ ...shared, deletedSpaces: ledger }),
+    service,
     policies,
-    connector: new SpaceConnector({ ...shared, guard, terminals, pullProgress }),
+    connector,
+    ssh,
     localSpaces,
     terminals,
     reconciler,
@@ -101,13 +113,17 @@ export function createSpaces(deps: SpacesDeps): Spaces {
       const closing = Promise.all([terminals.close(), reconciler.close()]);
       guard.close();
       await closing;
+      ssh.close();
+      idle.close();
       health.close();
       owned.close();
     },
   };
 }
 
-function createReconciler(deps: SpacesDeps & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces">) {
+function createReconciler(
+  deps: SpacesDeps & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces"> & { idle: IdleTimers },
+) {
   const { node, resources, accounts, server, localSpaces } = deps;
   const values = new TemplateValues({
     node,

@@ -11,3 +11,4 @@ export { type LedgerEntry, VolumeLedger } from "./volumes/ledger.ts";
 export { VolumeRetention } from "./volumes/retention.ts";
 export { type UnusedVolume, UnusedVolumes } from "./volumes/unused.ts";
 export { Workloads } from "./workloads.ts";
+export { IdleTimers } from "./idle_timers.ts";

@@ -3,6 +3,7 @@ import type { DriverInstance, DriverName, DriverRegistry } from "../drivers/mod.
 import type { Node } from "../node/mod.ts";
 import { findSpace, type ObservedState, type RunPolicies, type Space, spaceOf } from "../spaces/mod.ts";
 import type { HealthChecks } from "./health.ts";
+import type { IdleTimers } from "./idle_timers.ts";
 import { CRASH_WINDOW_MS, isActive, type Snapshot } from "./plan.ts";
 import type { VolumeLedger } from "./volumes/ledger.ts";
 
@@ -17,6 +18,7 @@ export interface ObserverDeps {
   readonly ledger: VolumeLedger;
   readonly policies: RunPolicies;
   readonly health: HealthChecks;
+  readonly idle: IdleTimers;
   readonly clock: Clock;
 }
 
@@ -96,6 +98,7 @@ export class Observer {
       isLaunching: attempt.isLaunching,
       crashes,
       health: health.of(space, state?.phase === "running" ? running : undefined),
+      expiredIdleTimeoutMs: this.#deps.idle.check(space),
       nowMs,
     };
   }
@@ -112,5 +115,6 @@ export class Observer {
   forget(spaceId: string): void {
     this.#attempts.delete(spaceId);
     this.#deps.health.forget(spaceId);
+    this.#deps.idle.forget(spaceId);
   }
 }

@@ -23,6 +23,8 @@ export interface Snapshot<I extends Instance = Instance> extends RunPolicy {
   /** Consecutive crashes, including one that has not been reported yet. */
   readonly crashes: number;
   readonly health: Health;
+  /** The template's idle timeout, once the space has had no traffic for that long. */
+  readonly expiredIdleTimeoutMs?: number;
   readonly nowMs: number;
 }
 
@@ -118,6 +120,11 @@ function planRunning(snapshot: Snapshot, state: ObservedState, instance: Instanc
   if (!schedule.isOpen) return stop("Stopped by the template's schedule.");
   if (nowMs >= deadlineMs) {
     return stop(`Stopped after reaching the template's maximum uptime (${formatDuration(maxUptimeMs)}).`);
+  }
+  if (snapshot.expiredIdleTimeoutMs !== undefined) {
+    return stop(
+      `Stopped after ${formatDuration(snapshot.expiredIdleTimeoutMs)} without terminal, SSH or port traffic.`,
+    );
   }
   if (health.kind === "unhealthy" && restartsUnhealthy) {
     return { kind: "report", phase: "restarting", reason: health.reason };

@@ -20,3 +20,4 @@ export { SpaceService } from "./space_service.ts";
 export { shortHash, specHash } from "./spec_hash.ts";
 export { type TemplateUsage, templateUsage } from "./template_usage.ts";
 export { isSharedWith, PORT_VISIBILITIES, type PortVisibility, type Share, shareElement } from "./shares.ts";
+export { extendSpace, IdleExtension, idleStatusOf, idleWarningText } from "./idle.ts";

@@ -2,6 +2,7 @@
 export const MODULES: Readonly<Record<string, readonly string[]>> = {
   base: [],
   channels: [],
+  agent: ["channels"],
   codec: ["base"],
   config: ["base"],
   records: ["base", "codec"],
@@ -20,7 +21,8 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   drivers: ["base", "templates"],
   spaces: ["base", "records", "node", "accounts", "templates", "resources"],
   reconciler: ["base", "records", "node", "accounts", "templates", "resources", "drivers", "spaces"],
-  hosting: ["base", "node", "accounts", "resources", "drivers", "spaces", "reconciler", "connect"],
+  ssh: ["base", "node", "accounts", "channels", "drivers", "spaces", "connect"],
+  hosting: ["ssh", "base", "node", "accounts", "resources", "drivers", "spaces", "reconciler", "connect"],
   connect: ["base", "records", "node", "accounts", "resources", "channels", "agent", "drivers", "spaces", "links"],
   backup: ["base", "config", "records", "storage", "node", "accounts", "templates", "resources", "spaces"],
   certificates: ["base", "config", "web"],
@@ -30,6 +32,8 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   editor: ["base", "connect"],
   proxy: ["base", "node", "accounts", "resources", "channels", "spaces", "connect", "editor", "web", "hosting"],
   api: [
+    "channels",
+    "ssh",
     "connect",
     "hosting",
     "base",
@@ -58,7 +62,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     "links",
     "audit",
   ],
-  cli: ["base", "config", "resources", "admin", "backup", "app"],
+  cli: ["base", "channels", "config", "resources", "admin", "backup", "app"],
 };
 
 /** The modules that the simulator runs as they ship: no time, no chance, no waiting of their own. */

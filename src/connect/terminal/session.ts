@@ -23,6 +23,8 @@ export interface TerminalSessionOptions {
   readonly spaceId: string;
   /** Starts the shell. The message of a rejection is shown to the user. */
   readonly start: (signal: AbortSignal) => Promise<LaunchedProcess>;
+  /** Called for input and output while a client is attached. */
+  readonly onTraffic: () => void;
   readonly onEnd: () => void;
   readonly clock: Clock;
 }
@@ -91,6 +93,12 @@ export class TerminalSession {
     };
   }
 
+  /** Appends to the session's output. */
+  print(bytes: Uint8Array): void {
+    this.#scrollback.add(bytes);
+    this.#client?.push(bytes);
+  }
+
   resize(size: TerminalSize): void {
     this.#process.then((process) => process.resize(size)).catch(() => {}); // The shell has exited.
   }
@@ -113,8 +121,8 @@ export class TerminalSession {
         if (banner !== undefined) this.#client?.push({ type: "started", shells: banner.shells });
       });
       for await (const { bytes } of process.output) {
-        this.#scrollback.add(bytes);
-        this.#client?.push(bytes);
+        this.print(bytes);
+        if (this.#client) this.#options.onTraffic();
         await (this.#client?.drained() ?? pause(this.#options.clock, DETACHED_READ_PAUSE_MS, this.#ended.signal));
       }
       await this.end({ type: "exited", exit_code: await process.exitCode() ?? null });
@@ -125,6 +133,7 @@ export class TerminalSession {
 
   /** Returns false if too much input is pending. */
   #write(bytes: Uint8Array, writer: string): boolean {
+    this.#options.onTraffic();
     const { length } = bytes;
     if (this.#pendingInputBytes + length > PENDING_INPUT_BYTES_MAX) return false;
     if (writer !== "") this.#countInput(writer);

@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { type Clock, type Entropy, within } from "../../base/mod.ts";
 import type { AccessGuard } from "../access_guard.ts";
+import type { ActivitySink } from "../activity.ts";
 import { ConnectError, type ConnectRequest, type TerminalAttachment, type TerminalRequest } from "../connection.ts";
 import type { LocalSpaces } from "../local_spaces.ts";
 import { TerminalSession } from "./session.ts";
@@ -15,6 +16,7 @@ const CLOSE_TIMEOUT_MS = 3_000;
 export interface TerminalSessionsDeps {
   readonly localSpaces: LocalSpaces;
   readonly guard: AccessGuard;
+  readonly idle: ActivitySink;
   readonly clock: Clock;
   readonly entropy: Entropy;
 }
@@ -53,6 +55,13 @@ export class TerminalSessions {
     return session.attach(request);
   }
 
+  /** Shows text in all sessions of a space. */
+  notify(spaceId: string, text: string): void {
+    for (const session of this.#sessions.keys()) {
+      if (session.spaceId === spaceId) session.print(new TextEncoder().encode(text));
+    }
+  }
+
   /** Ends all sessions without a final event, so that clients reconnect once the server is back. */
   async close(): Promise<void> {
     await within(
@@ -86,6 +95,7 @@ export class TerminalSessions {
           { command: [], terminal: size },
           shell,
         ),
+      onTraffic: () => this.#deps.idle.touch(spaceId),
       onEnd: () => {
         this.#sessions.get(session)?.();
         this.#sessions.delete(session);

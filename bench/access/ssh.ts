@@ -1,0 +1,125 @@
+/** Keystroke echo, download speed and memory of SSH through knot, beside OpenSSH's sshd on the same machine. */
+import assert from "node:assert/strict";
+import { pause, systemClock } from "../../src/base/mod.ts";
+import { freePorts, timed } from "../../tests/e2e/mod.ts";
+import type { Background, Workstation } from "../../tests/engines/ssh/client.ts";
+import { createSshSpace, type SshFixture, startSshFixture } from "../../tests/engines/ssh/fixture.ts";
+import { quantile, type Row } from "../membership/row.ts";
+
+const KEYSTROKES = 200;
+const KEYSTROKE_INTERVAL_MS = 5;
+const GIGABYTE_MB = 1000;
+
+/** Measures the SSH rows of the access benchmark. */
+export async function sshRows(): Promise<Row[]> {
+  await using fixture = await startSshFixture("docker", "udp");
+  const { entry, machine, sshPorts } = fixture;
+  await createSshSpace(entry, "box");
+  await machine.run("knot ssh-config update --yes");
+  await machine.addHost("one", { user: "box", port: sshPorts.host });
+  await machine.addHost("two", { user: "box", port: sshPorts.entry });
+  await machine.run("ssh two true");
+  await using _sshd = await startSshd(machine);
+  return [await agentMemoryRow(machine), ...await echoRows(machine), ...await downloadRows(fixture)];
+}
+
+/** Starts sshd on loopback as the host `sshd`, with a private /run for its privilege separation directory. */
+async function startSshd(machine: Workstation): Promise<Background> {
+  const [port] = freePorts(1);
+  await machine.run(`ssh-keygen -q -t ed25519 -N '' -f host; echo "knot $(cat host.pub)" >>.ssh/.knot_known_hosts`);
+  await machine.addHost("sshd", { user: "root", port });
+  const options = [
+    `ListenAddress=127.0.0.1:${port}`,
+    "AuthorizedKeysFile=$HOME/.ssh/id_ed25519.pub",
+    "StrictModes=no",
+    "AuthenticationMethods=publickey",
+  ];
+  const command = `/usr/sbin/sshd -De -f /dev/null -h $HOME/host -o ${options.join(" -o ")}`;
+  const sshd = machine.start(`unshare --mount sh -ec 'mount -t tmpfs tmpfs /run; mkdir /run/sshd; exec ${command}'`);
+  await sshd.prints(/Server listening/);
+  return sshd;
+}
+
+async function agentMemoryRow(machine: Workstation): Promise<Row> {
+  const spaces = ["box", "box2", "box3", "box4", "box5"];
+  for (const name of spaces.slice(1)) await machine.run(`knot spaces create ${name} --template box`);
+  const pssMb = async (name: string) => {
+    const rollup = await machine.run(
+      `echo ls | sftp -b - ${name}@one; ssh ${name}@one 'cat /proc/$(pidof knot-agent)/smaps_rollup'`,
+    );
+    return Number(/^Pss: +(\d+)/m.exec(rollup)?.[1]) * 1024 / 1e6;
+  };
+  const samples: number[] = [];
+  for (const name of spaces) samples.push(await pssMb(name));
+  const from = `one of ${spaces.length} agents, which share their runtime; a single agent has ${
+    samples[0].toFixed(0)
+  } MB`;
+  return atMost("Agent memory (PSS)", samples.at(-1)!, { limit: 25, unit: "MB", from });
+}
+
+async function echoRows(machine: Workstation): Promise<Row[]> {
+  const baselineMs = await echoMs(machine, "sshd");
+  const idleMs = await echoMs(machine, "two");
+  await using download = machine.start("ssh two 'echo started >&2; dd if=/dev/zero bs=64k' >/dev/null");
+  await download.prints(/started/);
+  const from = `p50 of ${KEYSTROKES} on loopback; sshd takes ${baselineMs.toFixed(1)} ms`;
+  return [
+    atMost("Keystroke echo through two servers", idleMs, { limit: 5, unit: "ms", from }),
+    atMost("Keystroke echo beside a download", await echoMs(machine, "two"), { limit: 25, unit: "ms", from }),
+  ];
+}
+
+async function echoMs(machine: Workstation, host: string): Promise<number> {
+  await using ssh = machine.spawn(`ssh -tt ${host} 'printf ready; cat'`);
+  const [input, output] = [ssh.stdin.getWriter(), ssh.stdout.getReader()];
+  await output.read();
+  const samples: number[] = [];
+  while (samples.length < KEYSTROKES) {
+    const startMs = performance.now();
+    await input.write(new TextEncoder().encode("x"));
+    assert.equal(new TextDecoder().decode((await output.read()).value), "x");
+    samples.push(performance.now() - startMs);
+    await pause(systemClock, KEYSTROKE_INTERVAL_MS);
+  }
+  return quantile(samples, 0.5);
+}
+
+async function downloadRows({ machine, cluster }: SshFixture): Promise<Row[]> {
+  const download = async (host: string) => {
+    const { result, elapsedMs } = await timed(() =>
+      machine.run(`ssh ${host} dd if=/dev/zero bs=1000000 count=${GIGABYTE_MB} | wc -c`)
+    );
+    assert.equal(Number(result), GIGABYTE_MB * 1e6);
+    return Math.round(GIGABYTE_MB / elapsedMs * 1000);
+  };
+  const residentBytes = () => Promise.all(cluster.servers.map(({ process }) => process.residentBytes()));
+  await download("two");
+  const before = await residentBytes();
+  const two = await download("two");
+  const growthMb = Math.max(...(await residentBytes()).map((bytes, index) => bytes - before[index])) / 1e6;
+  const [baseline, one] = [await download("sshd"), await download("one")];
+  const ratioRow = (path: string, rate: number, target: number): Row => ({
+    what: `SSH download through ${path}, relative to sshd`,
+    must: `≥ ${target}`,
+    measured: `${(rate / baseline).toFixed(2)} (${rate} / ${baseline} MB/s)`,
+    passed: rate / baseline >= target,
+    from: "1 GB of command output, with the client's default settings",
+  });
+  return [
+    ratioRow("one server", one, 0.6),
+    ratioRow("two servers", two, 0.4),
+    atMost("Server memory growth for the second GB", growthMb, {
+      limit: 50,
+      unit: "MB",
+      from: "RSS, the larger of both servers",
+    }),
+  ];
+}
+
+function atMost(
+  what: string,
+  value: number,
+  { limit, unit, from }: { limit: number; unit: string; from: string },
+): Row {
+  return { what, must: `≤ ${limit} ${unit}`, measured: `${value.toFixed(1)} ${unit}`, passed: value <= limit, from };
+}

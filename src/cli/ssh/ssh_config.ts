@@ -1,0 +1,103 @@
+import { Buffer } from "node:buffer";
+import { existsSync, mkdirSync, readFileSync, realpathSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { Command, Option } from "commander";
+import { z } from "zod";
+import { buildInfo, printable } from "../../base/mod.ts";
+import { CommandFailure, readable } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { remoteOf } from "../records/remote.ts";
+import { HOST_KEY_ALIAS, renderBlock, replaceBlock } from "./config_block.ts";
+import { type KeyOptions, offerPublicKey } from "./public_key.ts";
+
+/** The response of `GET /api/ssh`. It is validated strictly, because an SSH configuration can run commands. */
+const SshInfo = z.object({
+  host_key: z.string().regex(/^[\w-]+ [\w+/=]+$/),
+  spaces: z.array(z.string().regex(/^\w[\w.-]*$/)),
+  keys: z.array(z.object({ fingerprint: z.string(), problem: z.string().optional() })),
+});
+
+interface FileOption {
+  readonly file?: string;
+}
+
+/** `knot ssh-config`: manages the `knot.NAME` hosts in the user's OpenSSH configuration. */
+export function sshConfigCommand(io: Io): Command {
+  const file = () => new Option("--file <FILE>", "configuration file to edit (default ~/.ssh/config)");
+  const update = new Command("update")
+    .description("add a host knot.NAME for each of your spaces, and pin the cluster's host key")
+    .addOption(file())
+    .option("--key <FILE>", "add this public key to your account")
+    .option("-y, --yes", "add your default public key to your account without asking")
+    .addHelpText("after", "\nExample:\n  knot ssh-config update && ssh knot.shop")
+    .action((options: FileOption & KeyOptions) => updateConfig(io, options));
+  const remove = new Command("remove")
+    .description("remove knot's hosts and the pinned host key")
+    .addOption(file())
+    .action((options: FileOption) => removeConfig(io, options));
+  return new Command("ssh-config").description("set up OpenSSH for your spaces").addCommand(update).addCommand(remove);
+}
+
+async function updateConfig(io: Io, options: FileOption & KeyOptions): Promise<void> {
+  const { configFile, knownHostsFile } = pathsOf(io, options);
+  const remote = remoteOf(io);
+  await offerPublicKey(io, remote, options);
+  const tried = "Cannot read the SSH settings";
+  const { data } = SshInfo.safeParse(
+    await remote.read({ path: "/api/ssh", tried, ifMissing: "SSH requires knot 0.3 on the server" }),
+  );
+  if (!data) throw new CommandFailure(`${tried}: the server's response is invalid`);
+  const { host_key, spaces, keys } = data;
+  await writeBlock(io, configFile, renderBlock({ spaces, command: ownCommand(), knownHostsFile }));
+  io.writePrivateFile(knownHostsFile, `${HOST_KEY_ALIAS} ${host_key}\n`);
+  io.stdout(
+    spaces.length === 0
+      ? `Updated ${configFile}, but none of your spaces allows SSH. It requires a template with SSH enabled.\n`
+      : `Updated ${configFile}. Connect with:\n${spaces.map((name) => `  ssh knot.${name}\n`).join("")}`,
+  );
+  const warnings = keys.flatMap(({ fingerprint, problem }) =>
+    problem ? `Cannot use key ${fingerprint}. ${problem}` : []
+  );
+  if (keys.length === 0) {
+    warnings.push("Your account has no SSH key. Create one with ssh-keygen if necessary, and add it with --key");
+  }
+  for (const warning of warnings) io.stderr(`knot: warning: ${printable(warning)}\n`);
+}
+
+async function removeConfig(io: Io, options: FileOption): Promise<void> {
+  const { configFile, knownHostsFile } = pathsOf(io, options);
+  const hasChanged = await writeBlock(io, configFile, "");
+  if (existsSync(knownHostsFile)) io.removeFile(knownHostsFile);
+  io.stdout(hasChanged ? `Removed knot's hosts from ${configFile}\n` : `${configFile} has no knot hosts\n`);
+}
+
+function pathsOf({ home, cwd }: Io, { file }: FileOption): { configFile: string; knownHostsFile: string } {
+  const configFile = file === undefined ? home && join(home, ".ssh", "config") : resolve(cwd, file);
+  if (!configFile) throw new CommandFailure("Cannot find ~/.ssh/config: HOME is not set. Use --file", "usage");
+  // Hidden, so that an `Include directory/*` does not read it as configuration.
+  return { configFile, knownHostsFile: join(dirname(configFile), ".knot_known_hosts") };
+}
+
+/** Atomically replaces knot's section, keeping symbolic links and all other bytes. Returns whether the file changed. */
+async function writeBlock(io: Io, file: string, block: string): Promise<boolean> {
+  try {
+    const exists = existsSync(file);
+    const before = exists ? readFileSync(file, "latin1") : "";
+    const after = replaceBlock(before, Buffer.from(block).toString("latin1"));
+    if (after === before) return false;
+    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    await io.saveFile(exists ? realpathSync(file) : file, ReadableStream.from([Buffer.from(after, "latin1")]));
+    return true;
+  } catch (error) {
+    throw new CommandFailure(`Cannot update "${file}": ${readable(error)}`);
+  }
+}
+
+/** Returns the command that runs this program, by absolute path: editors start ssh with a different PATH. */
+function ownCommand(): string[] {
+  const { executable } = buildInfo();
+  return executable === undefined
+    ? [Deno.execPath(), "run", "--quiet", "--allow-all", fileURLToPath(Deno.mainModule)]
+    : [executable];
+}

@@ -1,0 +1,56 @@
+import { printable } from "../../base/mod.ts";
+import { type ByteStream, fromWebSocket, Multiplexer, StreamError } from "../../channels/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { bearer } from "../reach.ts";
+import { currentConnection } from "../records/connection.ts";
+import { remoteOf } from "../records/remote.ts";
+
+/** Detects a dead connection within about a minute. */
+const KEEPALIVE_MS = 15_000;
+
+/** A WebSocket to one of a space's tunnel routes. It carries any number of connections, and reconnects on demand. */
+export class Tunnel implements Disposable {
+  readonly #io: Io;
+  readonly #path: string;
+  readonly #tried: string;
+  #channels: Multiplexer | undefined;
+
+  constructor(io: Io, { space, target }: { space: string; target: "ssh" | `port/${number}` }) {
+    this.#io = io;
+    this.#path = `/proxy/spaces/${encodeURIComponent(space)}/${target}`;
+    this.#tried = `Cannot connect to space "${space}"`;
+  }
+
+  /** Checks access without upgrading, which unlike a WebSocket handshake reports the reason. @throws {CommandFailure} */
+  async check(): Promise<void> {
+    await remoteOf(this.#io).read({ path: this.#path, tried: this.#tried });
+  }
+
+  /** Opens a connection. @throws {CommandFailure} */
+  async open(): Promise<ByteStream> {
+    const channels = this.#channels ??= this.#connect();
+    try {
+      return (await channels.open({})).stream;
+    } catch (error) {
+      const { code, message } = StreamError.from(error);
+      if (code === "disconnected") await this.check();
+      throw new CommandFailure(printable(`${this.#tried}: ${message}`));
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#channels?.close();
+  }
+
+  #connect(): Multiplexer {
+    const { server, token, ca } = currentConnection(this.#io);
+    const socket = this.#io.openSocket(`${server.replace(/^http/i, "ws")}${this.#path}?multiplex=true`, {
+      headers: { Authorization: bearer(token) },
+      caCerts: ca === undefined ? [] : [ca],
+    });
+    const channels = new Multiplexer(fromWebSocket(socket), { role: "client", keepaliveMs: KEEPALIVE_MS });
+    void channels.closed.then(() => this.#channels = undefined);
+    return channels;
+  }
+}

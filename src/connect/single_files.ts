@@ -1,0 +1,97 @@
+/** Operations on one file at a time. They run as the space's user and need only a shell, not the agent. */
+import { Buffer } from "node:buffer";
+import { ConnectError, type SpaceOperations } from "./connection.ts";
+
+/** These operations hold the whole file in memory. Larger files need the archive routes or SFTP. */
+const MAX_FILE_MIB = 32;
+const MAX_ERROR_LENGTH = 1000;
+/** Ends an operation on a named pipe or a hanging mount. */
+const TIMEOUT_MS = 5 * 60_000;
+
+/** Expands `~/`, and keeps a relative path from being read as an option. */
+const PROLOGUE = `set -e; umask 022
+case $1 in /*) file=$1 ;; "~/"*) file=$HOME/\${1#??} ;; *) file=./$1 ;; esac`;
+const CREATE_PARENT = `mkdir -p "\${file%/*}/"`;
+const WRITE = {
+  overwrite: `cat >"$file"`,
+  append: `cat >>"$file"`,
+  // Copying back keeps the file's owner and mode. If that fails, the temporary file holds the contents.
+  prepend: `: >>"$file"; (umask 077; cat - "$file" >"$file.$$"); cat "$file.$$" >"$file"; rm "$file.$$"`,
+};
+
+type Shell = Pick<SpaceOperations, "exec">;
+
+/** A path in a space. A relative one starts at `workdir`. */
+export interface FileTarget {
+  readonly path: string;
+  readonly workdir?: string;
+}
+
+/** The contents and metadata for {@link writeFile}. */
+export interface FileWrite extends FileTarget {
+  readonly content: Uint8Array;
+  readonly mode?: keyof typeof WRITE;
+  readonly permissions?: number;
+  readonly modifiedAtMs?: number;
+}
+
+/** Reads a file. Like all functions here, throws a `rejected` {@link ConnectError} if the operation fails. */
+export function readFile(space: Shell, target: FileTarget): Promise<Buffer> {
+  return run(space, target, { script: `cat "$file"` });
+}
+
+/** Writes a file, creating missing directories. */
+export async function writeFile(space: Shell, write: FileWrite): Promise<void> {
+  const { content: input, mode = "overwrite", permissions, modifiedAtMs } = write;
+  const steps = [CREATE_PARENT, WRITE[mode]];
+  if (permissions !== undefined) steps.push(`chmod ${permissions.toString(8)} "$file"`);
+  if (modifiedAtMs !== undefined) steps.push(`touch -d @${Math.floor(modifiedAtMs / 1000)} "$file"`);
+  await run(space, write, { script: steps.join("\n"), input });
+}
+
+/** Creates a symbolic link, replacing a file or link at its path. */
+export async function writeSymlink(space: Shell, target: FileTarget, destination: string): Promise<void> {
+  await run(space, target, { script: `${CREATE_PARENT}; rm -f "$file"; ln -s -- "$2" "$file"`, args: [destination] });
+}
+
+/** Deletes a path and returns the number of entries removed, which is 0 if it does not exist. */
+export async function deleteFile(
+  space: Shell,
+  target: FileTarget,
+  { recursive }: { recursive: boolean },
+): Promise<number> {
+  const script = `[ -e "$file" ] || [ -L "$file" ] || exit 0
+    if [ -L "$file" ] || [ ! -d "$file" ]; then rm -f "$file"; echo 1; exit; fi
+    if [ "$file" -ef / ]; then echo "Cannot delete the root directory" >&2; exit 1; fi
+    ${recursive ? `find "$file" | wc -l; rm -rf "$file"` : `rmdir "$file"; echo 1`}`;
+  const path = target.path.replace(/(?<=[^/])\/+$/, ""); // A trailing slash would follow a symbolic link.
+  return Number(await run(space, { ...target, path }, { script })) || 0;
+}
+
+async function run(
+  space: Shell,
+  { path, workdir }: FileTarget,
+  { script, args = [], input }: { script: string; args?: readonly string[]; input?: Uint8Array },
+): Promise<Buffer> {
+  const process = await space.exec({ command: ["sh", "-c", `${PROLOGUE}\n${script}`, "sh", path, ...args], workdir });
+  const timer = setTimeout(() => process.close(), TIMEOUT_MS);
+  // If the script stops reading, its own error explains why.
+  Promise.resolve(input && process.write(input)).then(() => process.closeInput()).catch(() => {});
+  const chunks: Uint8Array[] = [];
+  let size = 0, stderr = "";
+  try {
+    for await (const { stream, bytes } of process.output) {
+      size += bytes.length;
+      if (size > MAX_FILE_MIB * 1024 * 1024) {
+        throw new ConnectError("rejected", `"${path}" is larger than ${MAX_FILE_MIB} MiB. Use scp or sftp`);
+      }
+      if (stream === "stdout") chunks.push(Buffer.from(bytes));
+      else stderr = (stderr + Buffer.from(bytes)).slice(0, MAX_ERROR_LENGTH);
+    }
+    if (await process.exitCode() === 0) return Buffer.concat(chunks);
+    throw new ConnectError("rejected", stderr.trim() || `The operation on "${path}" was interrupted`);
+  } finally {
+    clearTimeout(timer);
+    process.close();
+  }
+}
