@@ -3,7 +3,8 @@ import { idleSpaces } from "../../tests/fakes/idle_spaces.ts";
 import { createAccounts } from "../accounts/mod.ts";
 import { seededRandom, silentLogger, systemClock, systemEntropy } from "../base/mod.ts";
 import { ClusterNode } from "../node/mod.ts";
-import { faultyStore, type MemoryStore, memoryStore, type StoreFaults } from "../storage/mod.ts";
+import { faultyStore, type StoreFaults } from "../../tests/fakes/faulty_store.ts";
+import { type MemoryStore, memoryStore } from "../../tests/fakes/memory_store.ts";
 import { createResources } from "../resources/mod.ts";
 import { apiRoutes } from "./mod.ts";
 

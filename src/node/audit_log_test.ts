@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memoryStore } from "../storage/mod.ts";
+import { memoryStore } from "../../tests/fakes/memory_store.ts";
 import { AuditRows } from "./audit_log.ts";
 
 Deno.test("audit rows are kept in order beside the records, and removed one by one", async () => {

@@ -1,14 +1,9 @@
 import assert from "node:assert/strict";
 import { silentLogger } from "../base/mod.ts";
 import { encodeValue, formatTimestamp, packRecord } from "../records/mod.ts";
-import {
-  faultyStore,
-  type MemoryStore,
-  memoryStore,
-  type RecordStore,
-  type RowKey,
-  StoreError,
-} from "../storage/mod.ts";
+import { faultyStore } from "../../tests/fakes/faulty_store.ts";
+import { type MemoryStore, memoryStore } from "../../tests/fakes/memory_store.ts";
+import { type RecordStore, type RowKey, StoreError } from "../storage/mod.ts";
 import { checkDatabase } from "./check_database.ts";
 import { setDamagedAside } from "./damaged_rows.ts";
 import { commitRows, readRemembered, type Remembered } from "./rows.ts";

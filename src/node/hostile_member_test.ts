@@ -13,10 +13,10 @@ import {
   type WriteOutcome,
 } from "../cluster/mod.ts";
 import { encodeValue, packRecord, type RecordState, type Write } from "../records/mod.ts";
-import { anyRecord } from "../records/record_arbitrary.ts";
-import { memoryStore } from "../storage/mod.ts";
+import { anyRecord } from "../../tests/fakes/record_arbitrary.ts";
+import { memoryStore } from "../../tests/fakes/memory_store.ts";
 import { messageBytes, readMessage } from "../wire/mod.ts";
-import { anyMessage } from "../wire/message_arbitrary.ts";
+import { anyMessage } from "../../tests/fakes/message_arbitrary.ts";
 import { commitRows, readRemembered, type Remembered } from "./rows.ts";
 
 const [SELF, EVIL, FRIEND] = ["a", "b", "c"].map((last) => `01920000-0000-7000-8000-00000000000${last}`);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { systemEntropy } from "../base/mod.ts";
 import type { MemberUpdate } from "../cluster/mod.ts";
-import { memoryStore } from "../storage/mod.ts";
+import { memoryStore } from "../../tests/fakes/memory_store.ts";
 import { openServerIdentity } from "./identity.ts";
 import { commitRows } from "./rows.ts";
 

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { seededRandom, silentLogger, systemClock, systemEntropy } from "../base/mod.ts";
-import { faultyStore, memoryStore, type RecordStore, type StoreFaults } from "../storage/mod.ts";
+import { faultyStore, type StoreFaults } from "../../tests/fakes/faulty_store.ts";
+import { memoryStore } from "../../tests/fakes/memory_store.ts";
+import { type RecordStore } from "../storage/mod.ts";
 import { ClusterNode } from "./node.ts";
 
 const NODE_ID = "0190a000-0000-7000-8000-000000000001";

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { seededRandom, silentLogger, systemClock, systemEntropy } from "../base/mod.ts";
 import { encodeValue, formatTimestamp, packRecord } from "../records/mod.ts";
-import { DATABASE_FILE, memoryStore, openKvStore } from "../storage/mod.ts";
+import { DATABASE_FILE, openKvStore } from "../storage/mod.ts";
+import { memoryStore } from "../../tests/fakes/memory_store.ts";
 import { openServerIdentity } from "./identity.ts";
 import { ClusterNode } from "./node.ts";
 import { readRemembered } from "./rows.ts";

@@ -1,12 +1,19 @@
 import { allowlistEntries, presentElements, settleAllowlist } from "./allowlist.ts";
 import { compareBytes } from "./compare_bytes.ts";
 import { isAllowlist } from "./kinds.ts";
-import type { Membership, RecordState, Register, Timestamp } from "./record.ts";
+import type { Membership, RecordState, Register, Timestamp, Value } from "./record.ts";
 import { decodeValue, encodeValue } from "./value.ts";
-import type { Write, WriteBase } from "./write.ts";
 
-/** What to write, and what the client had read. */
-export type Edit = Pick<Write & { op: "update" }, "fields" | "sets" | "base">;
+/** The values that a client read before editing. Only differences from them count as changes. */
+export interface WriteBase {
+  readonly fields: Readonly<Record<string, Value>>;
+  readonly sets: Readonly<Record<string, readonly string[]>>;
+}
+
+/** The new values, and those that the client had read. */
+export interface Edit extends Partial<WriteBase> {
+  readonly base?: WriteBase;
+}
 
 /**
  * Gives `timestamp`, which is later than all in the record, to every register that the edit changed, and to no other.

@@ -173,6 +173,6 @@ export function emptiedAllowlistWarning(
     id,
     name: textIn(state, "name")?.text,
     field,
-    remedy: `edit the record and choose new ${field}, or remove ${NOBODY} to lift the restriction`,
+    wayOut: `edit the record and choose new ${field}, or remove ${NOBODY} to lift the restriction`,
   }];
 }

@@ -31,7 +31,7 @@ Deno.test("kindDefinition() knows the sets of each kind of ours", () => {
     local_variable: ["zones"],
     session: [],
     api_token: [],
-    space: [],
+    space: ["shares"],
   });
   for (const kind of ["event_sink", "constructor", "__proto__"]) assert.equal(kindDefinition(kind), undefined);
 });

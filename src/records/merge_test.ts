@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { mergeRecords } from "./merge.ts";
-import { anyRecord } from "./record_arbitrary.ts";
+import { anyRecord } from "../../tests/fakes/record_arbitrary.ts";
 import type { RecordState } from "./record.ts";
 import { formatTimestamp } from "./timestamp.ts";
 import { decodeValue, encodeValue } from "./value.ts";

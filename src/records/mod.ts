@@ -3,6 +3,7 @@
  * serialization. Pure.
  */
 export { NOBODY } from "./allowlist.ts";
+export type { WriteBase } from "./edit.ts";
 export { ADMIN_ROLE_ID, idsFrom, madeAtMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";
 export {
   appliesToNobody,
@@ -35,4 +36,4 @@ export { unpackRecord, unpackStored } from "./unpack.ts";
 export { decodeValue, encodeValue } from "./value.ts";
 export { recordVersion } from "./version.ts";
 export { viewRecord } from "./view.ts";
-export { applyWrite, type Write, type WriteBase, type WriteResult } from "./write.ts";
+export { applyWrite, type Write, type WriteResult } from "./write.ts";

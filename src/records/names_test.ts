@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { normaliseName, uniqueNames } from "./kinds.ts";
 import { NameIndex } from "./names.ts";
-import { anyTimestamp } from "./record_arbitrary.ts";
+import { anyTimestamp } from "../../tests/fakes/record_arbitrary.ts";
 import type { RecordState } from "./record.ts";
 import { formatTimestamp } from "./timestamp.ts";
 import { encodeValue } from "./value.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { mergeRecords } from "./merge.ts";
 import { packByRegister, packRecord } from "./pack.ts";
-import { anyRecord } from "./record_arbitrary.ts";
+import { anyRecord } from "../../tests/fakes/record_arbitrary.ts";
 import type { Membership, Register } from "./record.ts";
 import { formatTimestamp } from "./timestamp.ts";
 import { encodeValue } from "./value.ts";

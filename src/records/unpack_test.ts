@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { ByteWriter } from "./byte_writer.ts";
 import { bytesOfHex, FormatError } from "../codec/mod.ts";
 import { PACK_FORMAT, PACKED_BORN_TOMBSTONE, PACKED_LIVE, PACKED_TOMBSTONE, packRecord } from "./pack.ts";
-import { anyRecord } from "./record_arbitrary.ts";
+import { anyRecord } from "../../tests/fakes/record_arbitrary.ts";
 import { unpackRecord, unpackStored } from "./unpack.ts";
 
 const EARLY = "0".repeat(47) + "1";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { bytesOfHex, CBOR_DEPTH_MAX, CBOR_ITEMS_MAX, FormatError, hexOfBytes } from "../codec/mod.ts";
 import { VALUE_BYTES_MAX } from "./limits.ts";
-import { anyValue } from "./record_arbitrary.ts";
+import { anyValue } from "../../tests/fakes/record_arbitrary.ts";
 import type { Value } from "./record.ts";
 import { decodeValue, encodeValue } from "./value.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { hexOfBytes } from "../codec/mod.ts";
 import { packRecord } from "./pack.ts";
-import { anyRecord } from "./record_arbitrary.ts";
+import { anyRecord } from "../../tests/fakes/record_arbitrary.ts";
 import type { RecordState } from "./record.ts";
 import { formatTimestamp } from "./timestamp.ts";
 import { unpackRecord } from "./unpack.ts";

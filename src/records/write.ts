@@ -1,15 +1,9 @@
 import { assert } from "../base/mod.ts";
 import { FormatError } from "../codec/mod.ts";
-import { edit } from "./edit.ts";
+import { edit, type WriteBase } from "./edit.ts";
 import type { RecordKind, RecordState, Value, Version } from "./record.ts";
 import { bytesOf, checkNames, sizeProblem } from "./record_check.ts";
 import { type Author, LOWEST_TIMESTAMP, newestTimestamp, timestampAfter } from "./timestamp.ts";
-
-/** The values that a client read before editing. Only differences from them count as changes. */
-export interface WriteBase {
-  readonly fields: Readonly<Record<string, Value>>;
-  readonly sets: Readonly<Record<string, readonly string[]>>;
-}
 
 /** A requested change. The server that commits it assigns the timestamps. */
 export type Write =

@@ -6,7 +6,7 @@ import { mergeRecords } from "./merge.ts";
 import type { RecordState } from "./record.ts";
 import { formatTimestamp, timestampMs } from "./timestamp.ts";
 import { decodeValue, encodeValue } from "./value.ts";
-import { applyWrite, type Write, type WriteBase } from "./write.ts";
+import { applyWrite, type Write, type WriteBase } from "./mod.ts";
 
 const NODE = "a".repeat(32);
 const at = (ms: number, counter = 0) => formatTimestamp({ ms, counter, node: NODE });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Job } from "./commits.ts";
-import { Disk, group } from "./commits_fixture.ts";
+import { Disk, group } from "../../tests/fakes/commits_fixture.ts";
 
 /** Writes a group; notes in `ended` how that went. */
 function job(id: string, ended: string[] = []): Job {

@@ -5,7 +5,7 @@ import { mergeRecords, packRecord, type RecordState, unpackRecord } from "../rec
 import { type Answer, answerQuestion, type Compared, firstQuestion } from "./compare.ts";
 import { encodeMessage } from "../codec/mod.ts";
 import { DigestIndex, type Entry } from "./digest_index.ts";
-import { group, tombstone } from "./commits_fixture.ts";
+import { group, tombstone } from "../../tests/fakes/commits_fixture.ts";
 import { LISTED_MAX, RANGES_MAX, REPLICATION_MESSAGES } from "./message.ts";
 import { RecordTable } from "./record_table.ts";
 

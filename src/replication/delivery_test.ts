@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { packRecord, type RecordState } from "../records/mod.ts";
 import { Delivery } from "./delivery.ts";
-import { Disk, group, NODE_ID, tombstone } from "./commits_fixture.ts";
+import { Disk, group, NODE_ID, tombstone } from "../../tests/fakes/commits_fixture.ts";
 import type { RecordKey } from "./record_table.ts";
 
 /** Records come in from another server; what of them was new, undefined when the disk refused them. */

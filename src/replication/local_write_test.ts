@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Write } from "../records/mod.ts";
-import { Disk, group, NODE_ID } from "./commits_fixture.ts";
+import { Disk, group, NODE_ID } from "../../tests/fakes/commits_fixture.ts";
 import { LocalWrite } from "./local_write.ts";
 
 const create = (id: string, name = id): Write => ({ op: "create", kind: "group", id, fields: { name } });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { packRecord, recordId } from "../records/mod.ts";
-import { Disk, group, WALL_MS } from "./commits_fixture.ts";
+import { Disk, group, WALL_MS } from "../../tests/fakes/commits_fixture.ts";
 import type { Peers } from "./peers.ts";
 import { agreedWallMs, Sessions } from "./sessions.ts";
 

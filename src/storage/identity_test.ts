@@ -1,8 +1,8 @@
 import { deepStrictEqual, match, notDeepStrictEqual, rejects, strictEqual } from "node:assert/strict";
 import { systemEntropy } from "../base/mod.ts";
-import { faultyStore } from "./faulty_store.ts";
+import { faultyStore } from "../../tests/fakes/faulty_store.ts";
 import { openIdentity } from "./identity.ts";
-import { memoryStore } from "./memory_store.ts";
+import { memoryStore } from "../../tests/fakes/memory_store.ts";
 import { StoreError } from "./store.ts";
 
 const wallMs = Date.UTC(2026, 10, 22);

@@ -43,7 +43,7 @@ async function numbers(store: RecordStore, table: string): Promise<Set<number>> 
 /** Starts the writer, kills it after so many acknowledgements, and returns all that it had printed by then. */
 async function writeUntilKilled(dataDir: string, killAfter: number): Promise<number[]> {
   const config = join(import.meta.dirname!, "../../deno.json");
-  const writer = join(import.meta.dirname!, "kill_test_writer.ts");
+  const writer = join(import.meta.dirname!, "../../tests/fakes/kill_test_writer.ts");
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "--quiet", "--no-check", "--allow-all", `--config=${config}`, writer, dataDir],
     stdout: "piped",

@@ -4,11 +4,9 @@
  */
 export { COMMIT_MUTATIONS_MAX, COMMIT_VALUE_BYTES_MAX } from "./commit_queue.ts";
 export { DATABASE_FILE, LOCK_FILE, setDatabaseAside } from "./database_files.ts";
-export { faultyStore, type StoreFaults } from "./faulty_store.ts";
 export { checkDatabaseFile } from "./file_check.ts";
 export { type Identity, NODE_ID_KEY, openIdentity, renewIdentity } from "./identity.ts";
 export { type KvStoreOptions, openKvStore } from "./kv_store.ts";
-export { type MemoryStore, memoryStore } from "./memory_store.ts";
 export {
   type ListOptions,
   type Mutation,

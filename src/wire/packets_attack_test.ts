@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { ANSWER_BYTES, HELLO_BYTES } from "./handshake.ts";
-import { acquainted, bytes, type Flight, Net, refusal } from "./packets_fixture.ts";
+import { acquainted, bytes, type Flight, Net, refusal } from "../../tests/fakes/packets_fixture.ts";
 import { PACKET_OVERHEAD_BYTES } from "./packets.ts";
 import { REPLAY_WINDOW_PACKETS } from "./replay_window.ts";
 

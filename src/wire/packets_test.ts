@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { PACKET_BYTES_MAX, PACKET_OVERHEAD_BYTES, PACKET_PAYLOAD_BYTES_MAX } from "./packets.ts";
-import { acquainted, bytes, KEYS, Net, OTHER_KEYS, type Server } from "./packets_fixture.ts";
+import { acquainted, bytes, KEYS, Net, OTHER_KEYS, type Server } from "../../tests/fakes/packets_fixture.ts";
 
 /** Sealed for a session, not a hello: as long as that. */
 function isSealed(datagrams: readonly Uint8Array[], words: string): boolean {

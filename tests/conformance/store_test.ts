@@ -3,13 +3,13 @@ import { deepStrictEqual, ok, rejects, strictEqual } from "node:assert/strict";
 import fc from "fast-check";
 import {
   COMMIT_MUTATIONS_MAX,
-  memoryStore,
   type Mutation,
   openKvStore,
   type RecordStore,
   type RowKey,
   StoreError,
 } from "../../src/storage/mod.ts";
+import { memoryStore } from "../fakes/memory_store.ts";
 
 const LARGE_BYTES = 300_000;
 

@@ -9,7 +9,7 @@ import {
 } from "../../src/base/mod.ts";
 import { LinkEndpoint, Links } from "../../src/links/mod.ts";
 import { ClusterNode, openServerIdentity, SealedMessenger } from "../../src/node/mod.ts";
-import { memoryStore } from "../../src/storage/mod.ts";
+import { memoryStore } from "./memory_store.ts";
 import { DialError, hostPortTransport, type Transport, websocketTransport } from "../../src/transport/mod.ts";
 import {
   ClusterAdmission,

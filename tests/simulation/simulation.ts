@@ -8,8 +8,9 @@ import {
   SealedMessenger,
 } from "../../src/node/mod.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId } from "../../src/records/mod.ts";
-import { memoryStore, type Mutation } from "../../src/storage/mod.ts";
-import { MemoryNetwork } from "../../src/transport/mod.ts";
+import { memoryStore } from "../fakes/memory_store.ts";
+import { type Mutation } from "../../src/storage/mod.ts";
+import { MemoryNetwork } from "../fakes/memory_network/network.ts";
 import {
   deriveKeys,
   PACKET_PAYLOAD_BYTES_MAX,

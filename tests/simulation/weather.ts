@@ -1,5 +1,5 @@
 import type { Random } from "../../src/base/mod.ts";
-import type { Fate, MemoryNetwork } from "../../src/transport/mod.ts";
+import type { Fate, MemoryNetwork } from "../fakes/memory_network/network.ts";
 import type { VirtualClock } from "./virtual_clock.ts";
 
 /** What one direction of one link does to what it carries. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { seededRandom } from "../../src/base/mod.ts";
-import { MemoryNetwork } from "../../src/transport/mod.ts";
+import { MemoryNetwork } from "../fakes/memory_network/network.ts";
 import { VirtualClock } from "./virtual_clock.ts";
 import { FINE_LINK, type LinkCondition, Weather } from "./weather.ts";
 

@@ -1,7 +1,12 @@
-import { type Clock, freshCopy, type Logger } from "../base/mod.ts";
-import { Delivery } from "./delivery.ts";
-import type { LinkEnd, MemoryLink } from "./memory_link.ts";
-import { type Address, type Stream, type StreamHandlers, WRITE_QUEUE_BYTES_MAX } from "./transport.ts";
+import { type Clock, freshCopy, type Logger } from "../../../src/base/mod.ts";
+import { Delivery } from "../../../src/transport/delivery.ts";
+import type { LinkEnd, MemoryLink } from "./link.ts";
+import {
+  type Address,
+  type Stream,
+  type StreamHandlers,
+  WRITE_QUEUE_BYTES_MAX,
+} from "../../../src/transport/transport.ts";
 
 /** What a stream in memory needs of its transport. */
 export interface MemoryStreamOptions {

@@ -1,8 +1,8 @@
-import { type Clock, freshCopy, type Random, silentLogger } from "../base/mod.ts";
-import { isHostPort } from "./address.ts";
-import { MemoryTransport } from "./memory_transport.ts";
-import { UDP_PACKET_BYTES_MAX } from "./udp.ts";
-import type { Address, Transport } from "./transport.ts";
+import { type Clock, freshCopy, type Random, silentLogger } from "../../../src/base/mod.ts";
+import { isHostPort } from "../../../src/transport/address.ts";
+import { MemoryTransport } from "./transport.ts";
+import { UDP_PACKET_BYTES_MAX } from "../../../src/transport/udp.ts";
+import type { Address, Transport } from "../../../src/transport/transport.ts";
 
 /** What becomes of bytes on their way: one delay for each copy that arrives, in ms; none when they are lost. */
 export interface Fate {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { type Entropy, type Random, seededRandom } from "../base/mod.ts";
-import { deriveKeys, ServerKeys } from "./keys.ts";
-import { type OpenedPacket, PACKET_BYTES_MAX, PacketSessions } from "./packets.ts";
+import { type Entropy, type Random, seededRandom } from "../../src/base/mod.ts";
+import { deriveKeys, ServerKeys } from "../../src/wire/keys.ts";
+import { type OpenedPacket, PACKET_BYTES_MAX, PacketSessions } from "../../src/wire/packets.ts";
 
 /** Keys of the cluster that all servers are in, unless they are given others. */
 export const KEYS = deriveKeys("NDJuIFxrRbWLp6tKhVzyqNs5H5fCK1Cl");

@@ -1,8 +1,8 @@
-import { TestEnv } from "../../tests/fakes/test_env.ts";
-import { encodeValue, formatTimestamp, type RecordState } from "../records/mod.ts";
-import { Commits } from "./commits.ts";
-import type { ReplicationEffect, StoredRow } from "./effect.ts";
-import { RecordTable } from "./record_table.ts";
+import { TestEnv } from "./test_env.ts";
+import { encodeValue, formatTimestamp, type RecordState } from "../../src/records/mod.ts";
+import { Commits } from "../../src/replication/commits.ts";
+import type { ReplicationEffect, StoredRow } from "../../src/replication/effect.ts";
+import { RecordTable } from "../../src/replication/record_table.ts";
 
 /** The server under test. */
 export const NODE_ID = "a".repeat(32);

@@ -1,7 +1,7 @@
 import fc from "fast-check";
-import type { Membership, RecordState, Register, Timestamp, Value } from "./record.ts";
-import { formatTimestamp } from "./timestamp.ts";
-import { encodeValue } from "./value.ts";
+import type { Membership, RecordState, Register, Timestamp, Value } from "../../src/records/record.ts";
+import { formatTimestamp } from "../../src/records/timestamp.ts";
+import { encodeValue } from "../../src/records/value.ts";
 
 const NODES = ["0", "f"].map((digit) => digit.repeat(32));
 

@@ -1,6 +1,6 @@
-import type { CancelTimer } from "../base/mod.ts";
-import type { MemoryNetwork } from "./memory.ts";
-import type { Address } from "./transport.ts";
+import type { CancelTimer } from "../../../src/base/mod.ts";
+import type { MemoryNetwork } from "./network.ts";
+import type { Address } from "../../../src/transport/transport.ts";
 
 /** One end of a link. */
 export interface LinkEnd {
