@@ -34,10 +34,11 @@ export async function orderCertificate({ acme, accountKeyFile, challenges, caCer
     return created;
   });
   const [key, csr] = await crypto.createCsr({ altNames: [...acme.domains] }, await crypto.createPrivateEcdsaKey());
-  const chain = await new Client({ directoryUrl: acme.directoryUrl, accountKey, ...BACKOFF }).auto({
+  const account = new Client({ directoryUrl: acme.directoryUrl, accountKey, ...BACKOFF });
+  // For an existing account this becomes an update, which some CAs reject unless it has `contact`.
+  await account.createAccount({ termsOfServiceAgreed: true, contact: acme.email ? [`mailto:${acme.email}`] : [] });
+  const chain = await account.auto({
     csr,
-    email: acme.email || undefined,
-    termsOfServiceAgreed: true,
     challengePriority: ["http-01"],
     skipChallengeVerification: true, // A server behind NAT often cannot reach its own public name.
     challengeCreateFn: (_, { token }, authorization) => Promise.resolve(challenges.set(token, authorization)),

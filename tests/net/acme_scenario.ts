@@ -85,7 +85,7 @@ try {
   const redirect = await fetch(`http://${NAMES[0]}/spaces?a=1`, { redirect: "manual" });
   assert.equal(redirect.headers.get("location"), `https://${NAMES[0]}/spaces?a=1`);
 } catch (error) {
-  for (const { lines } of servers) console.error(lines.slice(-20).join("\n"));
+  for (const { lines } of servers) console.error(lines.slice(-8).join("\n"));
   throw error;
 }
 Deno.exit(0);

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { email, FOREIGN_SCOPES, isBcryptHash, secretHash, username } from "../../accounts/mod.ts";
+import { email, FOREIGN_SCOPES, isBcryptHash, Permission, secretHash, username } from "../../accounts/mod.ts";
 import { proposeIdentifier } from "../../base/mod.ts";
 import { ADMIN_ROLE_ID, RECORD_ID_ENTROPY_BYTES, recordId, type Value } from "../../records/mod.ts";
 import { KINDS } from "../../resources/mod.ts";
@@ -44,6 +44,13 @@ export function importRoles(importer: Importer, entries: readonly UpstreamEntry[
   const schema = KINDS.roles.fields.name.rule as z.ZodType<string>;
   const names = importer.assignNames(roles, { ...DISPLAY_NAMES, kind: "role", schema });
   for (const role of roles) {
+    if (role.data.permissions?.includes(Permission.ManageSpaces)) {
+      importer.note(
+        "warning",
+        role.label,
+        "here, Manage Spaces extends Run Commands, Copy Files and View Logs to all spaces; review who has it",
+      );
+    }
     importer.add("role", role, { name: names.get(role.id)!, permissions: role.data.permissions ?? [] });
   }
 }

@@ -1,0 +1,83 @@
+# Prometheus alert rules for servers scraped as job "knot". See docs/monitoring.md.
+groups:
+  - name: knot
+    rules:
+      - alert: KnotDown
+        expr: up{job="knot"} == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}"
+          description: Check the service, and that the metrics token has not expired.
+      - alert: KnotNotReady
+        expr: knot_ready == 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is not ready"
+          description: GET /readyz gives the reason.
+      - alert: KnotDiskNotWritable
+        expr: knot_store_writable == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot write to its database"
+          description: The disk is full, failing or unresponsive. The server recovers automatically.
+      - alert: KnotDamagedRows
+        expr: knot_store_damaged_rows > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} found damaged database rows"
+          description: Run knot admin check.
+      - alert: KnotMemberDown
+        expr: max by (node, zone, address) (knot_member_up) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "No server reaches {{ $labels.address }}"
+          description: Start it, or remove it with knot cluster forget.
+      - alert: KnotMemberOutOfSync
+        expr: knot_member_in_sync == 0 and knot_member_up == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} and {{ $labels.address }} have different records"
+          description: Cluster Info names blocked ports and failing disks.
+      - alert: KnotClockSkew
+        expr: abs(knot_member_clock_offset_seconds) > 30
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clocks of {{ $labels.instance }} and {{ $labels.address }} differ"
+          description: Check time synchronization on both servers.
+      - alert: KnotServerErrors
+        expr: sum by (instance) (rate(knot_http_requests_total{status="500"}[10m])) > 0.05
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} responds with internal errors"
+          description: The server's log has the cause.
+      - alert: KnotBackupOverdue
+        expr: time() - knot_backup_last_success_timestamp_seconds > 26 * 3600
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has no recent backup"
+          description: The threshold assumes server.backup.interval_hours = 24. The log has the cause.
+      - alert: KnotCertificateExpiring
+        expr: knot_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The TLS certificate of {{ $labels.instance }} expires within 14 days"
+          description: Replace the certificate files, or check the log for ACME errors.

@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { globSync } from "node:fs";
+import { basename } from "node:path";
+import product from "../../deno.json" with { type: "json" };
+import { ROOT, runProgram } from "../../tools/build/subprocess.ts";
+import { buildDeb, DEBIAN_ARCHITECTURES } from "../../tools/release/deb.ts";
+import { until } from "../e2e/deadline.ts";
+import { startEngine } from "../engines/real_engine.ts";
+import { tempDirectory } from "../fakes/temp_directory.ts";
+import { bootMachine, bootstrapDebian } from "./debian_machine.ts";
+
+const TIMEOUT_MS = 120_000;
+
+Deno.test("the release's artifacts", async (t) => {
+  using directory = tempDirectory();
+  const [outputDir, root] = [`${directory.path}/release`, `${directory.path}/debian`];
+  const { target } = Deno.build;
+  await Promise.all([
+    runProgram(Deno.execPath(), ["task", "release", "--target", target, "--output", outputDir]),
+    bootstrapDebian(root),
+  ]);
+  const executable = `${outputDir}/knot-${product.version}-${target}`;
+
+  await t.step("SHA256SUMS covers the executable and the package", async () => {
+    assert.equal((await runProgram("sha256sum", ["--check", "SHA256SUMS"], outputDir)).match(/: OK/g)?.length, 2);
+  });
+
+  await t.step("the Dockerfile builds an image that serves as a non-root user", async () => {
+    await using engine = await startEngine("docker");
+    await Deno.copyFile(executable, `${outputDir}/knot`);
+    const shell = (script: string) =>
+      runProgram("env", [
+        `DOCKER_HOST=${engine.host}`,
+        "DOCKER_BUILDKIT=0",
+        "sh",
+        "-ec",
+        script,
+        "sh",
+        root,
+        outputDir,
+      ]);
+    await shell(`tar -C "$1" -c . | docker import - base
+      docker build --build-arg BASE_IMAGE=base -f deploy/Dockerfile -t knot "$2"
+      docker run --detach --name knot knot`);
+    await until("the server offers setup", TIMEOUT_MS, () => shell("docker exec knot cat /var/lib/knot/setup-token"));
+    assert.equal(await shell("docker exec knot id -un"), "knot");
+  });
+
+  await t.step("the package installs, runs and upgrades under systemd, and removing it keeps the data", async () => {
+    await using machine = await bootMachine(root, outputDir);
+    const waitFor = (script: string) =>
+      until(script, TIMEOUT_MS, () => machine.run(script)).catch(async (error) => {
+        console.log(await machine.run("journalctl -u knot -n 30 --no-pager"));
+        throw error;
+      });
+    const mainPid = () => machine.run("systemctl show --property MainPID --value knot");
+    await machine.run("dpkg -i /mnt/*.deb; systemctl is-enabled knot");
+    await waitFor("test -S /var/lib/knot/knot.sock");
+    await machine.run("echo a-long-password | knot admin create-user ann ann@example.com --admin");
+    const firstPid = await mainPid();
+    assert.match(await machine.run(`cat /proc/${firstPid}/status`), /^Uid:\s+[1-9].*NoNewPrivs:\s+1\nSeccomp:\s+2/ms);
+
+    await machine.run(`sed -i '/^.server.backup/a dir = "/var/backups/knot"' /etc/knot/knot.toml`);
+    const architecture = DEBIAN_ARCHITECTURES[target]!;
+    const upgrade = await buildDeb({
+      executable,
+      version: `${product.version}+1`,
+      architecture,
+      outputDir,
+      compression: "none",
+    });
+    await machine.run(`dpkg -i /mnt/${basename(upgrade)}`);
+    await waitFor("ls /var/backups/knot/*.backup /var/lib/knot/knot.sock");
+    assert.notEqual(await mainPid(), firstPid);
+    await machine.run("knot ping; knot admin sign-in-link ann");
+
+    await machine.run("dpkg --purge knot-server");
+    assert.equal(await mainPid(), "0");
+    await machine.run("test ! -e /usr/bin/knot; test -s /var/lib/knot/knot.db; test -s /etc/knot/knot.toml");
+  });
+});
+
+Deno.test("the alert rules pass promtool and use only metrics that exist", async () => {
+  const rules = `${ROOT}/deploy/prometheus-alerts.yml`;
+  assert.match(await runProgram("promtool", ["check", "rules", rules]), /SUCCESS/);
+  const source = globSync(`${ROOT}/src/**/*metrics.ts`).map((path) => Deno.readTextFileSync(path)).join();
+  for (const metric of Deno.readTextFileSync(rules).match(/knot_\w+/g)!) {
+    assert.ok(source.includes(`"${metric}"`), metric);
+  }
+});
