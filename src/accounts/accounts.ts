@@ -76,7 +76,7 @@ export function createAccounts(parts: AccountsParts): Accounts {
     clock,
     entropy,
     log,
-    isClockSure: () => node.isClockSure(),
+    isClockConfirmed: () => node.isClockConfirmed(),
     ...(kept ?? MEMORY_AUDIT()),
   });
   const setup = new Setup({ node, clock, entropy, log, hasher, file, addresses, url, timezone, audit });

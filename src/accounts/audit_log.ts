@@ -90,7 +90,7 @@ export interface AuditLogParts {
   /** Entries older than this go. */
   readonly retentionDays: number;
   /** While the clock is not, nothing is removed for its age. */
-  readonly isClockSure: () => boolean;
+  readonly isClockConfirmed: () => boolean;
 }
 
 /** All that is kept, about 40 MB; the oldest go first. A team's years; an attack's day. */
@@ -221,9 +221,9 @@ export class AuditLog implements AuditService {
   }
 
   async #removeOld(): Promise<void> {
-    const { store, clock, isClockSure, retentionDays } = this.#parts;
+    const { store, clock, isClockConfirmed, retentionDays } = this.#parts;
     this.#kept ??= await countOf(store);
-    const untilMs = isClockSure() ? clock.wallMs() - retentionDays * DAY_MS : -Infinity;
+    const untilMs = isClockConfirmed() ? clock.wallMs() - retentionDays * DAY_MS : -Infinity;
     const old: string[] = [];
     for await (const { id } of store.list()) { // The oldest first: what follows the first that stays, stays.
       if (idMs(id) >= untilMs) break;

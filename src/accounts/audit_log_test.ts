@@ -20,7 +20,7 @@ function bench(store: AuditStore = memoryAuditStore()) {
     log,
     zone: "au",
     retentionDays: 90,
-    isClockSure: () => sure.clock,
+    isClockConfirmed: () => sure.clock,
   });
   const note = (details: string, more: Partial<AuditEvent> = {}) =>
     audit.record({ actor: "ann", actorType: "User", event: "Group Create", details, ...more });

@@ -1,7 +1,7 @@
 import type { Clock, Entropy } from "../base/mod.ts";
 import { accessEpochOf } from "./rights.ts";
 import type { Node, Write } from "../node/mod.ts";
-import { madeAtMs, readFields, recordId, type RecordView } from "../records/mod.ts";
+import { idTimeMs, readFields, recordId, type RecordView } from "../records/mod.ts";
 import type { Caller } from "./contract.ts";
 import { deleted, type DeleteOutcome } from "./outcome.ts";
 import { OwnedIds } from "./owned_ids.ts";
@@ -178,7 +178,7 @@ export class SessionStore {
 
 /** Whether a session may let anybody in at `wallMs`, by when it was made: that is in its id. */
 export function isOfAge(id: string, wallMs: number): boolean {
-  const ageMs = wallMs - (madeAtMs(id) ?? 0);
+  const ageMs = wallMs - (idTimeMs(id) ?? 0);
   return ageMs < SESSION_AGE_MS_MAX && ageMs >= -DAY_MS; // One that was made tomorrow is made up.
 }
 

@@ -1,6 +1,6 @@
 import { isLive, type MembershipConfig, type MemberTable, type NodeId, Retry } from "../membership/mod.ts";
 import type { ClusterEnv } from "./effect.ts";
-import type { TriedPeer } from "./standing.ts";
+import type { PeerAttempt } from "./member_status.ts";
 
 /** An empty server waits so long for a populated one, in milliseconds, before it offers setup. */
 export const SETUP_AFTER_MS = 10_000;
@@ -75,7 +75,7 @@ export class ConfiguredPeers {
     return true;
   }
 
-  get tried(): TriedPeer[] {
+  get tried(): PeerAttempt[] {
     return [...this.#peers.values()].map(({ address, result }) => ({ address, result }));
   }
 

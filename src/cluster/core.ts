@@ -20,12 +20,12 @@ import { ConfiguredPeers, SETUP_AFTER_MS } from "./configured_peers.ts";
 import type { ClusterEnv, Effect, Event, Message } from "./effect.ts";
 import { MemberNames } from "./member_names.ts";
 import { Problems } from "./problems.ts";
-import { contactReach, type MemberStatus, ownReach, type Readiness } from "./standing.ts";
+import { contactReach, type MemberStatus, ownReach, type Readiness } from "./member_status.ts";
 import { Timers } from "./timers.ts";
 
 /** Timers later than this, in milliseconds, mean that the process was paused, or starved: others cannot be blamed for silence. */
 const ASLEEP_MS = 250;
-/** Remembered members that a starting server asks for their list; probes find out what all of these do not know. */
+/** StoredState members that a starting server asks for their list; probes find out what all of these do not know. */
 const START_EXCHANGES = 3;
 
 /** Options of {@link Core}, including every source of nondeterminism. */
@@ -122,7 +122,7 @@ export class Core implements MembershipObserver {
     const lateMs = now.monotonicMs - (this.#timers.nextMs ?? Infinity);
     if (lateMs > ASLEEP_MS && this.#timers.nextMs !== this.#sleptBeforeMs) {
       this.#sleptBeforeMs = this.#timers.nextMs; // The timers still wait for their own event: asleep only once.
-      this.membership.slept(lateMs);
+      this.membership.resumedAfterPause(lateMs);
     }
     try {
       this.#handle(event);
@@ -169,7 +169,7 @@ export class Core implements MembershipObserver {
         freeMemoryMib: isLive(state) ? this.#freeMemoryMib.get(id) : undefined,
         inSync: self ? true : isLive(state) ? sync?.inSync : undefined, // Who is gone has missed what came since.
         problem: this.#problemOf(member),
-        isForeign: this.#replication.joining.isStranger(metadata),
+        isForeign: this.#replication.joining.isForeign(metadata),
       };
     });
   }
@@ -177,7 +177,7 @@ export class Core implements MembershipObserver {
   /** The gravest first. */
   #problemOf({ id, state, metadata }: Member): string | undefined {
     const problems = [
-      this.#replication.joining.isStranger(metadata) ? "belongs to another cluster" : undefined,
+      this.#replication.joining.isForeign(metadata) ? "belongs to another cluster" : undefined,
       this.#problems.impostorOf(id),
     ];
     if (id === this.#options.nodeId) {
@@ -244,7 +244,7 @@ export class Core implements MembershipObserver {
         return this.membership.forget(event.id);
       case "ask_views": {
         const { request } = event;
-        return this.membership.survey.ask((from, views) => this.#env.emit({ kind: "views", from, request, views }));
+        return this.membership.peerViews.ask((from, views) => this.#env.emit({ kind: "views", from, request, views }));
       }
       case "memory":
         return void this.#freeMemoryMib.set(this.#options.nodeId, event.freeMib);
@@ -286,7 +286,7 @@ export class Core implements MembershipObserver {
   }
 
   #receive({ from, message, replyTo, channel }: Extract<Event, { kind: "message" }>): void {
-    if (from === this.#options.nodeId) return this.#metOurselves(message, replyTo);
+    if (from === this.#options.nodeId) return this.#reachedSelf(message, replyTo);
     this.membership.contact(from).lastContactMs = this.#now.wallMs;
     if (channel === "stream") {
       this.#problems.connected(from, replyTo.address);
@@ -317,14 +317,14 @@ export class Core implements MembershipObserver {
     }
   }
 
-  #metOurselves(message: Message, replyTo: Destination): void {
+  #reachedSelf(message: Message, replyTo: Destination): void {
     if (message.kind !== "members") return;
     const twin = message.members.find(({ id }) => id === this.#options.nodeId)?.metadata;
     if (twin?.bootId === this.#options.metadata.bootId) {
       this.#peers.answered(replyTo.address, this.#options.nodeId, { populated: false });
       return this.#env.emit({ kind: "status" });
     }
-    if (twin !== undefined) this.membership.metTwin(twin, { replyTo, answer: message.answer });
+    if (twin !== undefined) this.membership.resolveDuplicateId(twin, { replyTo, answer: message.answer });
   }
 
   /** See {@link MembershipObserver}. */
@@ -349,11 +349,11 @@ export class Core implements MembershipObserver {
   }
 
   /** See {@link MembershipObserver}. */
-  heard(id: NodeId, status: Status): void {
+  statusReceived(id: NodeId, status: Status): void {
     this.#problems.said(id, status);
     this.#freeMemoryMib.set(id, status.freeMemoryMib);
     if (!this.#replication.peers.takesPackets(id)) this.#problems.onlyStreams(id);
-    this.#replication.heard(id, status);
+    this.#replication.statusReceived(id, status);
   }
 
   /** See {@link MembershipObserver}. */

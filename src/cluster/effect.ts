@@ -1,10 +1,10 @@
 import type { Env } from "../base/mod.ts";
 import {
-  type ChangingMetadata,
   type Channel,
   type Destination,
   MEMBERSHIP_MESSAGES,
   type MembershipEffect,
+  type MutableMetadata,
   type NodeId,
   type PeerView,
 } from "../membership/mod.ts";
@@ -64,7 +64,7 @@ export type Event =
   /** The server is stopping, or leaving the cluster permanently. */
   | { readonly kind: "leaving"; readonly forGood: boolean }
   /** This server's metadata has changed. */
-  | { readonly kind: "metadata_changed"; readonly metadata: Partial<ChangingMetadata> }
+  | { readonly kind: "metadata_changed"; readonly metadata: Partial<MutableMetadata> }
   /** Remove a member permanently. */
   | { readonly kind: "forget"; readonly id: NodeId }
   /** The health of the local disk has changed. */

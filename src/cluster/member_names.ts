@@ -1,5 +1,5 @@
 import type { NodeId, NodeMetadata } from "../membership/mod.ts";
-import { labels, shortIds } from "./standing.ts";
+import { labels, shortIds } from "./member_status.ts";
 
 interface Named {
   readonly id: NodeId;

@@ -4,16 +4,16 @@
  */
 export { Core, type CoreOptions } from "./core.ts";
 export { type Effect, type Event, type Message, MESSAGES } from "./effect.ts";
-export type * from "./standing.ts";
+export type * from "./member_status.ts";
 export type {
   BootId,
-  ChangingMetadata,
   Channel,
   Destination,
   MemberServices,
   MembershipConfig,
   MemberState,
   MemberUpdate,
+  MutableMetadata,
   NodeId,
   NodeMetadata,
   Path,

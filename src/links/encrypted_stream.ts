@@ -3,9 +3,9 @@
 import { type Clock, freshBytes } from "../base/mod.ts";
 import { type ByteStream, ExactReader, StreamError } from "../channels/mod.ts";
 import {
-  ANSWER_BYTES,
   type Handshakes,
   HELLO_BYTES,
+  HELLO_RESPONSE_BYTES,
   NOISE_MESSAGE_BYTES_MAX,
   type NoiseTransport,
   type Peer,
@@ -38,7 +38,7 @@ export async function initiateHandshake(
   const reader = new ExactReader(raw);
   const greeting = handshakes.greet(publicKey);
   await raw.write(greeting.hello);
-  const outcome = greeting.read(await reader.read(ANSWER_BYTES));
+  const outcome = greeting.read(await reader.read(HELLO_RESPONSE_BYTES));
   if (outcome.kind === "refused") throw handshakeError(outcome.reason);
   return { peer: outcome.peer, stream: new EncryptedStream(raw, reader, outcome.transport, clock) };
 }

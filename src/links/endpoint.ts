@@ -105,7 +105,7 @@ export class LinkEndpoint {
 
   #acceptLink(stream: Stream): StreamHandlers {
     const adapter = new TransportStreamAdapter();
-    if (this.listener) this.listener.onConnection(adapter.wrap(stream, this.#clock), () => stream.proved());
+    if (this.listener) this.listener.onConnection(adapter.wrap(stream, this.#clock), () => stream.markAuthenticated());
     else stream.close();
     return adapter;
   }

@@ -79,7 +79,7 @@ export class Contacts {
   }
 
   /** This process was paused: what waited for it meanwhile is heard now, and tells no time. */
-  slept(): void {
+  resumedAfterPause(): void {
     this.#backlogUntilMs = this.env.now.monotonicMs + BACKLOG_MS;
   }
 

@@ -31,7 +31,7 @@ export interface MembershipObserver {
   /** A member is new, or its state or metadata changed. */
   memberChanged(member: Member, before: MemberState | undefined): void;
   /** A member reported its status. */
-  heard(id: NodeId, status: Status): void;
+  statusReceived(id: NodeId, status: Status): void;
 }
 
 /** Packet capabilities of the transport. */

@@ -83,7 +83,7 @@ export function mergeMetadata(
 }
 
 /** The metadata that can change while a server runs. */
-export type ChangingMetadata = Pick<NodeMetadata, "clusterKeyId" | "runtimes" | "services">;
+export type MutableMetadata = Pick<NodeMetadata, "clusterKeyId" | "runtimes" | "services">;
 
 /** A gossiped update about one member. The greater incarnation wins, then the more severe state. */
 export interface MemberUpdate {

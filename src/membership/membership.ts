@@ -1,4 +1,4 @@
-import { Beliefs } from "./beliefs.ts";
+import { MembershipState } from "./membership_state.ts";
 import { type Contact, Contacts } from "./contacts.ts";
 import { Corrections } from "./corrections.ts";
 import type { Channel, Destination, MembershipEnv, MembershipObserver, PacketLimits } from "./env.ts";
@@ -18,7 +18,7 @@ import { measureUpdate, type MembershipMessage, type PeerView, type Status } fro
 import type { MembershipConfig } from "./preset.ts";
 import { Prober } from "./probe.ts";
 import { Relay } from "./relay.ts";
-import { Survey } from "./survey.ts";
+import { PeerViews } from "./peer_views.ts";
 
 /** Bytes of a ping or ack beside its statements, at most: ids, sequence, digests. */
 const PING_BYTES = 300;
@@ -37,8 +37,8 @@ const LEAVE_FANOUT_MAX = 64;
 /** The SWIM and Lifeguard state machine. */
 export class Membership {
   readonly health: LocalHealth;
-  readonly survey: Survey;
-  readonly #beliefs: Beliefs;
+  readonly peerViews: PeerViews;
+  readonly #state: MembershipState;
   readonly #corrections: Corrections;
   readonly #prober: Prober;
   readonly #relay: Relay;
@@ -54,7 +54,7 @@ export class Membership {
   ) {
     this.health = new LocalHealth(config.localHealthMax);
     this.#contacts = new Contacts(env, limits.hasDatagrams);
-    this.#beliefs = new Beliefs(
+    this.#state = new MembershipState(
       self,
       env,
       config,
@@ -67,11 +67,11 @@ export class Membership {
     this.#prober = new Prober(self, this.members, this.health, env, config, {
       acked: (target) => {
         this.health.better();
-        this.#beliefs.suspicions.answered(target);
+        this.#state.suspicions.answered(target);
       },
       answered: (target, by, roundTripMs) =>
         this.#contacts.answered(target, { by, roundTripMs, silentMs: this.#pathSilentMs() }),
-      failed: (target) => this.#beliefs.probeFailed(target),
+      failed: (target) => this.#state.probeFailed(target),
       ping: (to, sequence, channel) => this.#ping(to, sequence, channel),
       roundTrip: (id) => this.contact(id).roundTrip,
       path: (id) => this.contact(id).path,
@@ -84,21 +84,21 @@ export class Membership {
       if (limits.hasDatagrams && hasStream && (isRetry || path !== "packets")) this.#ping(to, sequence, "stream");
       return sequence;
     });
-    this.survey = new Survey(self, env, this.members, () => this.views());
+    this.peerViews = new PeerViews(self, env, this.members, () => this.views());
   }
 
   get members(): MemberTable {
-    return this.#beliefs.members;
+    return this.#state.members;
   }
 
   /** This server's own entry. */
   get own(): Member {
-    return this.#beliefs.own;
+    return this.#state.own;
   }
 
   /** Restores the stored members and starts probing. */
-  start(place: Parameters<Beliefs["begin"]>[0]): void {
-    this.#beliefs.begin(place);
+  start(place: Parameters<MembershipState["begin"]>[0]): void {
+    this.#state.begin(place);
     this.#prober.start();
   }
 
@@ -109,7 +109,7 @@ export class Membership {
 
   /** Changes this server's metadata and gossips it under a new incarnation. */
   updateMetadata(metadata: Partial<NodeMetadata>): void {
-    this.#beliefs.restate(metadata);
+    this.#state.restate(metadata);
   }
 
   /** Sends this server's metadata to one member, ahead of messages that depend on it. */
@@ -126,13 +126,13 @@ export class Membership {
 
   /** Announces a graceful stop or permanent departure. This server then neither suspects nor refutes. */
   leave({ forGood }: { forGood: boolean }): void {
-    this.#beliefs.leave(forGood ? "left" : "leaving");
+    this.#state.leave(forGood ? "left" : "leaving");
     this.#leaveWave();
   }
 
   /** Removes a member permanently from the whole cluster. It needs a new ID to rejoin. */
   forget(id: NodeId): void {
-    this.#beliefs.forget(id);
+    this.#state.forget(id);
   }
 
   /** Sends the full member list and, with `answer`, requests the recipient's. */
@@ -143,8 +143,8 @@ export class Membership {
   }
 
   /** Handles another process with this server's ID: decides which one keeps it, and responds. */
-  metTwin(twin: NodeMetadata, { replyTo, answer }: { replyTo: Destination; answer: boolean }): void {
-    this.#beliefs.metTwin(twin);
+  resolveDuplicateId(twin: NodeMetadata, { replyTo, answer }: { replyTo: Destination; answer: boolean }): void {
+    this.#state.resolveDuplicateId(twin);
     if (answer) this.exchange(replyTo, { answer: false });
   }
 
@@ -152,7 +152,7 @@ export class Membership {
   receive(from: NodeId, message: MembershipMessage, replyTo: Destination, channel: Channel): void {
     switch (message.kind) {
       case "ping":
-        this.#beliefs.hear(message.updates, from);
+        this.#state.hear(message.updates, from);
         if (message.target !== this.self) return; // Meant for whoever had this address before.
         this.#send(replyTo, channel, {
           kind: "ack",
@@ -160,14 +160,14 @@ export class Membership {
           status: this.observer.status(),
           updates: this.#piggyback(from),
         });
-        return this.#heard(from, message.status, replyTo, channel);
+        return this.#statusReceived(from, message.status, replyTo, channel);
       case "ack":
-        this.#beliefs.hear(message.updates, from);
+        this.#state.hear(message.updates, from);
         this.#offerStream(from, message.updates);
         if (!this.#relay.acked(message.sequence, from)) this.#prober.acked(message.sequence, from);
-        return this.#heard(from, message.status, replyTo, channel);
+        return this.#statusReceived(from, message.status, replyTo, channel);
       case "ping_req":
-        this.#beliefs.hear(message.updates, from);
+        this.#state.hear(message.updates, from);
         if (this.#corrections.hasSaidGoodbye(message.target, replyTo)) return;
         return this.#relay.help(message, { to: replyTo, channel }, this.contact(message.target).roundTrip);
       case "relayed_ack":
@@ -175,16 +175,16 @@ export class Membership {
       case "nack":
         return this.#prober.nacked(message.sequence, from);
       case "gossip":
-        this.#beliefs.hear(message.updates, from);
+        this.#state.hear(message.updates, from);
         return this.#corrections.correct(message.updates, replyTo);
       case "members":
         this.contact(from).exchangedMs = this.env.now.monotonicMs;
-        this.#beliefs.hear(message.members, from);
+        this.#state.hear(message.members, from);
         if (message.answer) this.exchange(replyTo, { answer: false }); // First: who does not know us ignores what else we say.
-        return this.#heard(from, message.status, replyTo, channel);
+        return this.#statusReceived(from, message.status, replyTo, channel);
       case "views_req":
       case "views":
-        return this.survey.receive(from, message, replyTo);
+        return this.peerViews.receive(from, message, replyTo);
     }
   }
 
@@ -201,16 +201,16 @@ export class Membership {
         this.#relay.due(id);
         return true;
       case "gossip":
-        this.#beliefs.gossip.wave();
+        this.#state.gossip.wave();
         return true;
       case "last_call":
-        this.#beliefs.lastCall(id);
+        this.#state.lastCall(id);
         return true;
       case "suspicion_end":
-        this.#beliefs.declareDead(id);
+        this.#state.declareDead(id);
         return true;
       case "call": {
-        const destination = this.#beliefs.toCall(id);
+        const destination = this.#state.toCall(id);
         if (destination !== undefined) this.exchange(destination, { answer: true });
         return true;
       }
@@ -218,7 +218,7 @@ export class Membership {
         this.#leaveWave();
         return true;
       default:
-        return this.survey.timer(kind, id);
+        return this.peerViews.timer(kind, id);
     }
   }
 
@@ -232,29 +232,29 @@ export class Membership {
   }
 
   /** Compensates for a pause of this process, during which peers could not be heard. */
-  slept(asleepMs: number): void {
-    this.#prober.slept();
-    this.#contacts.slept();
-    this.#beliefs.suspicions.slept(asleepMs);
+  resumedAfterPause(asleepMs: number): void {
+    this.#prober.resumedAfterPause();
+    this.#contacts.resumedAfterPause();
+    this.#state.suspicions.resumedAfterPause(asleepMs);
     this.health.worse();
     this.env.log(asleepMs < NOTED_SLEEP_MS ? "debug" : "info", "This process was paused", {
       asleepMs: Math.round(asleepMs),
     });
   }
 
-  #heard(from: NodeId, status: Status, replyTo: Destination, channel: Channel): void {
-    this.#beliefs.vouchFor(from, status.incarnation);
-    if (!this.#beliefs.isLeaving) this.#corrections.remind(from, status, replyTo, channel);
+  #statusReceived(from: NodeId, status: Status, replyTo: Destination, channel: Channel): void {
+    this.#state.vouchFor(from, status.incarnation);
+    if (!this.#state.isLeaving) this.#corrections.remind(from, status, replyTo, channel);
     this.#contacts.toldTime(from, status);
     const member = this.members.get(from);
     if (member !== undefined && hasLeft(member.state)) return; // A packet from before its goodbye.
-    this.observer.heard(from, status);
+    this.observer.statusReceived(from, status);
     const isIncomplete = member?.metadata !== undefined && hasStaleServices(member.metadata);
-    if ((status.membersDigest === this.members.digest && !isIncomplete) || this.#beliefs.isLeaving) return;
+    if ((status.membersDigest === this.members.digest && !isIncomplete) || this.#state.isLeaving) return;
     const nowMs = this.env.now.monotonicMs;
     const contact = this.contact(from);
     if (member?.metadata === undefined || nowMs - contact.exchangedMs < this.config.membersExchangeMs) return;
-    if (this.#beliefs.unchangedMs < QUIET_MS || !this.#beliefs.gossip.isQuiet) return;
+    if (this.#state.unchangedMs < QUIET_MS || !this.#state.gossip.isQuiet) return;
     contact.exchangedMs = nowMs;
     this.exchange({ id: from, address: member.metadata.address }, { answer: true });
   }
@@ -262,7 +262,7 @@ export class Membership {
   /** Opens a stream to a member that responds but suspects this server: it may be unable to reach us through NAT. */
   #offerStream(from: NodeId, updates: readonly MemberUpdate[]): void {
     const isAccused = updates.some(({ id, state }) => id === this.self && (state === "suspect" || state === "dead"));
-    if (isAccused && !this.#beliefs.isLeaving && !this.contact(from).hasStream) this.openStream(from);
+    if (isAccused && !this.#state.isLeaving && !this.contact(from).hasStream) this.openStream(from);
   }
 
   #leaveWave(): void {
@@ -288,7 +288,7 @@ export class Membership {
 
   /** News for one packet; who is suspected hears it first, so that it can refute at once (Lifeguard's buddy notice). */
   #piggyback(to: NodeId): MemberUpdate[] {
-    const { gossip } = this.#beliefs;
+    const { gossip } = this.#state;
     const member = this.members.get(to);
     const bytesMax = Math.max(0, this.limits.packetBytesMax - PING_BYTES);
     if (member === undefined || member.state === "alive" || member.state === "left") return gossip.take(bytesMax);

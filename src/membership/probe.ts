@@ -123,7 +123,7 @@ export class Prober {
   }
 
   /** This process was asleep: what is unanswered says nothing. Rounds under way are given up without a verdict. */
-  slept(): void {
+  resumedAfterPause(): void {
     for (const round of [...this.#probing.values()]) this.#end(round);
   }
 

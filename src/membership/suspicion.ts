@@ -61,7 +61,7 @@ export class Suspicions {
   }
 
   /** This process was asleep for `asleepMs`: the suspected could not defend themselves in that time. */
-  slept(asleepMs: number): void {
+  resumedAfterPause(asleepMs: number): void {
     for (const [id, suspicion] of this.#running) {
       suspicion.startedMs += asleepMs;
       this.#plan(id, suspicion);

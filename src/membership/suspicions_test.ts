@@ -46,7 +46,7 @@ Deno.test("Suspicions does not expire once it is cleared", () => {
 Deno.test("Suspicions gives the suspected the time that this process slept", () => {
   const { suspicions, expired, advance } = bench();
   suspicions.accuse("a", "x");
-  suspicions.slept(30_000);
+  suspicions.resumedAfterPause(30_000);
   advance(GREATEST_MS + 29_999);
   assert.deepEqual(expired, []);
   advance(GREATEST_MS + 30_000);

@@ -205,7 +205,7 @@ export class Connection {
     this.#cancelHandshake();
     this.#established = true;
     this.#peer = this.#session.peer;
-    this.#stream!.proved();
+    this.#stream!.markAuthenticated();
     const queue = this.#queue;
     this.#queue = [];
     this.#queuedBytes = 0;

@@ -71,15 +71,15 @@ export interface Node {
   /**
    * Checks that a peer confirms the local clock, or that there are no peers. Nothing expires by an unconfirmed clock.
    */
-  isClockSure(): boolean;
+  isClockConfirmed(): boolean;
 }
 
 export type {
   MemberServices,
   MemberStatus,
+  PeerAttempt,
   Readiness,
   RecordChange,
-  TriedPeer,
   WriteOptions,
   WriteOutcome,
 } from "../cluster/mod.ts";

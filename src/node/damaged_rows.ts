@@ -24,7 +24,7 @@ export async function setDamagedAside(
   },
 ): Promise<void> {
   if (damaged.length === 0) return;
-  store.refuseFaults?.(); // A torn tree hides rows that nobody misses, and loses those that are written to it.
+  store.verifyIntegrity?.(); // A torn tree hides rows that nobody misses, and loses those that are written to it.
   for (const { key, reason } of damaged.slice(0, LINES_MAX)) {
     log.error("Quarantined an unreadable database row", { row: key.join("/"), reason });
   }

@@ -6,7 +6,7 @@ import { type MemoryStore, memoryStore } from "../../tests/fakes/memory_store.ts
 import { type RecordStore, type RowKey, StoreError } from "../storage/mod.ts";
 import { checkDatabase } from "./check_database.ts";
 import { setDamagedAside } from "./damaged_rows.ts";
-import { commitRows, readRemembered, type Remembered } from "./rows.ts";
+import { commitRows, loadStoredState, type StoredState } from "./rows.ts";
 
 const TIMESTAMP = formatTimestamp({ ms: 1, counter: 0, node: "a".repeat(32) });
 
@@ -31,8 +31,8 @@ async function damagedStore(): Promise<MemoryStore> {
 }
 
 /** Starts as a server does; gives what it remembers. */
-async function setAside(store: RecordStore, log = silentLogger): Promise<Remembered> {
-  const remembered = await readRemembered(store);
+async function setAside(store: RecordStore, log = silentLogger): Promise<StoredState> {
+  const remembered = await loadStoredState(store);
   await setDamagedAside({ store, damaged: remembered.damaged, clustered: true, log });
   return remembered;
 }
@@ -52,13 +52,13 @@ Deno.test("setDamagedAside() moves what cannot be read, and nothing else", async
   assert.deepEqual(keysOf(store, "record"), ["group/good"]);
   assert.deepEqual(keysOf(store, "damaged"), ["member/m2", "record/group/garbage", "record/group/swapped"]);
   assert.deepEqual(lines.slice(0, 3), ["record/group/garbage", "record/group/swapped", "member/m2"]);
-  assert.deepEqual((await readRemembered(store)).damaged, [], "the next start finds nothing wrong");
+  assert.deepEqual((await loadStoredState(store)).damaged, [], "the next start finds nothing wrong");
 });
 
 Deno.test("setDamagedAside() starts no server whose file itself is damaged", async () => {
   const store = await damagedStore();
   const torn = Object.assign(faultyStore(store, { commitsToFail: 0 }), {
-    refuseFaults: () => {
+    verifyIntegrity: () => {
       throw new StoreError("the file is torn");
     },
   });

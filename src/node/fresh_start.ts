@@ -2,7 +2,7 @@ import type { Clock, Logger } from "../base/mod.ts";
 import { openKvStore, setDatabaseAside } from "../storage/mod.ts";
 import type { Node } from "./contract.ts";
 import type { ForgetOutcome } from "./node.ts";
-import { readOwnPlace } from "./rows.ts";
+import { readStoredIdentity } from "./rows.ts";
 
 /** The reason for starting with an empty database: to join another cluster, or to be reseeded. */
 export type FreshStart = "adopt" | "reseed";
@@ -13,7 +13,7 @@ export class FreshStartError extends Error {
 }
 
 /** Result of {@link setLocalDataAside}. */
-export interface SetAside {
+export interface ArchivedDatabase {
   /** Where the database is now. */
   readonly path: string;
   /** Undefined where the database could not be read. */
@@ -33,7 +33,7 @@ export async function setLocalDataAside({ how, dataDir, peers, clock, log }: {
   peers: readonly string[];
   clock: Clock;
   log: Logger;
-}): Promise<SetAside> {
+}): Promise<ArchivedDatabase> {
   const tried = `Cannot start with --${how}`;
   if (peers.length === 0) {
     throw new FreshStartError(
@@ -79,7 +79,7 @@ async function mayAdopt(
   { dataDir, tried, log }: { dataDir: string; tried: string; log: Logger },
 ): Promise<string | undefined> {
   await using store = await openKvStore({ dataDir, readOnly: true, log });
-  const { nodeId, clusterId, members } = await readOwnPlace(store);
+  const { nodeId, clusterId, members } = await readStoredIdentity(store);
   if (clusterId === undefined) {
     throw new FreshStartError(
       `${tried}: this server belongs to no cluster yet and joins one automatically; start without --adopt`,
@@ -99,7 +99,7 @@ async function mayAdopt(
 async function nodeIdIn({ dataDir, log }: { dataDir: string; log: Logger }): Promise<string | undefined> {
   try {
     await using store = await openKvStore({ dataDir, readOnly: true, log });
-    return (await readOwnPlace(store)).nodeId;
+    return (await readStoredIdentity(store)).nodeId;
   } catch {
     return undefined;
   }

@@ -17,7 +17,7 @@ import { anyRecord } from "../../tests/fakes/record_arbitrary.ts";
 import { memoryStore } from "../../tests/fakes/memory_store.ts";
 import { messageBytes, readMessage } from "../wire/mod.ts";
 import { anyMessage } from "../../tests/fakes/message_arbitrary.ts";
-import { commitRows, readRemembered, type Remembered } from "./rows.ts";
+import { commitRows, loadStoredState, type StoredState } from "./rows.ts";
 
 const [SELF, EVIL, FRIEND] = ["a", "b", "c"].map((last) => `01920000-0000-7000-8000-00000000000${last}`);
 const CLUSTER = "01920000-0000-7000-8000-0000000000cc";
@@ -58,7 +58,7 @@ class Server {
   readonly #now = { wallMs: Date.UTC(2026, 0), monotonicMs: 1_000 };
   #outcome: WriteOutcome | undefined;
 
-  constructor(remembered: Pick<Remembered, "clusterId" | "isJoining" | "members" | "table">) {
+  constructor(remembered: Pick<StoredState, "clusterId" | "isJoining" | "members" | "table">) {
     this.core = new Core({
       nodeId: SELF,
       metadata: { ...metadata("self:1"), bootId: "00000000000000aa" },
@@ -76,7 +76,7 @@ class Server {
     const store = memoryStore();
     await store.commit(commitRows([{ table: "cluster", clusterId: CLUSTER, isJoining: false }]));
     for (const rows of commits) await store.commit(commitRows(rows));
-    const remembered = await readRemembered(store);
+    const remembered = await loadStoredState(store);
     assert.deepEqual(remembered.damaged, []);
     const server = new Server(remembered);
     server.commits.unshift(...commits);

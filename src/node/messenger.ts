@@ -15,7 +15,7 @@ export interface MessengerEvents {
   /** A connection attempt failed. `reason` is shown to operators. */
   unreachable(to: Destination, reason: string): void;
   /** An outgoing connection reached this process itself. */
-  metOurselves(address: string): void;
+  reachedSelf(address: string): void;
   /** The last stream to this member ended. */
   disconnected(id: NodeId): void;
 }

@@ -5,7 +5,13 @@
 export type * from "./contract.ts";
 export { auditRow, AuditRows } from "./audit_log.ts";
 export { checkDatabase, type DatabaseCheck } from "./check_database.ts";
-export { forgetFormer, type FreshStart, FreshStartError, type SetAside, setLocalDataAside } from "./fresh_start.ts";
+export {
+  type ArchivedDatabase,
+  forgetFormer,
+  type FreshStart,
+  FreshStartError,
+  setLocalDataAside,
+} from "./fresh_start.ts";
 export { openServerIdentity } from "./identity.ts";
 export { isGone, isWebsocket, keyFingerprints, memberPath } from "./member_path.ts";
 export type { Messenger, MessengerEvents } from "./messenger.ts";

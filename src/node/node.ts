@@ -1,11 +1,11 @@
 import { type CancelTimer, pause, rateLimited, type RateLimitedLogger } from "../base/mod.ts";
 import {
-  type ChangingMetadata,
   Core,
   defaultMembershipConfig,
   type Effect,
   type Event,
   type MemberServices,
+  type MutableMetadata,
   type NodeId,
   type PeerView,
   type RecordChange,
@@ -21,7 +21,7 @@ import type { Messenger } from "./messenger.ts";
 import { setDamagedAside } from "./damaged_rows.ts";
 import type { NodeOptions } from "./node_options.ts";
 import { otherPeers } from "./other_peers.ts";
-import { commitRows, readRemembered, type Remembered } from "./rows.ts";
+import { commitRows, loadStoredState, type StoredState } from "./rows.ts";
 import { type StoreState, StoreWatch, touchStore, tryStore } from "./store_watch.ts";
 import { printableStatus } from "./printable_status.ts";
 import { withSharedAddresses } from "./shared_address.ts";
@@ -59,7 +59,7 @@ export class ClusterNode implements Node {
   readonly #damagedRows: number;
   readonly #viewRounds: ViewRounds;
   /** What was said before the start. */
-  #metadata: Partial<ChangingMetadata> = {};
+  #metadata: Partial<MutableMetadata> = {};
   #nextToken = 1;
   #cancelTimer: CancelTimer = () => {};
   #cancelMemorySample: CancelTimer = () => {};
@@ -68,7 +68,7 @@ export class ClusterNode implements Node {
   #stopped = false;
   #expelled = false;
 
-  private constructor(options: NodeOptions, remembered: Remembered) {
+  private constructor(options: NodeOptions, remembered: StoredState) {
     const { nodeId, bootId, metadata, clock, random, cluster } = options;
     this.#options = options;
     this.#damagedRows = remembered.damaged.length;
@@ -90,7 +90,7 @@ export class ClusterNode implements Node {
       testWrite: () => tryStore(options.store, options.entropy),
       changed: (state) => this.#storeChanged(state),
     });
-    options.store.onTrouble?.(() => this.#storeWatch.failed());
+    options.store.onFailure?.(() => this.#storeWatch.failed());
     this.#messenger = cluster?.messenger({
       publicKeyOf: (id) => this.#publicKeyOf(id),
       supportsPacing: (id) => {
@@ -102,7 +102,7 @@ export class ClusterNode implements Node {
       received: (from, message, replyTo, channel) =>
         this.#dispatch({ kind: "message", from, message, replyTo, channel }),
       unreachable: (to, reason) => this.#dispatch({ kind: "unreachable", to, reason }),
-      metOurselves: (address) => this.#dispatch({ kind: "own_address", address }),
+      reachedSelf: (address) => this.#dispatch({ kind: "own_address", address }),
       disconnected: (id) => this.#dispatch({ kind: "disconnected", id }),
     });
   }
@@ -115,7 +115,7 @@ export class ClusterNode implements Node {
   static async open(options: NodeOptions): Promise<ClusterNode> {
     const { store, log, cluster } = options;
     await upgradeStore(store, log);
-    const remembered = await readRemembered(store, log);
+    const remembered = await loadStoredState(store, log);
     await setDamagedAside({ store, damaged: remembered.damaged, clustered: cluster !== undefined, log });
     return new ClusterNode(options, remembered);
   }
@@ -137,7 +137,7 @@ export class ClusterNode implements Node {
   }
 
   /** Gossips a change of this server's metadata. */
-  announce(metadata: Partial<ChangingMetadata>): void {
+  announce(metadata: Partial<MutableMetadata>): void {
     this.#metadata = { ...this.#metadata, ...metadata };
     this.#dispatch({ kind: "metadata_changed", metadata });
   }
@@ -271,7 +271,7 @@ export class ClusterNode implements Node {
     return this.#core.agreedWallMs(clock.wallMs()) ?? clock.wallMs();
   }
 
-  isClockSure(): boolean {
+  isClockConfirmed(): boolean {
     return this.#core.agreedWallMs(this.#options.clock.wallMs()) !== undefined;
   }
 

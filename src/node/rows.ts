@@ -20,7 +20,7 @@ export interface DamagedRow {
 }
 
 /** What a server finds in its store at start. */
-export interface Remembered {
+export interface StoredState {
   readonly clusterId: string | undefined;
   /** It stopped before it had received the cluster's records. */
   readonly isJoining: boolean;
@@ -31,7 +31,7 @@ export interface Remembered {
 }
 
 /** Reads everything into memory. @throws {StoreError} if a row that must be there cannot be read; the message names it. */
-export async function readRemembered(store: RecordStore, log: Logger = silentLogger): Promise<Remembered> {
+export async function loadStoredState(store: RecordStore, log: Logger = silentLogger): Promise<StoredState> {
   const damaged: DamagedRow[] = [];
   const table = new RecordTable();
   for await (const { key, value } of wholeRows(store, RECORDS, damaged)) {
@@ -60,7 +60,7 @@ export async function readMember(store: RecordStore, id: string): Promise<Member
 }
 
 /** Who the server of a store is, what it holds, and whom it knows; for a look before it starts. @throws {StoreError} */
-export async function readOwnPlace(
+export async function readStoredIdentity(
   store: RecordStore,
 ): Promise<{ nodeId: string | undefined; clusterId: string | undefined; members: MemberUpdate[] }> {
   const members: MemberUpdate[] = [];

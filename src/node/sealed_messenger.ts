@@ -255,7 +255,7 @@ export class SealedMessenger implements Messenger {
     this.#all.delete(connection.number);
     const address = this.#addressOf(connection);
     for (const [key, dialled] of this.#dialled) if (dialled === connection) this.#dialled.delete(key);
-    if (rejection?.reason === "own") this.#events.metOurselves(address);
+    if (rejection?.reason === "own") this.#events.reachedSelf(address);
     else if (rejection !== undefined) this.#turnedAway(connection, address, rejection);
     const peer = connection.peer?.nodeId;
     this.#options.log.debug("Connection closed", { address, peer, reason });

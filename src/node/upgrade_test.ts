@@ -5,7 +5,7 @@ import { DATABASE_FILE, openKvStore } from "../storage/mod.ts";
 import { memoryStore } from "../../tests/fakes/memory_store.ts";
 import { openServerIdentity } from "./identity.ts";
 import { ClusterNode } from "./node.ts";
-import { readRemembered } from "./rows.ts";
+import { loadStoredState } from "./rows.ts";
 import { upgradeStore } from "./upgrade.ts";
 
 const FIXTURE = new URL("../../tests/fixtures/knot_0_1_0.db", import.meta.url);
@@ -110,7 +110,7 @@ Deno.test("upgradeStore() takes over what was kept aside, but for damaged rows",
     { key: ["record", "group", "torn"], value: Uint8Array.of(1) },
   ]);
   await upgradeStore(store, silentLogger);
-  const { table, damaged } = await readRemembered(store);
+  const { table, damaged } = await loadStoredState(store);
   assert.deepEqual(table.views("group").map(({ fields }) => fields.name), ["new", "made"]);
   assert.deepEqual(damaged.map(({ key }) => key.join("/")), ["record/group/torn"]);
   assert.equal(store.rows().length, 5, "what cannot be read stays where it is");

@@ -2,10 +2,10 @@
  * Sets that restrict a record and mean "unrestricted" when empty. Concurrent removals must not lift a restriction that
  * each writer wanted to keep, so an emptied allowlist is unrestricted only if one server wrote all of its removals.
  */
-import type { Membership, Timestamp } from "./record.ts";
+import type { SetElement, Timestamp } from "./record.ts";
 import { parseTimestamp } from "./timestamp.ts";
 
-type Elements = ReadonlyMap<string, Membership>;
+type Elements = ReadonlyMap<string, SetElement>;
 
 /**
  * The entry that an allowlist shows after concurrent edits removed all others. It matches no group or zone, so every

@@ -1,7 +1,7 @@
 import { allowlistEntries, presentElements, settleAllowlist } from "./allowlist.ts";
 import { compareBytes } from "./compare_bytes.ts";
 import { isAllowlist } from "./kinds.ts";
-import type { Membership, RecordState, Register, Timestamp, Value } from "./record.ts";
+import type { RecordState, Register, SetElement, Timestamp, Value } from "./record.ts";
 import { decodeValue, encodeValue } from "./value.ts";
 
 /** The values that a client read before editing. Only differences from them count as changes. */
@@ -68,7 +68,7 @@ function editSets(
   let changed = false;
   for (const [name, elements] of Object.entries(wanted)) {
     if (elements === undefined) continue;
-    const before = current.get(name) ?? new Map<string, Membership>();
+    const before = current.get(name) ?? new Map<string, SetElement>();
     const restricts = isAllowlist(kind, name);
     const read = own(base, name) ?? (restricts ? allowlistEntries(before) : presentElements(before));
     let after = editElements(before, { read: new Set(read), wanted: new Set(elements) }, timestamp);
@@ -81,10 +81,10 @@ function editSets(
 }
 
 function editElements(
-  current: ReadonlyMap<string, Membership>,
+  current: ReadonlyMap<string, SetElement>,
   { read, wanted }: { readonly read: ReadonlySet<string>; readonly wanted: ReadonlySet<string> },
   timestamp: Timestamp,
-): ReadonlyMap<string, Membership> {
+): ReadonlyMap<string, SetElement> {
   const edited = new Map(current);
   let changed = false;
   for (const element of new Set([...read, ...wanted])) {

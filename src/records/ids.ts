@@ -24,7 +24,7 @@ export function recordId(wallMs: number, entropy: Uint8Array): string {
 }
 
 /** Returns the creation time of a UUIDv7 in milliseconds since the Unix epoch, or undefined for other IDs. */
-export function madeAtMs(id: string): number | undefined {
+export function idTimeMs(id: string): number | undefined {
   return UUID_V7_PATTERN.test(id) ? parseInt(id.slice(0, 8) + id.slice(9, 13), 16) : undefined;
 }
 

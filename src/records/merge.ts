@@ -1,6 +1,6 @@
 import { assert } from "../base/mod.ts";
 import { compareBytes } from "./compare_bytes.ts";
-import type { Membership, RecordState, Register } from "./record.ts";
+import type { RecordState, Register, SetElement } from "./record.ts";
 
 /**
  * Merges two replicas of a record (a state-based CRDT). Each register takes the later timestamp; ties, which only a
@@ -39,7 +39,7 @@ function laterRegister(ours: Register, theirs: Register): Register {
   return compareBytes(ours.value, theirs.value) >= 0 ? ours : theirs;
 }
 
-function laterMembership(ours: Membership, theirs: Membership): Membership {
+function laterMembership(ours: SetElement, theirs: SetElement): SetElement {
   if (ours.timestamp !== theirs.timestamp) return ours.timestamp > theirs.timestamp ? ours : theirs;
   return ours.present || !theirs.present ? ours : theirs;
 }

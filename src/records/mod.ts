@@ -4,7 +4,7 @@
  */
 export { NOBODY } from "./allowlist.ts";
 export type { WriteBase } from "./edit.ts";
-export { ADMIN_ROLE_ID, idsFrom, madeAtMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";
+export { ADMIN_ROLE_ID, idsFrom, idTimeMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";
 export {
   appliesToNobody,
   emptiedAllowlistWarning,

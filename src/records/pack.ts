@@ -1,6 +1,6 @@
 import { ByteWriter } from "./byte_writer.ts";
 import { bytesOfHex } from "../codec/mod.ts";
-import type { Membership, RecordState, Register, Timestamp } from "./record.ts";
+import type { RecordState, Register, SetElement, Timestamp } from "./record.ts";
 import { timestampsOf } from "./timestamp.ts";
 
 /** First byte of a packed record. Another layout takes another number. */
@@ -66,7 +66,7 @@ function inTextOrder<T>(map: ReadonlyMap<string, T>): Iterable<[string, T]> {
  * Splits a record that is too large for one message into single-register records, which merge back into the original.
  */
 export function packByRegister({ kind, id, fields, sets }: RecordState): Uint8Array[] {
-  const part = (fields: Array<[string, Register]>, sets: Array<[string, ReadonlyMap<string, Membership>]>) =>
+  const part = (fields: Array<[string, Register]>, sets: Array<[string, ReadonlyMap<string, SetElement>]>) =>
     packRecord({ kind, id, fields: new Map(fields), sets: new Map(sets) });
   return [...[...fields].map((field) => part([field], [])), ...[...sets].map((set) => part([], [set]))];
 }

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { mergeRecords } from "./merge.ts";
 import { packByRegister, packRecord } from "./pack.ts";
 import { anyRecord } from "../../tests/fakes/record_arbitrary.ts";
-import type { Membership, Register } from "./record.ts";
+import type { Register, SetElement } from "./record.ts";
 import { formatTimestamp } from "./timestamp.ts";
 import { encodeValue } from "./value.ts";
 import { unpackRecord } from "./unpack.ts";
@@ -36,7 +36,7 @@ Deno.test("packRecord() keeps a user of 500 bytes below 700", () => {
   }
   const later = formatTimestamp({ ms: 1_700_000_100_000, counter: 0, node: "f".repeat(32) });
   fields.set("last_login_at", { timestamp: later, value: encodeValue(1_700_000_100_000) });
-  const roles = new Map<string, Membership>([["00000000-0000-0000-0000-000000000000", { timestamp, present: true }]]);
+  const roles = new Map<string, SetElement>([["00000000-0000-0000-0000-000000000000", { timestamp, present: true }]]);
   const packed = packRecord({
     kind: "user",
     id: "018bcfe5-6800-7abc-8def-0123456789ab",

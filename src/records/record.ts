@@ -20,7 +20,7 @@ export interface Register {
 }
 
 /** One element's register in a named set. */
-export interface Membership {
+export interface SetElement {
   readonly timestamp: Timestamp;
   readonly present: boolean;
 }
@@ -35,7 +35,7 @@ export interface RecordState {
   readonly id: string;
   readonly deletedAt?: Timestamp;
   readonly fields: ReadonlyMap<string, Register>;
-  readonly sets: ReadonlyMap<string, ReadonlyMap<string, Membership>>;
+  readonly sets: ReadonlyMap<string, ReadonlyMap<string, SetElement>>;
 }
 
 /** A record as the rest of the server reads it. */

@@ -2,7 +2,7 @@ import { FormatError, hexOfBytes } from "../codec/mod.ts";
 import { ByteReader } from "./byte_reader.ts";
 import { ELEMENT_BYTES_MAX, FIELD_NAME_BYTES_MAX, ID_BYTES_MAX, KIND_BYTES_MAX, VALUE_BYTES_MAX } from "./limits.ts";
 import { PACK_FORMAT, PACKED_BORN_TOMBSTONE, PACKED_LIVE, PACKED_TOMBSTONE, packRecord } from "./pack.ts";
-import type { Membership, RecordKind, RecordState, Register, Timestamp } from "./record.ts";
+import type { RecordKind, RecordState, Register, SetElement, Timestamp } from "./record.ts";
 import { checkNames } from "./record_check.ts";
 import { TIMESTAMP_BYTES } from "./timestamp.ts";
 import { checkValue } from "./value.ts";
@@ -79,8 +79,8 @@ function readFields(reader: ByteReader, timestamps: TimestampTable): Map<string,
   return fields;
 }
 
-function readSets(reader: ByteReader, timestamps: TimestampTable): Map<string, Map<string, Membership>> {
-  const sets = new Map<string, Map<string, Membership>>();
+function readSets(reader: ByteReader, timestamps: TimestampTable): Map<string, Map<string, SetElement>> {
+  const sets = new Map<string, Map<string, SetElement>>();
   const order = new TextOrder("set");
   for (let left = reader.number("number of sets", reader.left); left > 0; left--) {
     const name = order.next(reader.text("set name", FIELD_NAME_BYTES_MAX));
@@ -89,8 +89,8 @@ function readSets(reader: ByteReader, timestamps: TimestampTable): Map<string, M
   return sets;
 }
 
-function readElements(reader: ByteReader, timestamps: TimestampTable): Map<string, Membership> {
-  const elements = new Map<string, Membership>();
+function readElements(reader: ByteReader, timestamps: TimestampTable): Map<string, SetElement> {
+  const elements = new Map<string, SetElement>();
   const order = new TextOrder("element");
   for (let left = reader.number("number of elements", reader.left); left > 0; left--) {
     const element = order.next(reader.text("element", ELEMENT_BYTES_MAX));

@@ -1,6 +1,6 @@
 import { assert } from "../base/mod.ts";
 import { allowlistEntries, presentElements } from "./allowlist.ts";
-import { madeAtMs } from "./ids.ts";
+import { idTimeMs } from "./ids.ts";
 import { isAllowlist, kindDefinition } from "./kinds.ts";
 import type { RecordState, RecordView, Value, Version } from "./record.ts";
 import { newestTimestamp, timestampMs, timestampsOf } from "./timestamp.ts";
@@ -24,7 +24,7 @@ export function viewRecord(state: RecordState, version: Version): RecordView {
     fields,
     sets,
     timestampOf: (field) => state.fields.get(field)?.timestamp ?? "",
-    createdAtMs: madeAtMs(state.id) ??
+    createdAtMs: idTimeMs(state.id) ??
       Math.min(updatedAtMs, ...timestampsOf(state).map(timestampMs).filter((ms) => ms > 0)),
     updatedAtMs,
   };

@@ -18,7 +18,7 @@ export class Joining {
   #isJoining: boolean;
   #looksAlone = 0;
   /** Members already reported to be of another cluster. */
-  readonly #strangers = new Set<NodeId>();
+  readonly #foreignMembers = new Set<NodeId>();
 
   constructor(
     private readonly env: ReplicationEnv,
@@ -58,9 +58,9 @@ export class Joining {
     if (this.peers.clusterId === undefined) {
       if (!metadata!.isJoining) this.#adopt(clusterId);
     } else if (clusterId === this.peers.clusterId) {
-      this.#strangers.delete(id);
-    } else if (!this.#strangers.has(id)) {
-      this.#strangers.add(id);
+      this.#foreignMembers.delete(id);
+    } else if (!this.#foreignMembers.has(id)) {
+      this.#foreignMembers.add(id);
       this.env.log("warn", "Another server belongs to a different cluster: records are not exchanged with it", {
         member: id,
         address: metadata!.address,
@@ -73,7 +73,7 @@ export class Joining {
   }
 
   /** Whether a member belongs to another cluster. */
-  isStranger(metadata: NodeMetadata | undefined): boolean {
+  isForeign(metadata: NodeMetadata | undefined): boolean {
     const clusterId = metadata?.clusterId ?? "";
     return clusterId !== "" && this.peers.clusterId !== undefined && clusterId !== this.peers.clusterId;
   }

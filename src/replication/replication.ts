@@ -159,13 +159,13 @@ export class Replication {
   }
 
   /** Handles a member's status, and starts a comparison if its digests differ. */
-  heard(id: NodeId, status: Status): void {
+  statusReceived(id: NodeId, status: Status): void {
     const member = this.membership.members.get(id);
     if (member !== undefined) this.joining.look(member);
     if (!this.peers.holds(id) || this.#isStopping) return;
     const kinds = this.#differing(status);
     const nowMs = this.env.now.monotonicMs;
-    if (this.syncs.heard(id, status, { inSync: kinds.length === 0, nowMs })) this.env.emit({ kind: "status" });
+    if (this.syncs.statusReceived(id, status, { inSync: kinds.length === 0, nowMs })) this.env.emit({ kind: "status" });
     if (kinds.length === 0) return this.#heldAllOf(id);
     const { isJoining } = this.joining;
     if (status.diskRefuses || this.commits.isRefused || this.peers.isJoining(id)) return;

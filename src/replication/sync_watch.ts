@@ -47,7 +47,7 @@ export class SyncWatch {
   }
 
   /** Takes in one status; true when `inSync` is news. */
-  heard(id: NodeId, { recordCount }: Status, { inSync, nowMs }: { inSync: boolean; nowMs: number }): boolean {
+  statusReceived(id: NodeId, { recordCount }: Status, { inSync, nowMs }: { inSync: boolean; nowMs: number }): boolean {
     const before = this.#states.get(id);
     const state = before ??
       { inSync, records: 0, alikeMs: -Infinity, differsSinceMs: nowMs, nextMs: -Infinity, gapMs: GAP_MS_MIN };

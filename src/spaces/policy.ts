@@ -68,7 +68,7 @@ export class RunPolicies {
   /** Checks that peers confirm this server's clock, or that no peer has been reachable to contradict it. */
   isClockTrusted(): boolean {
     const { node, clock } = this.#deps;
-    if (node.isClockSure()) return Math.abs(node.agreedWallMs() - clock.wallMs()) < CLOCK_TOLERANCE_MS;
+    if (node.isClockConfirmed()) return Math.abs(node.agreedWallMs() - clock.wallMs()) < CLOCK_TOLERANCE_MS;
     return clock.monotonicMs() - this.#startedMs >= PEER_WAIT_MS &&
       node.status().members.every((member) => member.self || isGone(member));
   }

@@ -53,7 +53,7 @@ Deno.test("KvStore.commit() takes nothing any more once the folder was removed; 
     };
     await using store = await openKvStore({ dataDir, clock });
     let troubles = 0;
-    store.onTrouble!(() => void troubles++);
+    store.onFailure!(() => void troubles++);
     await store.commit([{ key: ["a"], value: Uint8Array.of(1) }]);
     await looks.at(-1)!();
     await store.commit([{ key: ["b"], value: Uint8Array.of(2) }]);

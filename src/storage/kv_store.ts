@@ -209,13 +209,13 @@ class KvStore implements SnapshotStore {
     await this.#queue.push(mutations);
   }
 
-  refuseFaults(): void {
+  verifyIntegrity(): void {
     const [fault] = checkDatabaseFile(this.#path);
     if (fault === undefined) return;
     throw new StoreError(`Cannot open "${this.#path}": the file itself is damaged (${fault}). ${RESEED_REMEDY}`);
   }
 
-  onTrouble(listener: () => void): void {
+  onFailure(listener: () => void): void {
     this.#files?.onProblem(listener);
   }
 

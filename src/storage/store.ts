@@ -44,13 +44,13 @@ export interface RecordStore extends AsyncDisposable {
    */
   commit(mutations: readonly Mutation[]): Promise<void>;
   /** Subscribes to failures that the store detects outside a commit, such as a deleted database file. */
-  onTrouble?(listener: () => void): void;
+  onFailure?(listener: () => void): void;
   /**
    * Checks the integrity of the whole file. Blocks the event loop; used at startup after corrupt rows were found.
    *
    * @throws {StoreError} with the first fault and its remedy
    */
-  refuseFaults?(): void;
+  verifyIntegrity?(): void;
 }
 
 /** A failure to open, read or write a store. The message names the file, the cause and the remedy. */

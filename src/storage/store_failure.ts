@@ -7,7 +7,7 @@ const TORN = /not a database|malformed/i;
 const UNREADABLE = /disk i\/o|unable to open/i;
 
 /** What the database or the system says, and what a person can do about it. First match counts. */
-const WAYS_OUT: ReadonlyArray<readonly [RegExp, string]> = [
+const REMEDIES: ReadonlyArray<readonly [RegExp, string]> = [
   [/disk is full|no space left|quota/i, "Free some space on that disk"],
   [
     /not a database|malformed|invalid utf8|invalid column type|encoding|format|parts of a large value|checksum mismatch/i,
@@ -30,7 +30,7 @@ const WAYS_OUT: ReadonlyArray<readonly [RegExp, string]> = [
 export function storeFailure({ action, path, cause }: { action: string; path: string; cause: unknown }): StoreError {
   if (cause instanceof StoreError) return cause;
   const reason = cause instanceof Error ? cause.message : String(cause);
-  const wayOut = WAYS_OUT.find(([pattern]) => pattern.test(reason))?.[1];
+  const wayOut = REMEDIES.find(([pattern]) => pattern.test(reason))?.[1];
   return new StoreError(`Cannot ${action} "${path}": ${reason}${wayOut ? `. ${wayOut}` : ""}`, { cause });
 }
 

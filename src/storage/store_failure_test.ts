@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { storeFailure } from "./store_failure.ts";
 
-const WAYS_OUT: ReadonlyArray<readonly [cause: string, wayOut: RegExp]> = [
+const REMEDIES: ReadonlyArray<readonly [cause: string, wayOut: RegExp]> = [
   [
     "Permission denied (os error 13): open 'data/knot.lock'",
     /owner of the directory and its contents, or choose another/,
@@ -16,7 +16,7 @@ const WAYS_OUT: ReadonlyArray<readonly [cause: string, wayOut: RegExp]> = [
   ],
 ];
 
-for (const [cause, wayOut] of WAYS_OUT) {
+for (const [cause, wayOut] of REMEDIES) {
   Deno.test(`storeFailure() names the way out: ${cause}`, () => {
     const { message } = storeFailure({ action: "open", path: "data/knot.db", cause: new Error(cause) });
     assert.ok(message.startsWith(`Cannot open "data/knot.db": ${cause}. `), message);

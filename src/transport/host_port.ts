@@ -219,7 +219,7 @@ class HostPortTransport implements Transport {
     const stream: TcpStream = new TcpStream(conn, {
       clock: this.#options.clock,
       log: this.#options.log,
-      proved: () => place?.leave(),
+      markAuthenticated: () => place?.leave(),
       gone: () => {
         place?.leave();
         const whenGone = this.#streams.get(stream);

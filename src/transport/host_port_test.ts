@@ -132,7 +132,7 @@ Deno.test("hostPortTransport() takes no more than 64 unproved connections of one
   const refused = await conns.at(-1)!.read(new Uint8Array(1)).catch(() => null);
   assert.equal(refused, null);
   assert.equal(acceptor.streams.length, STRANGERS_PER_ADDRESS_MAX);
-  acceptor.streams[0].proved();
+  acceptor.streams[0].markAuthenticated();
   conns.push(await Deno.connect({ hostname: "127.0.0.1", port: portOf(far.address) }));
   await eventually("one more", () => acceptor.streams.length === STRANGERS_PER_ADDRESS_MAX + 1);
   for (const conn of conns) conn.close();

@@ -1,7 +1,7 @@
 import type { Clock, Logger, RateLimitedLogger } from "../base/mod.ts";
 import { ipFamily } from "./address.ts";
 import { strangerLog } from "./stranger_log.ts";
-import { PROOF_TIMEOUT_MS } from "./transport.ts";
+import { AUTH_TIMEOUT_MS } from "./transport.ts";
 
 /** Most unproved connections in all: each holds a few kilobytes for at most five seconds. */
 export const STRANGERS_MAX = 1_024;
@@ -61,11 +61,11 @@ export class Strangers {
       this.#log.warn("Closed the oldest unauthenticated connection: the limit was reached", { remote: host });
       this.#expel(oldest, "evicted: too many unauthenticated connections");
     }
-    const reason = `the peer did not authenticate within ${PROOF_TIMEOUT_MS / 1_000} s`;
+    const reason = `the peer did not authenticate within ${AUTH_TIMEOUT_MS / 1_000} s`;
     const stranger: Stranger = {
       origin,
       drop,
-      cancelTimer: this.#clock.after(PROOF_TIMEOUT_MS, () => this.#expel(stranger, reason)),
+      cancelTimer: this.#clock.after(AUTH_TIMEOUT_MS, () => this.#expel(stranger, reason)),
     };
     this.#present.add(stranger);
     this.#countByOrigin.set(origin, count + 1);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { silentLog } from "../../tests/fakes/silent_log.ts";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
 import { Strangers, STRANGERS_MAX, STRANGERS_PER_ADDRESS_MAX } from "./strangers.ts";
-import { PROOF_TIMEOUT_MS } from "./transport.ts";
+import { AUTH_TIMEOUT_MS } from "./transport.ts";
 
 function setUp() {
   const clock = new VirtualClock(0);
@@ -17,7 +17,7 @@ Deno.test("Strangers drops a connection that did not prove itself in time, and n
   strangers.enter("10.0.0.1", (reason) => dropped.push(reason));
   proved.leave();
   proved.leave();
-  clock.advance(PROOF_TIMEOUT_MS);
+  clock.advance(AUTH_TIMEOUT_MS);
   assert.deepEqual(dropped, ["the peer did not authenticate within 5 s"]);
   assert.equal(strangers.count, 0);
   assert.equal(clock.timers, 0);

@@ -18,7 +18,7 @@ export interface TcpStreamOptions {
   /** Called once, when the socket is closed for good. */
   gone(): void;
   /** Called at most once, when the owner says that the peer has proved itself. */
-  proved(): void;
+  markAuthenticated(): void;
 }
 
 /** A stream over one TCP connection. */
@@ -71,10 +71,10 @@ export class TcpStream implements Stream {
     this.#scheduleFlush();
   }
 
-  proved(): void {
+  markAuthenticated(): void {
     if (this.#provedOnce) return;
     this.#provedOnce = true;
-    this.#options.proved();
+    this.#options.markAuthenticated();
   }
 
   close(): void {

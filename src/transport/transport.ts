@@ -22,9 +22,9 @@ export interface Stream {
   write(chunk: Uint8Array): void;
   /**
    * Marks the peer as authenticated. Until then an accepted stream counts against the limits for unknown peers, and is
-   * closed after {@link PROOF_TIMEOUT_MS}.
+   * closed after {@link AUTH_TIMEOUT_MS}.
    */
-  proved(): void;
+  markAuthenticated(): void;
   /** Sends what is buffered (for at most a second), then closes. Idempotent. */
   close(): void;
 }
@@ -64,7 +64,7 @@ export interface Transport extends AsyncDisposable {
 export const WRITE_QUEUE_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Time that an incoming stream has to authenticate: several intercontinental round trips. */
-export const PROOF_TIMEOUT_MS = 5_000;
+export const AUTH_TIMEOUT_MS = 5_000;
 
 /** Dial timeout, which allows three SYN retransmissions (1 + 2 + 4 s). */
 export const DIAL_TIMEOUT_MS = 10_000;

@@ -243,7 +243,7 @@ class Websockets implements WebsocketTransport {
       log,
       remote,
       role,
-      proved: left,
+      markAuthenticated: left,
       gone: () => {
         left();
         gone();

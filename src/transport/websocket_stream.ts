@@ -27,7 +27,7 @@ export interface WebsocketStreamOptions {
   /** Called once, when the socket is closed for good, or given up. */
   gone(): void;
   /** Called at most once, when the owner says that the peer has proved itself. */
-  proved(): void;
+  markAuthenticated(): void;
 }
 
 /**
@@ -88,10 +88,10 @@ export class WebsocketStream implements Stream {
     this.#scheduleFlush();
   }
 
-  proved(): void {
+  markAuthenticated(): void {
     if (this.#provedOnce) return;
     this.#provedOnce = true;
-    this.#options.proved();
+    this.#options.markAuthenticated();
   }
 
   close(): void {

@@ -156,7 +156,7 @@ Deno.test("a stream that was dialled is closed at once where the peer sends text
     return response;
   });
   const clock = new VirtualClock(0); // Its time is never up.
-  const stream = { clock, log: silentLogger, remote: "", role: "dialled", gone() {}, proved() {} } as const;
+  const stream = { clock, log: silentLogger, remote: "", role: "dialled", gone() {}, markAuthenticated() {} } as const;
   new WebsocketStream(new WebSocket(peer.address), stream);
   assert.equal(await within(systemClock, 2_000, closed.promise), 1000);
 });
@@ -168,7 +168,7 @@ Deno.test("websocketTransport() takes no more than 64 unproved connections of on
   const dials = Array.from({ length: STRANGERS_PER_ADDRESS_MAX }, () => near.transport.dial(far.address, new Heard()));
   await Promise.all(dials);
   await assert.rejects(near.transport.dial(far.address, new Heard()), { name: "DialError", reason: "unreachable" });
-  acceptor.streams[0].proved();
+  acceptor.streams[0].markAuthenticated();
   await near.transport.dial(far.address, new Heard());
 });
 

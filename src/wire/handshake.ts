@@ -31,14 +31,14 @@ interface Introduction extends Peer {
  * Why a handshake came to nothing. `not_us`: a stranger, or somebody who looks for the server that was here before. `other_pair`:
  * its id belongs to a server with another key pair. `own`: the other end is this very process.
  */
-export type HandshakeRefusal = "not_us" | "forged" | "other_key" | "other_pair" | "own";
+export type HandshakeRejection = "not_us" | "forged" | "other_key" | "other_pair" | "own";
 
 /** How a handshake ended. */
 export type HandshakeOutcome =
   | { readonly kind: "met"; readonly peer: Peer; readonly number: number; readonly transport: NoiseTransport }
   | {
     readonly kind: "refused";
-    readonly reason: HandshakeRefusal;
+    readonly reason: HandshakeRejection;
     readonly keyId?: Uint8Array;
     readonly nodeId?: NodeId;
   };
@@ -59,7 +59,7 @@ export const HELLO_BYTES = HEADER_BYTES + HELLO_OVERHEAD_BYTES + INTRODUCTION_BY
 /** An answer begins with header and the number that it is for: once in clear, once under the seal. */
 const ANSWER_START_BYTES = HEADER_BYTES + NUMBER_BYTES;
 /** Size of a handshake response. It is smaller than the hello, which prevents amplification attacks. */
-export const ANSWER_BYTES = 2 * ANSWER_START_BYTES + ANSWER_OVERHEAD_BYTES + INTRODUCTION_BYTES;
+export const HELLO_RESPONSE_BYTES = 2 * ANSWER_START_BYTES + ANSWER_OVERHEAD_BYTES + INTRODUCTION_BYTES;
 /** In place of the cluster key between two that know each other, as in WireGuard. */
 const NO_KEY = new Uint8Array(KEY_BYTES);
 

@@ -6,7 +6,7 @@ export { type BulkClass, BulkFlow } from "./bulk_flow.ts";
 export { type AdmissionVerdict, CHALLENGE_MS_MAX, ClusterAdmission } from "./admission.ts";
 export { TAG_BYTES } from "./cipher.ts";
 export { MESSAGE_BYTES_MAX, messageBytes, readMessage } from "./codec.ts";
-export { ANSWER_BYTES, Handshakes, HELLO_BYTES, type Peer } from "./handshake.ts";
+export { Handshakes, HELLO_BYTES, HELLO_RESPONSE_BYTES, type Peer } from "./handshake.ts";
 export { HEADER_BYTES, startsLikeHeader } from "./header.ts";
 export { type ClusterKeys, deriveKeys, publicKeyBytes, publicKeyText, ServerKeys } from "./keys.ts";
 export { NOISE_MESSAGE_BYTES_MAX, type NoiseTransport, NonceExhaustedError } from "./noise.ts";
@@ -15,7 +15,7 @@ export {
   PACKET_BYTES_MAX,
   PACKET_OVERHEAD_BYTES,
   PACKET_PAYLOAD_BYTES_MAX,
-  type PacketRefusal,
+  type PacketRejection,
   PacketSessions,
 } from "./packets.ts";
 export { PROTOCOL_MAX, PROTOCOL_MIN } from "./protocol.ts";

@@ -5,14 +5,14 @@ import { BoundedMap } from "./bounded_map.ts";
 import { TAG_BYTES } from "./cipher.ts";
 import { COUNTER_BYTES, readCounter, writeCounter } from "./counter.ts";
 import {
-  ANSWER_BYTES,
   bytesOfNumber,
   type Greeting,
   type HandshakeOptions,
   type HandshakeOutcome,
-  type HandshakeRefusal,
+  type HandshakeRejection,
   Handshakes,
   HELLO_BYTES,
+  HELLO_RESPONSE_BYTES,
   type Peer,
   readNumber,
 } from "./handshake.ts";
@@ -55,7 +55,7 @@ const UNPROVED_MAX = 1024;
 const ANSWERS_MAX = 4096;
 
 /** Why a packet was rejected. `lost` means an unknown session, and `busy` too many handshakes. */
-export type PacketRefusal = HandshakeRefusal | "garbage" | "other_protocol" | "replayed" | "lost" | "busy";
+export type PacketRejection = HandshakeRejection | "garbage" | "other_protocol" | "replayed" | "lost" | "busy";
 
 /** Result of opening a datagram. Any `datagrams` must be sent back to its source. */
 export type OpenedPacket =
@@ -68,7 +68,7 @@ export type OpenedPacket =
   | { readonly kind: "reply"; readonly datagrams: readonly Uint8Array[] }
   | {
     readonly kind: "rejected";
-    readonly reason: PacketRefusal;
+    readonly reason: PacketRejection;
     readonly detail?: string;
     /** The member whose ID was used with a different key pair. */
     readonly nodeId?: NodeId;
@@ -156,7 +156,7 @@ export class PacketSessions {
         return datagram.length === HELLO_BYTES ? this.#openHello(from, datagram) : rejected("garbage");
       case "answer":
       case "answer_to_new":
-        return datagram.length === ANSWER_BYTES ? this.#openAnswer(datagram) : rejected("garbage");
+        return datagram.length === HELLO_RESPONSE_BYTES ? this.#openAnswer(datagram) : rejected("garbage");
       case "sealed":
         return datagram.length >= PACKET_OVERHEAD_BYTES ? this.#openSealed(from, datagram) : rejected("garbage");
       case "lost":
@@ -316,7 +316,7 @@ function box({ theirNumber, transport: { send } }: Session, payload: Uint8Array)
 const SEALED_HEADER = headerOf("datagram", "sealed");
 
 function rejected(
-  reason: PacketRefusal,
+  reason: PacketRejection,
   { datagrams = [], detail, nodeId }: { datagrams?: Uint8Array[]; detail?: string; nodeId?: NodeId } = {},
 ): OpenedPacket {
   return { kind: "rejected", reason, datagrams, ...(detail && { detail }), ...(nodeId && { nodeId }) };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ANSWER_BYTES, HELLO_BYTES } from "./handshake.ts";
+import { HELLO_BYTES, HELLO_RESPONSE_BYTES } from "./handshake.ts";
 import { acquainted, bytes, type Flight, Net, refusal } from "../../tests/fakes/packets_fixture.ts";
 import { PACKET_OVERHEAD_BYTES } from "./packets.ts";
 import { REPLAY_WINDOW_PACKETS } from "./replay_window.ts";
@@ -81,7 +81,7 @@ Deno.test("packets come in any order within the window, and not at all behind it
 
 Deno.test("no reply is longer than the packet that caused it", () => {
   const { net, a, b } = acquainted();
-  assert.ok(ANSWER_BYTES < HELLO_BYTES);
+  assert.ok(HELLO_RESPONSE_BYTES < HELLO_BYTES);
   b.start();
   for (let length = 1; length < 200; length++) {
     net.nowMs += 1_000;

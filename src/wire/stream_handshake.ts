@@ -3,20 +3,20 @@ import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import type { NodeId } from "../cluster/mod.ts";
 import type { ByteQueue } from "./byte_queue.ts";
 import {
-  ANSWER_BYTES,
   type Greeting,
   type HandshakeOptions,
   type HandshakeOutcome,
-  type HandshakeRefusal,
+  type HandshakeRejection,
   Handshakes,
   HELLO_BYTES,
+  HELLO_RESPONSE_BYTES,
 } from "./handshake.ts";
 import { type Form, HEADER_BYTES, headerOf, readHeader, startsLikeHeader } from "./header.ts";
 import { describeOtherKey, KEY_BYTES, KEY_ID_BYTES, MAC_BYTES, macOf } from "./keys.ts";
 import { describeOtherProtocol, protocolsMeet } from "./protocol.ts";
 
-/** See {@link HandshakeRefusal}. */
-export type StreamFailureReason = HandshakeRefusal | "garbage" | "other_protocol" | "too_large";
+/** See {@link HandshakeRejection}. */
+export type StreamFailureReason = HandshakeRejection | "garbage" | "other_protocol" | "too_large";
 
 /** Why a stream must be closed. */
 export interface StreamFailure {
@@ -44,12 +44,17 @@ const REFUSAL_BYTES = HEADER_BYTES + 1 + KEY_ID_BYTES;
 
 /** What each side may send, and how long it is. */
 const EXPECTED: Readonly<Record<"initiator" | "responder", Partial<Record<Form, number>>>> = {
-  initiator: { tell: TELL_BYTES, answer: ANSWER_BYTES, answer_to_new: ANSWER_BYTES, refusal: REFUSAL_BYTES },
+  initiator: {
+    tell: TELL_BYTES,
+    answer: HELLO_RESPONSE_BYTES,
+    answer_to_new: HELLO_RESPONSE_BYTES,
+    refusal: REFUSAL_BYTES,
+  },
   responder: { ask: ASK_BYTES, hello: HELLO_BYTES },
 };
 
 /** Refusals by their code, with what each side says of the other. */
-const REFUSALS: ReadonlyArray<{ reason: HandshakeRefusal; ofThem: string; byThem: string }> = [
+const REFUSALS: ReadonlyArray<{ reason: HandshakeRejection; ofThem: string; byThem: string }> = [
   {
     reason: "not_us",
     ofThem:
@@ -182,7 +187,7 @@ export class StreamHandshake {
     return failed(reason, keyId ? describeOtherKey(this.#options.keys.cluster, keyId) : ofThem, nodeId);
   }
 
-  #refusal(reason: HandshakeRefusal): Uint8Array {
+  #refusal(reason: HandshakeRejection): Uint8Array {
     const code = REFUSALS.findIndex((one) => one.reason === reason);
     return concatBytes(headerOf("stream", "refusal"), Uint8Array.of(code), this.#options.keys.cluster.id);
   }

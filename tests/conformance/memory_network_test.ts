@@ -19,7 +19,7 @@ class Node {
     await node.transport.start({
       packet: (from, payload) => node.#note(`packet ${payload[0]} from ${from}`),
       accepted: (stream) => {
-        stream.proved();
+        stream.markAuthenticated();
         node.streams.push(stream);
         return node.handlers();
       },

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { type Clock, type Logger, silentLogger, systemClock } from "../../src/base/mod.ts";
 import {
   type Address,
+  AUTH_TIMEOUT_MS,
   DialError,
-  PROOF_TIMEOUT_MS,
   type Stream,
   type StreamHandlers,
   type Transport,
@@ -86,7 +86,7 @@ export class Acceptor implements TransportHandlers {
     const heard = new Heard();
     this.streams.push(stream);
     this.heard.push(heard);
-    if (this.#prove) stream.proved();
+    if (this.#prove) stream.markAuthenticated();
     const data = (chunk: Uint8Array) => {
       heard.data(chunk);
       if (this.#echo) stream.write(chunk);
@@ -234,13 +234,13 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
     const [proved, unproved] = [new Heard(), new Heard()];
     await near.transport.dial(far.address, proved);
     await eventually("the first stream", () => strict.streams.length === 1);
-    strict.streams[0].proved();
+    strict.streams[0].markAuthenticated();
     await near.transport.dial(far.address, unproved);
     await eventually(
       "the unproved stream to end",
       () => unproved.endings.length === 1 && strict.heard[1].endings.length === 1,
     );
-    assert.match(strict.heard[1].endings[0], new RegExp(`authenticate.*${PROOF_TIMEOUT_MS / 1_000} s`));
+    assert.match(strict.heard[1].endings[0], new RegExp(`authenticate.*${AUTH_TIMEOUT_MS / 1_000} s`));
     assert.deepEqual(proved.endings, []);
   });
 

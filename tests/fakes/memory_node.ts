@@ -143,7 +143,7 @@ export class MemoryNode implements Node {
     return this.#clock.wallMs();
   }
 
-  isClockSure(): boolean {
+  isClockConfirmed(): boolean {
     return this.clockIsSure;
   }
 

@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import type { Membership, RecordState, Register, Timestamp, Value } from "../../src/records/record.ts";
+import type { RecordState, Register, SetElement, Timestamp, Value } from "../../src/records/record.ts";
 import { formatTimestamp } from "../../src/records/timestamp.ts";
 import { encodeValue } from "../../src/records/value.ts";
 
@@ -36,7 +36,7 @@ const anyRegister: fc.Arbitrary<Register> = fc
   .tuple(anyTimestamp, fc.oneof(fc.constantFrom<Value[]>(0, 1, "a", "b"), anyValue))
   .map(([timestamp, value]) => ({ timestamp, value: encodeValue(value) }));
 
-const anyMembership: fc.Arbitrary<Membership> = fc
+const anyMembership: fc.Arbitrary<SetElement> = fc
   .tuple(anyTimestamp, fc.boolean())
   .map(([timestamp, present]) => ({ timestamp, present }));
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ANSWER_BYTES, HELLO_BYTES } from "../../src/wire/handshake.ts";
+import { HELLO_BYTES, HELLO_RESPONSE_BYTES } from "../../src/wire/handshake.ts";
 import { type Form, HEADER_BYTES, headerOf } from "../../src/wire/header.ts";
 import { type ApiClient, type Cluster, clusterTest, knot, Server, until } from "../e2e/mod.ts";
 import { recordTiming } from "../timings.ts";
@@ -120,8 +120,8 @@ clusterTest(
 function forgedPackets(): Uint8Array[] {
   const lengths: ReadonlyArray<readonly [form: Form, bytes: number]> = [
     ["hello", HELLO_BYTES],
-    ["answer", ANSWER_BYTES],
-    ["answer_to_new", ANSWER_BYTES],
+    ["answer", HELLO_RESPONSE_BYTES],
+    ["answer_to_new", HELLO_RESPONSE_BYTES],
     ["sealed", 200],
     ["lost", HEADER_BYTES + 4],
   ];

@@ -1,4 +1,4 @@
-import { madeAtMs, type RecordState, type Timestamp, unpackRecord } from "../../src/records/mod.ts";
+import { idTimeMs, type RecordState, type Timestamp, unpackRecord } from "../../src/records/mod.ts";
 import type { Mutation, Row } from "../../src/storage/mod.ts";
 import type { SimulatedServer } from "./simulated_server.ts";
 import type { Verdict } from "./verdict.ts";
@@ -60,7 +60,7 @@ export class DiskWatch {
   /** Whether a record is a session that may be forgotten, however it ended; `record`: `kind/id`. */
   isOver(record: string): boolean {
     const [kind, id] = record.split("/");
-    return kind === "session" && this.wallMs() - (madeAtMs(id) ?? Infinity) >= SESSION_AGE_MS_MAX;
+    return kind === "session" && this.wallMs() - (idTimeMs(id) ?? Infinity) >= SESSION_AGE_MS_MAX;
   }
 
   /**

@@ -16,7 +16,7 @@ export interface Mutant {
   readonly patches: readonly Patch[];
 }
 
-const BELIEFS = "src/membership/beliefs.ts";
+const MEMBERSHIP_STATE = "src/membership/membership_state.ts";
 
 const IMPORT_NEWEST: Patch = {
   file: "src/records/merge.ts",
@@ -38,20 +38,20 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "refutation left out",
     patches: [{
-      file: BELIEFS,
+      file: MEMBERSHIP_STATE,
       pattern: /if \(verdict === "refute"\)/,
       replacement: 'if (verdict === "refute" && update.state === "alive")',
     }],
   },
   {
     name: "suspicion not cancelled by alive",
-    patches: [{ file: BELIEFS, pattern: /this\.suspicions\.clear\(member\.id\);/, replacement: "" }],
+    patches: [{ file: MEMBERSHIP_STATE, pattern: /this\.suspicions\.clear\(member\.id\);/, replacement: "" }],
   },
   {
     name: "suspicion kills whoever is alive",
     patches: [
-      { file: BELIEFS, pattern: /this\.suspicions\.clear\(member\.id\);/, replacement: "" },
-      { file: BELIEFS, pattern: / \|\| member\.state !== "suspect"\) return;/, replacement: ") return;" },
+      { file: MEMBERSHIP_STATE, pattern: /this\.suspicions\.clear\(member\.id\);/, replacement: "" },
+      { file: MEMBERSHIP_STATE, pattern: / \|\| member\.state !== "suspect"\) return;/, replacement: ") return;" },
     ],
   },
   {
@@ -66,7 +66,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "leaving node retried as dead",
     patches: [{
-      file: BELIEFS,
+      file: MEMBERSHIP_STATE,
       pattern: /if \(member\.state === "dead"\) \{\n(\s+if \(this\.#retries)/,
       replacement: 'if (member.state === "dead" || member.state === "leaving") {\n$1',
     }],
@@ -159,7 +159,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "death believed on anybody's word",
     patches: [{
-      file: BELIEFS,
+      file: MEMBERSHIP_STATE,
       pattern: /this\.#apply\(this\.#weighed\(update, from\)/,
       replacement: "this.#apply(update",
     }],

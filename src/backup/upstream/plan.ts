@@ -1,6 +1,6 @@
 import { timeText } from "../../base/mod.ts";
 import { auditRow } from "../../node/mod.ts";
-import { madeAtMs, RECORD_ID_ENTROPY_BYTES, recordId } from "../../records/mod.ts";
+import { idTimeMs, RECORD_ID_ENTROPY_BYTES, recordId } from "../../records/mod.ts";
 import type { Row } from "../../storage/mod.ts";
 import { newClusterRows } from "../new_cluster.ts";
 import type { RestorePlan, RestoreTarget } from "../restore_plan.ts";
@@ -14,7 +14,7 @@ import { parseTimeMs } from "./values.ts";
 /** Converts an upstream backup into the database of a new cluster's first server. */
 export function planUpstreamImport(backup: UpstreamBackup, target: RestoreTarget): RestorePlan {
   const upstreamNodeId = String(backup.CfgValues.find(({ name }) => name === "node_id")?.value ?? "");
-  const isUuidV7 = madeAtMs(upstreamNodeId) !== undefined;
+  const isUuidV7 = idTimeMs(upstreamNodeId) !== undefined;
   const nodeId = isUuidV7 ? upstreamNodeId : recordId(target.nowMs, target.entropy(RECORD_ID_ENTROPY_BYTES));
   const importer = new Importer(target, nodeId);
   importGroups(importer, backup.Groups);

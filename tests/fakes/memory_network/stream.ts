@@ -19,7 +19,7 @@ export interface MemoryStreamOptions {
   /** Called once, when this end is closed. */
   gone(): void;
   /** Called at most once, when the owner says that the peer has proved itself. */
-  proved(): void;
+  markAuthenticated(): void;
 }
 
 /** One end of a stream in memory. */
@@ -72,10 +72,10 @@ export class MemoryStream implements Stream, LinkEnd {
     this.#out!.push(freshCopy(chunk));
   }
 
-  proved(): void {
+  markAuthenticated(): void {
     if (this.#provedOnce) return;
     this.#provedOnce = true;
-    this.#options.proved();
+    this.#options.markAuthenticated();
   }
 
   close(): void {

@@ -109,7 +109,7 @@ export class MemoryTransport implements Transport {
       remote,
       clock: this.#network.clock,
       log: this.#log,
-      proved: left,
+      markAuthenticated: left,
       gone: () => {
         left();
         this.#streams.delete(stream);

@@ -31,7 +31,7 @@ type ViewsMessage = Extract<MembershipMessage, { kind: "views" | "views_req" }>;
  * Asks every live member what it thinks of the others, and answers such questions. Who does not answer is asked through members
  * that did: a question is passed on once at most, so it cannot go in circles.
  */
-export class Survey {
+export class PeerViews {
   readonly #asked = new Map<number, Asked>();
   readonly #passedOn = new Map<number, PassedOn>();
   #next = 1;

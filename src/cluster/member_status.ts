@@ -1,7 +1,7 @@
 import { type Contact, isLive, type MemberState, type NodeId, type NodeMetadata } from "../membership/mod.ts";
 
 /** A configured peer and the result of the last attempt to reach it. */
-export interface TriedPeer {
+export interface PeerAttempt {
   readonly address: string;
   readonly result: string;
 }
@@ -13,12 +13,12 @@ export type Readiness =
   /** Empty and waiting for a populated peer, or still receiving its first copy. */
   | {
     readonly kind: "joining";
-    readonly tried: readonly TriedPeer[];
+    readonly tried: readonly PeerAttempt[];
     /** Progress of the initial sync, once it has started. */
     readonly progress?: { readonly received: number; readonly expected?: number };
   }
   /** Empty among empty servers, or alone: offers the setup page. */
-  | { readonly kind: "setup_needed"; readonly tried: readonly TriedPeer[] };
+  | { readonly kind: "setup_needed"; readonly tried: readonly PeerAttempt[] };
 
 /** One member as this server sees it. */
 export interface MemberStatus {

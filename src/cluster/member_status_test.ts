@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Contact } from "../membership/mod.ts";
-import { contactReach, labels, shortIds } from "./standing.ts";
+import { contactReach, labels, shortIds } from "./member_status.ts";
 
 Deno.test("shortIds() gives the shortest ends that tell ids apart, six digits at least", () => {
   const ids = ["00-1234567890", "00-9934567890", "00-1234567891", "00-aaaaaaaaaa"];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { TestEnv } from "../../tests/fakes/test_env.ts";
 import type { MembershipEffect } from "./env.ts";
 import type { Member, MemberUpdate, NodeMetadata } from "./member.ts";
-import { OwnPlace } from "./own_place.ts";
+import { SelfMonitor } from "./self_monitor.ts";
 
 const metadata = (bootId: string, startedAtMs = 0): NodeMetadata => ({
   address: "a:1",
@@ -23,7 +23,7 @@ const metadata = (bootId: string, startedAtMs = 0): NodeMetadata => ({
 /** A server with boot id `mine`, at incarnation 5. */
 function bench(mine = "55", startedAtMs = 0) {
   const env = new TestEnv<MembershipEffect>();
-  const place = new OwnPlace(env);
+  const place = new SelfMonitor(env);
   const own: Member = {
     id: "me",
     incarnation: 5,
@@ -36,7 +36,7 @@ function bench(mine = "55", startedAtMs = 0) {
   return { expelled: env.effects, own, judge, place };
 }
 
-Deno.test("OwnPlace refutes who believes us gone, unless we are", () => {
+Deno.test("SelfMonitor refutes who believes us gone, unless we are", () => {
   const { judge } = bench();
   assert.equal(judge({ incarnation: 5, state: "suspect" }), "refute");
   assert.equal(judge({ incarnation: 7, state: "dead" }), "refute");
@@ -44,7 +44,7 @@ Deno.test("OwnPlace refutes who believes us gone, unless we are", () => {
   assert.equal(judge({ incarnation: 5, state: "suspect" }, true), "ignore");
 });
 
-Deno.test("OwnPlace gives up its place when it was removed, once", () => {
+Deno.test("SelfMonitor gives up its place when it was removed, once", () => {
   const { judge, own, expelled } = bench();
   assert.equal(judge({ incarnation: 5, state: "left" }), "apply");
   own.state = "left";
@@ -52,7 +52,7 @@ Deno.test("OwnPlace gives up its place when it was removed, once", () => {
   assert.equal(expelled.length, 1);
 });
 
-Deno.test("OwnPlace refutes a former start, and gives way to a living one", () => {
+Deno.test("SelfMonitor refutes a former start, and gives way to a living one", () => {
   const other = (incarnation: number, bootId: string) => ({
     incarnation,
     state: "alive" as const,
@@ -69,7 +69,7 @@ Deno.test("OwnPlace refutes a former start, and gives way to a living one", () =
   assert.deepEqual(winner.expelled, []);
 });
 
-Deno.test("OwnPlace gives way to the one that started earlier", () => {
+Deno.test("SelfMonitor gives way to the one that started earlier", () => {
   const gives = (mine: [string, number], theirs: [string, number]) => {
     const { place, own, expelled } = bench(...mine);
     place.met(metadata(...theirs), own);

@@ -11,7 +11,7 @@ import {
   type NodeMetadata,
 } from "./member.ts";
 import { MemberTable } from "./member_table.ts";
-import { OwnPlace } from "./own_place.ts";
+import { SelfMonitor } from "./self_monitor.ts";
 import type { Destination, MembershipEnv, MembershipObserver, PacketLimits } from "./env.ts";
 import type { MembershipConfig } from "./preset.ts";
 import { Retry } from "./retry.ts";
@@ -32,11 +32,11 @@ const SECOND_OPINIONS = 6;
  * What this server believes of every member. Statements are weighed, change the table, start and end suspicions and retries, and
  * are passed on where they were news.
  */
-export class Beliefs {
+export class MembershipState {
   readonly members = new MemberTable();
   readonly gossip: Gossip;
   readonly suspicions: Suspicions;
-  readonly #ownPlace: OwnPlace;
+  readonly #selfMonitor: SelfMonitor;
   readonly #retries = new Map<NodeId, Retry>();
   #changedMs = -Infinity;
   #leaving = false;
@@ -51,7 +51,7 @@ export class Beliefs {
     limits: PacketLimits,
     private readonly probe: (member: Member) => void,
   ) {
-    this.#ownPlace = new OwnPlace(env);
+    this.#selfMonitor = new SelfMonitor(env);
     this.gossip = new Gossip(self, env, config, this.members, limits);
     this.suspicions = new Suspicions(env, config, this.members);
   }
@@ -128,8 +128,8 @@ export class Beliefs {
   }
 
   /** Another process runs with our id: whose place it is gets settled. */
-  metTwin(twin: NodeMetadata): void {
-    this.#ownPlace.met(twin, this.own);
+  resolveDuplicateId(twin: NodeMetadata): void {
+    this.#selfMonitor.met(twin, this.own);
   }
 
   /** A probe of `target` was not answered, by no way. */
@@ -190,7 +190,7 @@ export class Beliefs {
   #apply(update: MemberUpdate, { spread }: { spread: boolean }): void {
     if (!this.#isPlausible(update) || this.#isOfAnotherPair(update)) return;
     if (update.id === this.self) {
-      const verdict = this.#ownPlace.judge(update, this.members.get(this.self), { leaving: this.#leaving });
+      const verdict = this.#selfMonitor.judge(update, this.members.get(this.self), { leaving: this.#leaving });
       if (verdict === "refute") this.#refute(update);
       if (verdict !== "apply") return;
     }

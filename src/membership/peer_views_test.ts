@@ -4,11 +4,11 @@ import type { MembershipEffect } from "./env.ts";
 import type { NodeMetadata } from "./member.ts";
 import { MemberTable } from "./member_table.ts";
 import type { MembershipMessage } from "./message.ts";
-import { Survey } from "./survey.ts";
+import { PeerViews } from "./peer_views.ts";
 
 type ViewsMessage = Extract<MembershipMessage, { kind: "views" | "views_req" }>;
 
-/** Servers with a survey each; messages over a link in `cut` ("ac": between a and c) are lost. */
+/** Servers with a peerViews each; messages over a link in `cut` ("ac": between a and c) are lost. */
 function world(names: string, cut: readonly string[]) {
   const sent: Array<readonly [from: string, to: string, message: ViewsMessage]> = [];
   const told: string[] = [];
@@ -18,19 +18,24 @@ function world(names: string, cut: readonly string[]) {
     members.apply({ id, incarnation: 0, state: "alive", metadata: { address: id } as NodeMetadata }, 0);
   }
   const servers = new Map([...names].map((self) => {
-    const env = new TestEnv<MembershipEffect>((kind, id) => survey.timer(kind, id));
-    const survey: Survey = new Survey(self, env, members, () =>
-      [...names].filter((id) => id !== self).map((id) => ({
-        id,
-        state: "alive",
-        path: isCut(self, id) ? "relayed" : "packets",
-      })));
-    return [self, { env, survey }];
+    const env = new TestEnv<MembershipEffect>((kind, id) => peerViews.timer(kind, id));
+    const peerViews: PeerViews = new PeerViews(
+      self,
+      env,
+      members,
+      () =>
+        [...names].filter((id) => id !== self).map((id) => ({
+          id,
+          state: "alive",
+          path: isCut(self, id) ? "relayed" : "packets",
+        })),
+    );
+    return [self, { env, peerViews }];
   }));
   const tell = (to: string, from: string, message: ViewsMessage) =>
-    servers.get(to)!.survey.receive(from, message, { id: from, address: "" });
+    servers.get(to)!.peerViews.receive(from, message, { id: from, address: "" });
   /** `id` asks, and notes who has told it something. */
-  const ask = (id: string) => servers.get(id)!.survey.ask((from) => told.push(from));
+  const ask = (id: string) => servers.get(id)!.peerViews.ask((from) => told.push(from));
   let nowMs = 0;
   const run = (untilMs: number) => {
     for (; nowMs <= untilMs; nowMs++) {
@@ -52,7 +57,7 @@ function world(names: string, cut: readonly string[]) {
   return { ask, tell, run, told, sent };
 }
 
-Deno.test("Survey.ask() hears each member once, at once where all can be reached", () => {
+Deno.test("PeerViews.ask() hears each member once, at once where all can be reached", () => {
   const { ask, run, told, sent } = world("abc", []);
   ask("a");
   run(0);
@@ -62,7 +67,7 @@ Deno.test("Survey.ask() hears each member once, at once where all can be reached
   assert.equal(sent.length, 4, "nobody was asked twice");
 });
 
-Deno.test("Survey.ask() hears a member that only others reach through them, once", () => {
+Deno.test("PeerViews.ask() hears a member that only others reach through them, once", () => {
   const { ask, run, told } = world("abcd", ["ac"]);
   ask("a");
   run(299);
@@ -71,7 +76,7 @@ Deno.test("Survey.ask() hears a member that only others reach through them, once
   assert.deepEqual(told, ["b", "d", "c"]);
 });
 
-Deno.test("Survey does not send a question round in circles", () => {
+Deno.test("PeerViews does not send a question round in circles", () => {
   const { ask, tell, run, told, sent } = world("abc", ["ac", "bc"]);
   ask("a");
   run(5_000);
@@ -84,7 +89,7 @@ Deno.test("Survey does not send a question round in circles", () => {
   assert.deepEqual([from, to, target, sent.length], ["b", "c", undefined, 4], "c could not pass it on again");
 });
 
-Deno.test("Survey takes no answers that it did not ask for", () => {
+Deno.test("PeerViews takes no answers that it did not ask for", () => {
   const { ask, tell, run, told } = world("abc", ["ac"]);
   tell("a", "b", { kind: "views", request: 1, views: [] });
   ask("a");

@@ -16,7 +16,7 @@ export type OwnVerdict =
   | "refute";
 
 /** Defends this server's place in the cluster: against rumours, against its past, and against another with its id. */
-export class OwnPlace {
+export class SelfMonitor {
   /** How often each other boot of this id raised the incarnation against us. */
   readonly #contests = new Map<BootId, number>();
 
@@ -29,7 +29,7 @@ export class OwnPlace {
     if (leaving) return hasLeft(update.state) ? "apply" : "ignore";
     if (update.state === "left") {
       this.#expelled("This server was removed from the cluster: after a restart it joins as a new server");
-      return "apply"; // Remembered, so that the next start takes a new id.
+      return "apply"; // StoredState, so that the next start takes a new id.
     }
     if (update.incarnation < own.incarnation) return "ignore";
     const isOurs = update.metadata === undefined || update.metadata.bootId === own.metadata!.bootId;
