@@ -18,11 +18,13 @@ import type {
   EngineInfo,
   EngineName,
   Volume,
+  VolumeTransfer,
 } from "../../src/drivers/docker/engine.ts";
 
 /** As long as a real engine's client waits for an answer. */
 const ANSWER_MS_MAX = 60_000;
 const FIRST_OF_PODMAN = 0x1000_0000;
+const EMPTY_ARCHIVE = new Uint8Array(1024);
 const IMAGE_BYTES = 100 * 1024 * 1024;
 
 /** A call as it reaches the engine. */
@@ -58,6 +60,8 @@ export class SimulatedEngine implements Engine {
   readonly name: EngineName;
   /** Asked at each call. May also change the engine: {@link restart}, {@link lose}, {@link forget}. */
   fault: (call: SimulatedCall) => Fault | undefined = () => undefined;
+  /** The contents of volumes as tar archives, by name. A volume without an entry is empty. */
+  readonly volumeContents = new Map<string, Uint8Array>();
   readonly #clock: Clock;
   readonly #delayMs: (call: SimulatedCall) => number;
   readonly #images: Set<string>;
@@ -102,6 +106,7 @@ export class SimulatedEngine implements Engine {
   forget(): void {
     for (const id of [...this.#containers.keys()]) this.lose(id);
     this.#volumes.clear();
+    this.volumeContents.clear();
     this.#images.clear();
   }
 
@@ -216,7 +221,31 @@ export class SimulatedEngine implements Engine {
       const user = [...this.#containers.values()].find(({ spec }) => spec.mounts.some(({ source }) => source === name));
       if (user) throw new DriverError("transient", `Volume "${name}" is in use by container "${user.spec.name}"`);
       this.#volumes.delete(name);
+      this.volumeContents.delete(name);
     });
+  }
+
+  readVolume({ name, signal }: VolumeTransfer): Promise<ReadableStream<Uint8Array>> {
+    return this.#call("readVolume", name, () => {
+      if (!this.#volumes.has(name)) throw new DriverError("rejected", `No such volume: ${name}`);
+      const archive = this.volumeContents.get(name) ?? EMPTY_ARCHIVE;
+      const half = archive.length >> 1;
+      return ReadableStream.from([archive.slice(0, half), archive.slice(half)]);
+    }, signal);
+  }
+
+  /** Each chunk is a call of its own, so that a fault can leave a partial copy. */
+  async writeVolume({ name, signal }: VolumeTransfer, archive: ReadableStream<Uint8Array>): Promise<void> {
+    let contents = new Uint8Array();
+    for await (const chunk of archive) {
+      contents = new Uint8Array([...contents, ...chunk]);
+      await this.#call(
+        "writeVolume",
+        name,
+        () => this.#volumes.has(name) && this.volumeContents.set(name, contents),
+        signal,
+      );
+    }
   }
 
   installTool(): Promise<void> {

@@ -30,6 +30,13 @@ export interface Container {
   readonly ports: readonly PublishedPort[];
 }
 
+/** A volume to read or write, and a local image with a shell for the helper container. */
+export interface VolumeTransfer {
+  readonly name: string;
+  readonly image: string;
+  readonly signal: AbortSignal;
+}
+
 /** A named volume. */
 export interface Volume {
   readonly name: string;
@@ -74,6 +81,10 @@ export interface Engine {
   createVolume(volume: Volume): Promise<void>;
   /** With all that it holds. */
   removeVolume(name: string): Promise<void>;
+  /** Archives a volume as tar. Entry names start with `volume/`. */
+  readVolume(transfer: VolumeTransfer): Promise<ReadableStream<Uint8Array>>;
+  /** Extracts an archive from `readVolume` into an existing volume, and flushes it to disk. */
+  writeVolume(transfer: VolumeTransfer, archive: ReadableStream<Uint8Array>): Promise<void>;
   /** Bytes on the disk by volume; volumes whose size the engine does not know are missing. Takes long with much data. */
   volumeSizes(): Promise<ReadonlyMap<string, number>>;
   /** A program that does not exist ends with 126 or 127. The reason is in its output. */

@@ -9,6 +9,7 @@ import { imageCalls } from "./images.ts";
 import { logCalls } from "./logs.ts";
 import { toolInstaller } from "./tools.ts";
 import { usageCalls } from "./usage.ts";
+import { volumeArchiveCalls } from "./volume_archives.ts";
 import { volumeCalls } from "./volumes.ts";
 
 /** Asked to find out whether the engine is there at all. */
@@ -52,6 +53,7 @@ export function openEngine({ name, host }: { name: EngineName; host: string }): 
     ...containerCalls(client),
     ...imageCalls(client),
     ...volumeCalls(client),
+    ...volumeArchiveCalls(client),
     ...commandCalls(client),
     ...logCalls(client),
     ...usageCalls(client),

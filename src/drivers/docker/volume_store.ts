@@ -1,9 +1,7 @@
 import { type DriverVolumes, type SpaceVolume, type VolumeAccess } from "../driver.ts";
-import type { Engine } from "./engine.ts";
+import type { Engine, VolumeTransfer } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { containerJobOf, pullImage } from "./workload.ts";
-
-const MOUNT_POINT = "/volume";
 
 /** The volumes of one container engine. */
 export class DockerVolumes implements DriverVolumes {
@@ -30,8 +28,7 @@ export class DockerVolumes implements DriverVolumes {
   }
 
   async read(volume: VolumeAccess): Promise<ReadableStream<Uint8Array>> {
-    const helper = await this.#createHelper(volume);
-    return await this.#engine.readFiles(helper, MOUNT_POINT);
+    return await this.#engine.readVolume(await this.#transferOf(volume));
   }
 
   async write(volume: VolumeAccess, archive: ReadableStream<Uint8Array>): Promise<void> {
@@ -39,18 +36,16 @@ export class DockerVolumes implements DriverVolumes {
       name: volume.name,
       labels: spaceLabels(this.#ownership, volume.workload.spaceId),
     });
-    const helper = await this.#createHelper(volume);
-    try {
-      await this.#engine.writeFiles(helper, "/", archive);
-    } finally {
-      await this.#engine.remove(helper);
-    }
+    await this.#engine.writeVolume(await this.#transferOf(volume), archive);
   }
 
-  async #createHelper({ name, workload, signal }: VolumeAccess): Promise<string> {
+  async #transferOf({ name, workload, signal }: VolumeAccess): Promise<VolumeTransfer> {
     const job = containerJobOf(workload);
-    await pullImage(this.#engine, job, { signal, onProgress() {} });
-    const mounts = [{ source: name, target: MOUNT_POINT, modes: ["nocopy"] }];
-    return await this.#engine.create({ ...job.container, name: `knot-volume-${name}`, mounts, labels: {} });
+    // Any version of the image will do for the helper.
+    await pullImage(this.#engine, { ...job, pull: job.pull === "never" ? "never" : "missing" }, {
+      signal,
+      onProgress() {},
+    });
+    return { name, image: job.container.image, signal };
   }
 }

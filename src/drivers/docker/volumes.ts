@@ -2,6 +2,7 @@ import { z } from "zod";
 import { type EngineClient, unless } from "./client.ts";
 import { labelFilter } from "./containers.ts";
 import type { Engine } from "./engine.ts";
+import { removeVolumeHelpers } from "./volume_archives.ts";
 
 /** An engine counts the bytes of all files. */
 const SIZES_MS_MAX = 10 * 60 * 1000;
@@ -30,6 +31,7 @@ export function volumeCalls(client: EngineClient): VolumeCalls {
     },
 
     async removeVolume(name) {
+      await removeVolumeHelpers(client, name);
       // Without `force`: Podman would remove the containers that use the volume.
       const path = `/volumes/${encodeURIComponent(name)}`;
       await unless([404], client.done({ aim: `remove volume "${name}"`, method: "DELETE", path }));

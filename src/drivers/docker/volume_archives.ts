@@ -1,0 +1,99 @@
+/** Reads and writes whole volumes through a helper container, using the engine's own archiver. */
+
+import { z } from "zod";
+import { DriverError } from "../driver.ts";
+import { collectStdout } from "../process.ts";
+import { type EngineClient, unless } from "./client.ts";
+import type { Engine, VolumeTransfer } from "./engine.ts";
+import { commandCalls } from "./process.ts";
+
+const MOUNT_POINT = "/volume";
+/** Bounds a transfer, and the life of a helper whose server has crashed. */
+const TRANSFER_TIMEOUT_MS = 12 * 3_600_000;
+const SYNC_TIMEOUT_MS = 10 * 60_000;
+const HELPER_LABEL = "knot.volume-helper";
+
+const Identified = z.object({ Id: z.string() });
+
+/** Creates the calls that transfer volumes as tar archives. */
+export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolume" | "writeVolume"> {
+  return {
+    async readVolume(transfer) {
+      const aim = `read volume "${transfer.name}"`;
+      await using resources = new AsyncDisposableStack();
+      const path = `/containers/${await startHelper(client, transfer, resources)}/archive`;
+      const archive = await client.open({
+        aim,
+        path,
+        query: { path: MOUNT_POINT },
+        bodyMsMax: TRANSFER_TIMEOUT_MS,
+        signal: transfer.signal,
+      });
+      const owned = resources.move();
+      return ReadableStream.from((async function* () {
+        await using _helper = owned;
+        yield* archive;
+      })());
+    },
+
+    async writeVolume(transfer, archive) {
+      const aim = `write volume "${transfer.name}"`;
+      await using resources = new AsyncDisposableStack();
+      const id = await startHelper(client, transfer, resources);
+      // By default, Podman gives the files to the container's user.
+      const query = { path: "/", copyUIDGID: "false" };
+      await client.done({
+        aim,
+        method: "PUT",
+        path: `/containers/${id}/archive`,
+        query,
+        body: archive,
+        answerMsMax: TRANSFER_TIMEOUT_MS,
+        signal: transfer.signal,
+      });
+      const command = ["sh", "-c", `(sync -f ${MOUNT_POINT} || sync) && echo flushed`];
+      const output = await collectStdout(await commandCalls(client).run(id, { command }), SYNC_TIMEOUT_MS);
+      if (output.trim() !== "flushed") {
+        throw new DriverError("rejected", `Cannot ${aim}: "sync" failed or is missing from the image`);
+      }
+    },
+  };
+}
+
+/** Removes a volume's helpers, including any that a crash left behind. */
+export async function removeVolumeHelpers(client: EngineClient, name: string): Promise<void> {
+  const aim = `remove the helper container of volume "${name}"`;
+  const query = { all: "true", filters: JSON.stringify({ label: [`${HELPER_LABEL}=${name}`] }) };
+  for (const { Id } of await client.json(z.array(Identified), { aim, path: "/containers/json", query })) {
+    await unless(
+      [404],
+      client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query: { force: "true", v: "true" } }),
+    );
+  }
+}
+
+/** Starts a helper and adds its removal to `resources`. Podman only reaches a volume's root in a running container. */
+async function startHelper(
+  client: EngineClient,
+  { name, image }: VolumeTransfer,
+  resources: AsyncDisposableStack,
+): Promise<string> {
+  const aim = `start a helper container for volume "${name}"`;
+  // Mounting a missing volume would create it empty.
+  await client.done({ aim, path: `/volumes/${encodeURIComponent(name)}` });
+  resources.defer(() => removeVolumeHelpers(client, name).catch(() => {})); // Retried when the volume is next used.
+  const body = {
+    Image: image,
+    User: "0",
+    WorkingDir: "/",
+    Entrypoint: ["sh"],
+    Cmd: ["-c", `sleep ${TRANSFER_TIMEOUT_MS / 1000}`],
+    StopSignal: "SIGKILL",
+    Healthcheck: { Test: ["NONE"] },
+    Labels: { [HELPER_LABEL]: name },
+    HostConfig: { Binds: [`${name}:${MOUNT_POINT}:nocopy`], NetworkMode: "none" },
+  };
+  const { Id } = await client.json(Identified, { aim, method: "POST", path: "/containers/create", body });
+  await client.done({ aim, method: "POST", path: `/containers/${Id}/start` });
+  return Id;
+}
