@@ -1,3 +1,4 @@
+import type { NomadJob } from "../templates/mod.ts";
 import type { ContainerSpec, PublishedPort, RegistryLogin } from "./container_spec.ts";
 import type { Command, Process } from "./process.ts";
 
@@ -128,11 +129,13 @@ export interface Workload extends SpaceIdentity {
   readonly templateId: string;
   /** Runtime names of the volumes to create if they are missing. The job's mounts already use these names. */
   readonly volumes: readonly string[];
+  /** Sizes in bytes by runtime name, where the template sets them. */
+  readonly volumeSizes?: Readonly<Record<string, number | undefined>>;
   readonly job: Job;
 }
 
 /** A rendered job. A driver rejects the kinds that it cannot run. */
-export type Job = ContainerJob;
+export type Job = ContainerJob | NomadJob;
 
 /** A job in the container format, which every driver runs. */
 export interface ContainerJob {

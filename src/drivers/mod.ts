@@ -6,3 +6,4 @@ export * from "./docker/engine.ts";
 export { openEngine } from "./docker/open_engine.ts";
 export { DockerDriver, dockerDrivers } from "./docker/driver.ts";
 export { type DriverInstance, DriverRegistry } from "./registry.ts";
+export { openSchedulers } from "./open_scheduler.ts";

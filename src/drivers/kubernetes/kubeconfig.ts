@@ -1,0 +1,118 @@
+import { Buffer } from "node:buffer";
+import { dirname, resolve } from "node:path";
+import { load } from "js-yaml";
+import { z } from "zod";
+import type { TlsMaterial } from "../scheduler/api_client.ts";
+
+/** Settings that change the server's identity or the caller's, and so must not be ignored. */
+const UNSUPPORTED: Readonly<Record<string, string>> = {
+  "insecure-skip-tls-verify": 'set "certificate-authority" instead',
+  "tls-server-name": 'use a name from the certificate in "server"',
+  "proxy-url": "connect to the API server directly",
+  "auth-provider": 'use an "exec" credential plugin',
+  username: "use a token or a client certificate",
+  as: "use the credentials of that account",
+};
+
+const optional = z.string().nullish();
+const ExecPlugin = z.object({
+  apiVersion: z.string(),
+  command: z.string(),
+  args: z.array(z.string()).nullish(),
+  env: z.array(z.object({ name: z.string(), value: z.string() })).nullish(),
+  provideClusterInfo: z.boolean().nullish(),
+  installHint: optional,
+});
+const Kubeconfig = z.object({
+  "current-context": optional,
+  contexts: z.array(z.object({
+    name: z.string(),
+    context: z.object({ cluster: z.string(), user: optional, namespace: optional }),
+  })),
+  clusters: z.array(z.object({ name: z.string(), cluster: z.looseObject({ server: z.string() }) })),
+  users: z.array(z.object({
+    name: z.string(),
+    user: z.looseObject({ token: optional, tokenFile: optional, exec: ExecPlugin.nullish() }),
+  })).nullish(),
+});
+
+/** A program that prints credentials, as managed clusters use. */
+export type ExecPlugin = z.output<typeof ExecPlugin>;
+
+/** The address of an API server and the means to authenticate to it. */
+export interface ClusterAccess {
+  readonly url: string;
+  readonly namespace: string;
+  readonly tls: TlsMaterial;
+  readonly token?: string;
+  readonly exec?: ExecPlugin;
+}
+
+/**
+ * Reads one context of a kubeconfig file, or the current one if `contextName` is empty. Paths are relative to the file.
+ *
+ * @throws {Error} if a file is unreadable or the context is incomplete or unsupported
+ */
+export async function readKubeconfig(path: string, contextName: string): Promise<ClusterAccess> {
+  const config = parse(await Deno.readTextFile(path));
+  const { context } = find("context", config.contexts, contextName || config["current-context"]);
+  const { cluster } = find("cluster", config.clusters, context.cluster);
+  const user = context.user ? find("user", config.users ?? [], context.user).user : {};
+  const settings: Record<string, unknown> = { ...cluster, ...user };
+  for (const [key, remedy] of Object.entries(UNSUPPORTED)) {
+    if (settings[key]) throw new Error(`"${key}" is not supported: ${remedy}`);
+  }
+  const locate = (file: string) => resolve(dirname(path), file);
+  const pem = async (key: string) => {
+    if (settings[`${key}-data`]) return Buffer.from(String(settings[`${key}-data`]), "base64").toString();
+    return settings[key] ? await Deno.readTextFile(locate(String(settings[key]))) : undefined;
+  };
+  const { token, tokenFile, exec } = user;
+  return {
+    url: cluster.server,
+    namespace: context.namespace || "default",
+    tls: {
+      ca: await pem("certificate-authority"),
+      cert: await pem("client-certificate"),
+      key: await pem("client-key"),
+    },
+    token: tokenFile ? (await Deno.readTextFile(locate(tokenFile))).trim() : token || undefined,
+    exec: exec ? { ...exec, command: exec.command.includes("/") ? locate(exec.command) : exec.command } : undefined,
+  };
+}
+
+/** Reads the service account that Kubernetes mounts into a pod. @throws {Error} outside a pod */
+export async function readServiceAccount(
+  env: Pick<Deno.Env, "get"> = Deno.env,
+  directory = "/var/run/secrets/kubernetes.io/serviceaccount",
+): Promise<ClusterAccess> {
+  const host = env.get("KUBERNETES_SERVICE_HOST");
+  if (!host) throw new Error('KUBERNETES_SERVICE_HOST is not set. Outside a pod, set "server.kubernetes.kubeconfig"');
+  const read = async (name: string) => (await Deno.readTextFile(`${directory}/${name}`)).trim();
+  return {
+    url: `https://${host.includes(":") ? `[${host}]` : host}:${env.get("KUBERNETES_SERVICE_PORT") ?? 443}`,
+    namespace: await read("namespace"),
+    tls: { ca: await read("ca.crt") },
+    token: await read("token"),
+  };
+}
+
+function parse(text: string): z.output<typeof Kubeconfig> {
+  let document: unknown;
+  try {
+    document = load(text);
+  } catch (error) {
+    // The lines after the first quote the file, which contains secrets.
+    throw new Error(`invalid YAML: ${(error as Error).message.split("\n")[0]}`);
+  }
+  const { data, error } = Kubeconfig.safeParse(document);
+  if (error) throw new Error(`${error.issues[0].path.join(".") || "the document"}: ${error.issues[0].message}`);
+  return data;
+}
+
+function find<T extends { name: string }>(kind: string, entries: readonly T[], name: string | null | undefined): T {
+  const entry = entries.find((entry) => entry.name === name);
+  if (entry !== undefined) return entry;
+  const available = entries.map(({ name }) => name).join(", ") || "none";
+  throw new Error(`${name ? `${kind} "${name}" does not exist` : `no ${kind} is selected`} (available: ${available})`);
+}

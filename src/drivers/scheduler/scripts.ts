@@ -1,0 +1,130 @@
+import { posix } from "node:path";
+import { DriverError, type DriverFiles, type InstanceRef, type Usage } from "../driver.ts";
+import { collectStdout, type Command, type Process } from "../process.ts";
+
+const ERROR_LENGTH_MAX = 400;
+
+/** Prints uptime and CPU time twice, then memory counters, each as `NAME VALUE`. Supports cgroup v1 and v2. */
+const USAGE_SCRIPT = `cd /sys/fs/cgroup || exit
+show() { read -r value rest <"$2" && echo "$1 $value"; }
+sample() { show uptime /proc/uptime; show usage_nsec cpuacct/cpuacct.usage || cat cpu.stat; }
+sample; sleep 0.5 || sleep 1; sample
+[ -d memory ] && cd memory
+show used memory.current || show used memory.usage_in_bytes
+show limit memory.max || show limit memory.limit_in_bytes
+cat memory.stat`;
+
+/** Starts a command in an instance. */
+export type Exec = (instance: InstanceRef, command: Command) => Promise<Process>;
+
+/** Implements file transfer with the image's `tar`, as the space's user. Schedulers have no file API. */
+export function filesOverExec(exec: Exec): DriverFiles {
+  return {
+    async read(instance, path) {
+      const script = `ls -d "$1" >/dev/null && exec tar -cf - -C "$2" -- "$3"`;
+      const command = ["sh", "-c", script, "sh", path, posix.dirname(path), posix.basename(path) || "."];
+      return await download(await exec(instance, { command }), `read "${path}"`);
+    },
+    async write(instance, directory, archive) {
+      await upload(await exec(instance, extractCommand(directory, ["-o"])), archive, `write to "${directory}"`);
+    },
+    async isDirectory(instance, path) {
+      const command = ["sh", "-c", `[ ! -d "$1" ] || echo`, "sh", path];
+      const output = await Array.fromAsync(checkedStdout(await exec(instance, { command }), `inspect "${path}"`));
+      return output.length > 0;
+    },
+  };
+}
+
+/** Returns a command that extracts its input, consumes any trailing padding, and runs the script `afterwards`. */
+export function extractCommand(directory: string, flags: readonly string[], afterwards = ":"): Command {
+  return {
+    command: ["sh", "-c", `tar -xpf - "$@" && cat >/dev/null && { ${afterwards}; }`, "sh", "-C", directory, ...flags],
+  };
+}
+
+/**
+ * Streams a command's stdout. The stream fails unless the command succeeds; an immediate failure rejects the call.
+ *
+ * @param cleanUp runs before the stream ends, fails or is cancelled
+ */
+export async function download(
+  process: Process,
+  operation: string,
+  cleanUp?: () => Promise<void>,
+): Promise<ReadableStream<Uint8Array>> {
+  async function* read(): AsyncGenerator<Uint8Array, undefined> {
+    try {
+      yield* checkedStdout(process, operation);
+    } finally {
+      await cleanUp?.();
+    }
+  }
+  const chunks = read();
+  const first = await chunks.next();
+  return new ReadableStream({
+    start: (controller) => first.value && controller.enqueue(first.value),
+    async pull(controller) {
+      const { value } = await chunks.next();
+      if (value === undefined) controller.close();
+      else controller.enqueue(value);
+    },
+    async cancel() {
+      process.close();
+      await chunks.return(undefined);
+    },
+  });
+}
+
+/** Feeds `input` to a command. @throws unless all of it was read and the command succeeded */
+export async function upload(process: Process, input: ReadableStream<Uint8Array>, operation: string): Promise<void> {
+  const finished = new AbortController();
+  // A write fails only when the command or the connection has ended, and then the output has the better error.
+  const stdin = new WritableStream<Uint8Array>({
+    write: (chunk) => process.write(chunk).catch(() => {}),
+    close: () => process.closeInput().catch(() => {}),
+  });
+  const exit = async () => {
+    for await (const _ of checkedStdout(process, operation));
+  };
+  try {
+    await Promise.all([input.pipeTo(stdin, { signal: finished.signal }), exit()]);
+  } finally {
+    finished.abort();
+    process.close();
+  }
+}
+
+async function* checkedStdout(process: Process, operation: string): AsyncGenerator<Uint8Array> {
+  let stderr = "";
+  for await (const { stream, bytes } of process.output) {
+    if (stream === "stdout") yield bytes;
+    else stderr = (stderr + new TextDecoder().decode(bytes)).slice(0, ERROR_LENGTH_MAX);
+  }
+  const code = await process.exitCode();
+  if (code === undefined) {
+    throw new DriverError("transient", `Cannot ${operation}: the connection to the space was lost`);
+  }
+  if (code !== 0) throw new DriverError("rejected", `Cannot ${operation}: ${stderr.trim() || `exit code ${code}`}`);
+}
+
+/** Measures usage from the container's cgroup files, which needs no metrics server and no permission on nodes. */
+export async function usageOverExec(exec: Exec, instance: InstanceRef): Promise<Usage> {
+  return parseUsage(await collectStdout(await exec(instance, { command: ["sh", "-c", USAGE_SCRIPT] })));
+}
+
+/** Parses the output of the usage script. @throws {DriverError} if the space cannot read its cgroup */
+export function parseUsage(output: string): Usage {
+  const rows = Map.groupBy(output.split("\n").map((line) => line.split(" ")), ([name]) => name);
+  const value = (name: string, index = 0) => Number(rows.get(name)?.[index]?.[1]) || 0;
+  const growth = (name: string) => value(name, 1) - value(name);
+  if (!rows.has("used")) {
+    throw new DriverError("rejected", "Cannot measure usage: the space cannot read /sys/fs/cgroup");
+  }
+  const cpuSeconds = growth("usage_nsec") / 1e9 + growth("usage_usec") / 1e6;
+  return {
+    cpuPercent: growth("uptime") > 0 ? 100 * cpuSeconds / growth("uptime") : 0,
+    memoryBytes: Math.max(0, value("used") - value("inactive_file")),
+    memoryLimitBytes: Number.isSafeInteger(value("limit")) ? value("limit") : 0, // "Unlimited" is about 2^63 in v1.
+  };
+}
