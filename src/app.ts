@@ -16,7 +16,7 @@ import { BackupSchedule, createBackup } from "./backup/mod.ts";
 import { type CertificateFiles, startAcme, watchCertificate } from "./certificates/mod.ts";
 import { clusterMode, type KnotConfig, parseHostPort } from "./config/mod.ts";
 import { Agents, connectOverLinks, serveSpaceConnections } from "./connect/mod.ts";
-import { openEngine } from "./drivers/mod.ts";
+import { openEngine, openSchedulers } from "./drivers/mod.ts";
 import { createSpaces } from "./hosting/mod.ts";
 import { LinkEndpoint, Links } from "./links/mod.ts";
 import {
@@ -146,13 +146,25 @@ export async function startServer(
     resources,
     accounts,
     engines: containerEngines(config),
+    schedulers: openSchedulers(server, { clusterId: () => node.status().clusterId, clock }).map((driver) =>
+      parts.use(driver)
+    ),
     clock,
     entropy,
     log: logger("spaces"),
-    server: { url, zone, timezone: config.server.timezone, wildcardDomain: config.server.wildcardDomain },
+    server: {
+      url,
+      zone,
+      timezone: config.server.timezone,
+      wildcardDomain: config.server.wildcardDomain,
+      nomad: server.nomad,
+    },
     remote: connectOverLinks(links),
     agent: (local) => agents.of(local),
-    announce: (runtimes) => node.announce({ runtimes }),
+    announce(drivers) {
+      node.announce({ runtimes: drivers.filter((name) => name === "docker" || name === "podman") });
+      node.announceServices({ drivers });
+    },
   });
   spaces.start();
   parts.defer(() => spaces.close());

@@ -12,13 +12,16 @@ import { dockerDrivers, type Driver, type DriverName, DriverRegistry, type Engin
 import type { Node } from "../node/mod.ts";
 import {
   Adoption,
+  Claims,
   Executor,
   HealthChecks,
   IdleTimers,
+  isShared,
   Observer,
   Reconciler,
   type ServerValues,
   StatusWriter,
+  Takeover,
   TemplateValues,
   UnusedVolumes,
   VolumeLedger,
@@ -85,8 +88,13 @@ export function createSpaces(deps: SpacesDeps): Spaces {
     onChange: (spaceId) => reconciler.enqueue(spaceId),
     notify: (spaceId, text) => terminals.notify(spaceId, text),
   });
-  const shared = { ...deps, idle, zone, audit: accounts.audit, drivers, owned, ledger, policies, localSpaces };
+  const claims = new Claims({ ...deps, zone, drivers, ledger });
+  const shared = { ...deps, idle, zone, audit: accounts.audit, claims, drivers, owned, ledger, policies, localSpaces };
   const { reconciler, health } = createReconciler(shared);
+  const enqueue = (spaceId: string) => reconciler.enqueue(spaceId);
+  const takeovers = (deps.schedulers ?? []).filter(isShared).map((driver) =>
+    new Takeover(driver, { ...shared, enqueue })
+  );
   const guard = new AccessGuard(shared);
   const terminals = new TerminalSessions({ ...shared, guard });
   const pullProgress = (spaceId: string) => reconciler.pullProgress(spaceId);
@@ -107,9 +115,11 @@ export function createSpaces(deps: SpacesDeps): Spaces {
     start() {
       reconciler.start();
       drivers.start();
+      for (const takeover of takeovers) takeover.start();
     },
     async close() {
       drivers.close();
+      for (const takeover of takeovers) takeover.close();
       const closing = Promise.all([terminals.close(), reconciler.close()]);
       guard.close();
       await closing;
@@ -122,7 +132,9 @@ export function createSpaces(deps: SpacesDeps): Spaces {
 }
 
 function createReconciler(
-  deps: SpacesDeps & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces"> & { idle: IdleTimers },
+  deps: SpacesDeps & { readonly claims: Claims } & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces"> & {
+    idle: IdleTimers;
+  },
 ) {
   const { node, resources, accounts, server, localSpaces } = deps;
   const values = new TemplateValues({

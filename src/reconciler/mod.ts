@@ -1,5 +1,8 @@
 /** Converges the spaces that this server hosts to their desired state, and tracks their volumes and health. */
 export { Adoption } from "./adoption.ts";
+export { isShared } from "./claims/claim.ts";
+export { Claims } from "./claims/claims.ts";
+export { Takeover } from "./claims/takeover.ts";
 export { Executor } from "./executor.ts";
 export { HealthChecks } from "./health.ts";
 export { Observer } from "./observer.ts";

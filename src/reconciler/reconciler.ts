@@ -3,6 +3,7 @@ import { DriverError, type DriverInstance, type PrepareOptions, type PullProgres
 import type { Node, RecordChange } from "../node/mod.ts";
 import type { Space } from "../spaces/mod.ts";
 import type { Adoption } from "./adoption.ts";
+import type { Claims } from "./claims/claims.ts";
 import type { Executor } from "./executor.ts";
 import type { Observer } from "./observer.ts";
 import { planStep, rankInstances } from "./plan.ts";
@@ -39,6 +40,7 @@ export interface ReconcilerDeps {
   readonly adoption: Adoption;
   readonly workloads: Workloads;
   readonly ledger: VolumeLedger;
+  readonly claims: Claims;
   readonly retention: VolumeRetention;
   readonly clock: Clock;
   readonly log: Logger;
@@ -131,6 +133,7 @@ export class Reconciler {
   #onRecordChange({ kind, id }: RecordChange): void {
     const { node, observer, ledger, workloads } = this.#deps;
     if (kind === "space" && (observer.hostedSpace(id) ?? ledger.get(id)) !== undefined) this.enqueue(id);
+    if (["space", "kept_volume"].includes(kind) && this.#deps.claims.schedulerOf(id)) this.enqueue(id);
     if (!INPUT_KINDS.includes(kind)) return;
     if (kind.endsWith("_variable")) workloads.invalidate();
     if (this.#isResyncDue || node.count("kept_volume") === 0) return;
@@ -190,7 +193,7 @@ export class Reconciler {
   async #step(spaceId: string, options: PrepareOptions): Promise<"continue" | "done"> {
     const { observer, executor, adoption, ledger, log } = this.#deps;
     const instances = await observer.instances(spaceId);
-    if (this.#isClosed) return "done";
+    if (this.#isClosed || !await this.#deps.claims.fence(spaceId)) return "done";
     const space = observer.hostedSpace(spaceId);
     if (space === undefined) {
       if (await adoption.byInstances(spaceId, instances)) return "continue";
@@ -236,7 +239,10 @@ export class Reconciler {
       this.#emit({ kind: "driver_error", driver: (space && observer.driverOf(space)) ?? "unknown", error });
     }
     const isPermanent = error instanceof InvalidJobError || (error instanceof DriverError && error.kind === "rejected");
-    const isFinal = isPermanent || clock.monotonicMs() - sinceMs >= START_TIMEOUT_MS;
+    // Failing the start would stop a workload that an unreachable scheduler may be running.
+    const isSchedulerDown = error instanceof DriverError && error.kind === "unavailable" &&
+      this.#deps.claims.schedulerOf(spaceId) !== undefined;
+    const isFinal = isPermanent || (!isSchedulerDown && clock.monotonicMs() - sinceMs >= START_TIMEOUT_MS);
     try {
       // A first transient failure is not shown, because the retry usually succeeds.
       const rollsBack = space !== undefined && (isFinal || count > 0) &&

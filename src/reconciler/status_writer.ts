@@ -63,7 +63,9 @@ export class StatusWriter {
     const { wanted } = space;
     const state = this.#deps.observer.stateOf(space);
     const write = (report: Report) => this.#write(space, { state: this.#nextState(space, report, state) });
-    const phase = wanted.request === state?.request ? state.phase : wanted.run ? "starting" : "stopping";
+    const isRestart = wanted.restart && !wanted.renew && state?.phase === "running";
+    const accepted = !wanted.run ? "stopping" : isRestart ? "restarting" : "starting";
+    const phase = wanted.request === state?.request ? state.phase : accepted;
     const reason = printable(message);
     if (phase === "starting" && isFinal) {
       const isUpdate = wanted.renew && (wanted.request !== state?.request || state.update_failed === "");

@@ -10,6 +10,8 @@ export interface ServerValues {
   readonly timezone: string;
   /** With a leading dot and an optional port. */
   readonly wildcardDomain?: string;
+  /** The `.nomad` values. */
+  readonly nomad?: { readonly dc: string; readonly region: string };
 }
 
 /** The fields of a space that a job can refer to. */
@@ -37,7 +39,7 @@ export class TemplateValues {
 
   /** Returns the values for one space, under upstream knot's names. */
   of(space: RenderableSpace, template: Pick<Template, "id" | "name">) {
-    const { node, server: { wildcardDomain = "", ...server }, variables, decrypt } = this.#deps;
+    const { node, server: { wildcardDomain = "", nomad, ...server }, variables, decrypt } = this.#deps;
     const user = readFields(node.get("user", space.user_id) ?? { fields: {} }, USER);
     return {
       space: {
@@ -57,7 +59,7 @@ export class TemplateValues {
         base_image_registry_user: "",
         base_image_registry_password: "",
       },
-      nomad: { dc: "", region: "" },
+      nomad: { dc: nomad?.dc ?? "", region: nomad?.region ?? "" },
       var: variables(),
       custom: Object.fromEntries(space.custom_fields.map(({ name, value }) => [name, value])),
     };

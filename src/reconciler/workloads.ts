@@ -3,12 +3,13 @@ import type { Driver, DriverName, DriverRegistry, Instance, SpaceIdentity, Workl
 import type { Node } from "../node/mod.ts";
 import type { Resources, Template } from "../resources/mod.ts";
 import { findSpace, type InstanceDetails, shortHash, type Space, specHash } from "../spaces/mod.ts";
-import { issuesByField, type RenderedJob } from "../templates/mod.ts";
+import { isContainerJob, issuesByField, type RenderedJob, type RenderedNomadJob } from "../templates/mod.ts";
+import type { Claims } from "./claims/claims.ts";
 import type { RenderableSpace, TemplateValues } from "./template_values.ts";
 import { parseBinding } from "./volumes/bindings.ts";
 import type { VolumeLedger } from "./volumes/ledger.ts";
 
-type ReadyJob = Extract<RenderedJob, { kind: "ready" }>;
+type ReadyJob = Extract<RenderedJob | RenderedNomadJob, { kind: "ready" }>;
 
 /** A template that cannot be turned into a workload. Retrying does not help. */
 export class InvalidJobError extends Error {
@@ -21,6 +22,7 @@ export interface WorkloadsDeps {
   readonly resources: Resources;
   readonly drivers: DriverRegistry;
   readonly ledger: VolumeLedger;
+  readonly claims: Claims;
   readonly values: TemplateValues;
   /** `KEY=value` defaults for every container. Changing them offers no update. */
   readonly environment: readonly string[];
@@ -44,12 +46,16 @@ export class Workloads {
    * @throws {InvalidJobError | DriverError}
    */
   async build(space: Space, current?: DriverName): Promise<{ driver: Driver; workload: Workload }> {
-    const { drivers, ledger } = this.#deps;
+    const { drivers, ledger, claims } = this.#deps;
     const [{ template, job }, jobHash] = await Promise.all([this.render(space), this.#jobHash(space)]);
     const driver = drivers.forPlatform(template.platform, current);
+    await claims.acquire(space.space_id, driver);
+    // Only a name without the space's ID can also belong to a space of another host.
+    if (job.volumes.some(({ name }) => !name.includes(space.space_id))) await claims.refresh(driver);
     await ledger.adopt(space, driver.name, []);
     await this.identifyVolumes();
     const names = await ledger.assign(space, { volumes: job.volumes, source: template.volumes, jobHash });
+    await claims.acquire(space.space_id, driver); // Copies the new volumes into the claim.
     return { driver, workload: this.toWorkload(space, { template, job }, names) };
   }
 
@@ -66,7 +72,11 @@ export class Workloads {
     const template = resources.templates.get(OPERATOR, space.template_id);
     if (template === undefined) throw new InvalidJobError("The space's template was deleted. Choose another template.");
     const all = values.of(space, template);
-    const job = await resources.renderJob(template, { ...all, space: { ...all.space, ...overrides } });
+    const isHcl = template.platform === "nomad" && !isContainerJob(template.job);
+    const job = await (isHcl ? resources.renderNomadJob : resources.renderJob)(template, {
+      ...all,
+      space: { ...all.space, ...overrides },
+    });
     if (job.kind === "ready") return { template, job };
     const [problem] = Object.entries(issuesByField(job.problems));
     throw new InvalidJobError(`The template "${template.name}" cannot be used: ${problem.join(" ")}`);
@@ -78,6 +88,24 @@ export class Workloads {
     { template, job }: { template: Template; job: ReadyJob },
     names: ReadonlyMap<string, string>,
   ): Workload {
+    return {
+      ...identityOf(space),
+      requestId: space.wanted.request,
+      specHash: specHash(space, template),
+      templateId: template.id,
+      volumes: [...names.values()],
+      volumeSizes: Object.fromEntries(job.volumes.map(({ name, sizeBytes }) => [names.get(name), sizeBytes])),
+      job: this.#driverJob(job, names),
+    };
+  }
+
+  #driverJob(job: ReadyJob, names: ReadonlyMap<string, string>): Workload["job"] {
+    if ("nomad" in job) {
+      return {
+        ...job.nomad,
+        volumes: job.nomad.volumes.map((volume) => ({ ...volume, name: names.get(volume.source) ?? volume.name })),
+      };
+    }
     const { mounts, environment, workingDir } = job.container;
     const isOverridden = (entry: string) => environment.some((own) => own.startsWith(`${entry.split("=")[0]}=`));
     const defaults = [...this.#deps.environment, ...(workingDir ? [`KNOT_WORKDIR=${workingDir}`] : [])];
@@ -86,14 +114,7 @@ export class Workloads {
       environment: [...defaults.filter((entry) => !isOverridden(entry)), ...environment],
       mounts: mounts.map((mount) => ({ ...mount, source: names.get(mount.source) ?? mount.source })),
     };
-    return {
-      ...identityOf(space),
-      requestId: space.wanted.request,
-      specHash: specHash(space, template),
-      templateId: template.id,
-      volumes: [...names.values()],
-      job: { kind: "container", container, pull: job.pull, login: job.login },
-    };
+    return { kind: "container", container, pull: job.pull, login: job.login };
   }
 
   /** Determines the owners of volumes that are only known by name: those of knot 0.2, upstream knot or a former host. */
@@ -182,6 +203,7 @@ export function identityOf(space: Space): SpaceIdentity {
 
 /** Hashes a job independently of key order. The default container name is not part of the job. */
 function hashJob(template: Template, job: ReadyJob): string {
+  if ("nomad" in job) return shortHash(job.nomad);
   const { name, ...container } = job.container;
   const fields = Object.entries(container).filter(([, value]) => value !== undefined).sort(([a], [b]) =>
     a < b ? -1 : 1

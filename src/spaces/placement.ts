@@ -57,13 +57,18 @@ export interface OtherServer {
 /** Lists the other live hosts, which keep their own deleted spaces and unused volumes. */
 export function otherServers(node: Node): OtherServer[] {
   return node.status().members
-    .filter((member) => !member.self && !isGone(member) && (member.metadata?.runtimes ?? []).length > 0)
+    .filter((member) => !member.self && !isGone(member) && driversOf(member).length > 0)
     .map(({ metadata }) => ({ hostname: metadata?.hostname ?? "", url: metadata?.apiEndpoint ?? "" }))
     .filter(({ url }) => url !== "").sort((a, b) => inOrder(a.hostname, b.hostname));
 }
 
+/** Lists a server's available drivers, the preferred one first. knot 0.2 announces only its container engines. */
+function driversOf({ metadata }: MemberStatus): readonly string[] {
+  return metadata?.services?.drivers ?? metadata?.runtimes ?? [];
+}
+
 function canRun(member: MemberStatus, { platform, zones }: Pick<Template, "platform" | "zones">): boolean {
-  const { runtimes = [], zone = "" } = member.metadata ?? {};
+  const runtimes = driversOf(member), zone = member.metadata?.zone ?? "";
   const isThere = platform === "container" ? runtimes.length > 0 : runtimes.includes(platform);
   return !isGone(member) && isThere && zoneAllowed(zones, zone);
 }

@@ -44,6 +44,8 @@ export class VolumeLedger implements DeletedSpaces {
   /** Serializes changes, so that two spaces cannot claim the same name. */
   readonly #mutex = new OneAtATime();
   readonly #parsed = new WeakMap<RecordView, LedgerEntry>();
+  /** Entries of other hosts in shared runtimes, as of the last listing of their claims. */
+  readonly #peerEntries = new Map<DriverName, readonly LedgerEntry[]>();
 
   constructor(node: Node) {
     this.#node = node;
@@ -51,16 +53,44 @@ export class VolumeLedger implements DeletedSpaces {
 
   get(spaceId: string): LedgerEntry | undefined {
     const record = this.#node.get("kept_volume", spaceId);
-    return record && this.#parse(record);
+    return record && !record.fields.is_released ? this.#parse(record) : undefined;
   }
 
   list(): LedgerEntry[] {
-    return this.#node.list("kept_volume").map((record) => this.#parse(record));
+    return this.#node.list("kept_volume").filter(({ fields }) => !fields.is_released).map((record) =>
+      this.#parse(record)
+    );
   }
 
   /** Lists the entries of the other spaces in the same runtime. */
   neighborsOf({ space_id, engine }: LedgerEntry): LedgerEntry[] {
-    return this.list().filter((other) => other.engine === engine && other.space_id !== space_id);
+    const local = this.list().filter((other) => other.engine === engine && other.space_id !== space_id);
+    return [...local, ...this.peerEntries(engine)];
+  }
+
+  /** Lists the entries that other hosts have in a shared runtime. */
+  peerEntries(engine: DriverName): readonly LedgerEntry[] {
+    return this.#peerEntries.get(engine) ?? [];
+  }
+
+  /** Sets the entries of other hosts, by space ID. */
+  setPeerEntries(engine: DriverName, entries: ReadonlyMap<string, unknown>): void {
+    this.#peerEntries.set(engine, [...entries].map(([space_id, fields]) => ({ space_id, ...Fields.parse(fields) })));
+  }
+
+  /** Stores the entry of a space that was taken over, or removes that of a space that another server took over. */
+  async replace(spaceId: string, fields: object | undefined): Promise<void> {
+    await this.#mutex.run(async () => {
+      if (fields !== undefined) return await this.#save({ ...Fields.parse(fields), space_id: spaceId });
+      // Not deleted, because a tombstone is permanent and the space may return.
+      const { kind } = await this.#node.write([{
+        op: "update",
+        kind: "kept_volume",
+        id: spaceId,
+        fields: { is_released: true },
+      }]);
+      if (kind !== "committed") throw new Error(`Cannot release the volumes of space ${spaceId}: ${kind}`);
+    });
   }
 
   isDeleted({ space_id }: LedgerEntry): boolean {
@@ -224,7 +254,13 @@ export class VolumeLedger implements DeletedSpaces {
     const { space_id: id, ...fields } = entry;
     const known = this.get(id);
     if (isDeepStrictEqual(known, entry)) return;
-    const outcome = await this.#node.write([{ op: known ? "update" : "create", kind: "kept_volume", id, fields }]);
+    const op = this.#node.get("kept_volume", id) ? "update" : "create";
+    const outcome = await this.#node.write([{
+      op,
+      kind: "kept_volume",
+      id,
+      fields: { ...fields, is_released: false },
+    }]);
     if (outcome.kind !== "committed") {
       throw new Error(`Cannot record the volumes of space "${entry.space.name}": ${outcome.kind}`);
     }

@@ -2,6 +2,7 @@ import type { Clock, Logger } from "../../base/mod.ts";
 import type { DriverRegistry } from "../../drivers/mod.ts";
 import type { Node } from "../../node/mod.ts";
 import { RETENTION_MS } from "../../spaces/mod.ts";
+import type { Claims } from "../claims/claims.ts";
 import { holds } from "./bindings.ts";
 import type { LedgerEntry, VolumeLedger } from "./ledger.ts";
 
@@ -12,6 +13,7 @@ const SAVE_INTERVAL_MS = 3_600_000;
 export interface VolumeRetentionDeps {
   readonly node: Node;
   readonly ledger: VolumeLedger;
+  readonly claims: Claims;
   readonly drivers: DriverRegistry;
   readonly clock: Clock;
   readonly log: Logger;
@@ -50,7 +52,8 @@ export class VolumeRetention {
   /** Keeps volumes that another space holds, and those that knot does not manage. */
   async #expire(entry: LedgerEntry): Promise<void> {
     const { node, drivers, ledger, log } = this.#deps;
-    const { volumes } = drivers.require(entry.engine);
+    const driver = drivers.require(entry.engine), { volumes } = driver;
+    await this.#deps.claims.refresh(driver);
     const removed: string[] = [];
     for (const { name, spaceId } of await volumes.list()) {
       if (!holds(entry, name) || (spaceId === undefined && !entry.adopted.includes(name))) continue;

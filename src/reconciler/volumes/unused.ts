@@ -3,6 +3,7 @@ import { type Clock, within } from "../../base/mod.ts";
 import { type Driver, DriverError, type DriverName, type DriverRegistry } from "../../drivers/mod.ts";
 import type { Node } from "../../node/mod.ts";
 import { canManageFor, findSpace, RETENTION_MS } from "../../spaces/mod.ts";
+import type { Claims } from "../claims/claims.ts";
 import { parseBinding } from "./bindings.ts";
 import type { LedgerEntry, VolumeLedger } from "./ledger.ts";
 
@@ -29,6 +30,7 @@ interface UnusedVolumesDeps {
   readonly nodeId: string;
   readonly drivers: DriverRegistry;
   readonly ledger: VolumeLedger;
+  readonly claims: Claims;
   readonly audit: AuditService;
   readonly clock: Clock;
 }
@@ -90,6 +92,8 @@ export class UnusedVolumes {
   async #unusedIn(driver: Driver, principal: Principal): Promise<UnusedVolume[]> {
     const { node, nodeId, ledger } = this.#deps;
     const volumes = await driver.volumes.list(); // Listed first, so that the ledger is at least as recent.
+    await this.#deps.claims.refresh(driver);
+    const heldByPeers = new Set(ledger.peerEntries(driver.name).flatMap(({ volumes }) => Object.values(volumes)));
     const known = new Set(node.ids("space"));
     const holdersByName = this.#holdersIn(driver);
     const { shared } = driver.capabilities;
@@ -97,7 +101,7 @@ export class UnusedVolumes {
       const space = findSpace(node, spaceId);
       return space !== undefined && (shared || space.node_id === nodeId);
     };
-    return volumes.flatMap(({ name, spaceId: createdFor }) => {
+    return volumes.filter(({ name }) => !heldByPeers.has(name)).flatMap(({ name, spaceId: createdFor }) => {
       const holders = holdersByName.get(name) ?? [];
       const spaceId = createdFor ?? holders.find(({ adopted }) => adopted.includes(name))?.space_id;
       // A volume of a space that is unknown here, or not in the ledger yet, may be in use.

@@ -1,6 +1,6 @@
 import { type Accounts, createAccounts } from "../../../src/accounts/mod.ts";
 import { type Clock, type Logger, type Random } from "../../../src/base/mod.ts";
-import { DriverError, type EngineName } from "../../../src/drivers/mod.ts";
+import { type Driver, DriverError, type EngineName } from "../../../src/drivers/mod.ts";
 import { createSpaces, type Spaces } from "../../../src/hosting/mod.ts";
 import type { Node, Write, WriteOutcome } from "../../../src/node/mod.ts";
 import { createResources, type Resources } from "../../../src/resources/mod.ts";
@@ -33,6 +33,8 @@ export type Complain = (finding: string) => void;
 export interface HostParts {
   readonly nodeId: string;
   readonly engines: readonly EngineName[];
+  /** Opens the scheduler drivers of a new process, given that process's clock. */
+  readonly schedulers?: (clock: Clock) => readonly Driver[];
   readonly clock: VirtualClock;
   readonly random: Random;
   readonly log: Logger;
@@ -99,6 +101,7 @@ export class Host {
       resources: { ...resources, renderJob: renderPlan },
       accounts: { ...accounts, audit: { find: () => Promise.resolve({ count: 0, items: [] }), record: () => {} } },
       engines: this.engines.map((engine) => mortal(engine, life)),
+      schedulers: this.#parts.schedulers?.(mortal(this.#wallClock(), life)),
       clock: mortal(this.#wallClock(), life),
       entropy,
       log,

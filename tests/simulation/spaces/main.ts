@@ -1,5 +1,6 @@
 import { parseArgs } from "node:util";
 import { runSpacesSeed } from "./run_seed.ts";
+import { runSchedulerSeed } from "./scheduler_seed.ts";
 
 /** Seeds between two lines that say how far it is. */
 const PROGRESS_SEEDS = 100;
@@ -19,6 +20,7 @@ export async function simulateSpaces(args: string[]): Promise<number | undefined
   for (let seed = first; seed < first + seeds; seed++) {
     try {
       await runSpacesSeed(seed);
+      await runSchedulerSeed(seed);
     } catch (error) {
       console.error(error instanceof Error ? error.message : error);
       return 1;

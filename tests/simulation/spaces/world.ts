@@ -138,7 +138,8 @@ export class World {
 /** States that hold nothing new for the other one: comparing them takes long. */
 const compared = new WeakMap<RecordState, RecordState>();
 
-function newsOf(from: Host, to: Host): RecordState[] {
+/** Lists the replicated records of `from` that would change those of `to`. */
+export function newsOf(from: Host, to: Host): RecordState[] {
   return [...from.disk.states].filter(([key, state]) => {
     const known = to.disk.states.get(key);
     if (known === undefined) return !isLocalKind(state.kind);
