@@ -52,7 +52,7 @@ function describeRollout(stillTrusting: Removed["stillTrusting"]): string[] {
     "Warning: these servers have not confirmed the change and still trust the stolen server:",
     ...stillTrusting.map(({ label, address, state, nodeId }) => `  ${label}  ${address}  ${state}  ${nodeId}`),
     "The thief can read and change records through them. For each one:",
-    "  Allow only your other servers to reach its cluster address, then start or reconnect it.",
+    "  Allow only your other servers to exchange cluster traffic with it, then start or reconnect it.",
     '  Keep that firewall rule until "knot cluster members" shows it alive and in sync.',
     '  If the thief may have reached it, or it will not return, run "knot cluster forget ID --stolen" for it too.',
   ];
