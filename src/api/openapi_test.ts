@@ -53,7 +53,7 @@ Deno.test("whatever a client sends by the API's document, the answer is one that
   const answers = await client.run({ count: COUNT, seed: SEED });
   const countOf = (isWanted: (key: string) => boolean) =>
     [...answers].reduce((sum, [key, count]) => isWanted(key) ? sum + count : sum, 0);
-  const isPossible = (key: string) => !/\/(spaces|volumes)/.test(key); // There is no engine here to run a space.
+  const isPossible = (key: string) => !/\/(spaces|volumes|logs|space-io)/.test(key); // There is no engine here to run a space.
   const [good, all] = [countOf((key) => isPossible(key) && / 2\d\d$/.test(key)), countOf(isPossible)];
   // 26 to 37 % do something, by the seed: a client that has lost its way does far less.
   assert.ok(good > all / 5, `only ${good} of ${all} requests did anything`);

@@ -19,10 +19,10 @@ Deno.test("a key opens only the spaces of its users, and an ambiguous name is re
   await assert.rejects(ssh.connect(common), /ambiguous.*ann--shop, eve--shop/);
   await ssh.connect({ ...common, username: "eve--shop" });
   await ssh.connect({ ...bobs, username: "ann--shop" });
-  for (const username of ["eve--shop", "eve's", "missing", "--"]) {
+  for (const username of ["eve--shop", "eve-shop", "missing", "--"]) {
     await assert.rejects(ssh.connect({ ...bobs, username }), DENIED);
   }
-  assert.deepEqual(ssh.admitted, ["ann in ann's", "eve in eve's", "bob in ann's"]);
+  assert.deepEqual(ssh.admitted, ["ann in ann-shop", "eve in eve-shop", "bob in ann-shop"]);
 });
 
 Deno.test("through a tunnel, the key must belong to the user of a credential that is still valid", async () => {
@@ -34,7 +34,7 @@ Deno.test("through a tunnel, the key must belong to the user of a credential tha
   await ssh.connect({ ...anns, username: "bob--shop" }, ann);
   await ssh.accounts.access.endAll(ann.principal.userId);
   await assert.rejects(ssh.connect(anns, ann), DENIED);
-  assert.deepEqual(ssh.admitted, ["ann in ann's"]);
+  assert.deepEqual(ssh.admitted, ["ann in ann-shop"]);
 });
 
 Deno.test("passwords, keys with options and signatures by another key do not authenticate", async () => {
@@ -48,6 +48,7 @@ Deno.test("passwords, keys with options and signatures by another key do not aut
     DENIED,
   );
   await assert.rejects(ssh.connect({ ...restricted, password: "correct horse" }), DENIED);
+  await ssh.connect(plain);
 });
 
 Deno.test("an authenticated user learns why the space cannot start or has no SSH", async () => {

@@ -51,14 +51,14 @@ export async function sshServerFixture() {
     server,
     admitted,
     printed,
-    /** Creates a user with a space named `shop`, whose ID is `USERNAME's`. */
+    /** Creates a user with a space named `shop`, whose ID is `USERNAME-shop`. */
     async developer(
       username: string,
       ssh_public_key: string,
       { phase = "running", groups = [] as string[], sharedWithGroup = "" } = {},
     ): Promise<Login> {
       const user_id = await bench.user(username, { roles, groups, ssh_public_key });
-      const id = `${username}'s`;
+      const id = `${username}-shop`;
       const fields = { name: "shop", user_id, template_id: "box", state: { server: "host", request: "", phase } };
       const shares = sharedWithGroup ? [shareElement(user_id, { kind: "group", id: sharedWithGroup })] : [];
       await node.write([{ op: "create", kind: "space", id, fields, sets: { shares } }]);
