@@ -119,6 +119,8 @@ export interface SpaceIdentity {
   readonly spaceId: string;
   readonly spaceName: string;
   readonly userId: string;
+  /** The container and volumes that the space had in upstream knot, which must not be in use at a start. */
+  readonly predecessor?: { readonly containerId: string; readonly volumes: readonly string[] };
 }
 
 /** Everything needed to create an instance. */
@@ -232,6 +234,8 @@ export interface LogLine {
   readonly time: string;
   /** Without the line break. */
   readonly text: string;
+  /** The line continues in the next entry. */
+  readonly partial?: true;
 }
 
 /** Selection of log lines. */

@@ -7,3 +7,5 @@ export { openEngine } from "./docker/open_engine.ts";
 export { DockerDriver, dockerDrivers } from "./docker/driver.ts";
 export { type DriverInstance, DriverRegistry } from "./registry.ts";
 export { openSchedulers } from "./open_scheduler.ts";
+export { hostRoutes } from "./docker/subnets.ts";
+export type { NetworkSettings } from "./docker/user_networks.ts";

@@ -105,7 +105,7 @@ export class DriverRegistry {
     while (!signal.aborted) {
       const error = await driver.probe().then(() => undefined, (error: DriverError) => error);
       if (error !== undefined && error.message !== logged) {
-        const level = NOT_INSTALLED.test(error.message) ? "info" : "warn";
+        const level = error.message.split("; ").every((attempt) => NOT_INSTALLED.test(attempt)) ? "info" : "warn";
         log[level]("Driver is unavailable", { driver: driver.name, reason: error.message });
       }
       logged = error?.message;

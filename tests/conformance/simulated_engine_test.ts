@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { testEngine } from "../engines/engine_suite.ts";
 import { containerSpec } from "../fakes/container_spec.ts";
+import { dockerDriver } from "../fakes/docker_driver.ts";
 import { SimulatedEngine } from "../fakes/simulated_engine.ts";
 import { VirtualClock } from "../fakes/virtual_clock.ts";
 import { systemClock } from "../../src/base/mod.ts";
 import { DriverError } from "../../src/drivers/mod.ts";
+import { testDriver } from "./driver_suite.ts";
 
 const SPEC = containerSpec("web", {
   hostname: "",
@@ -20,6 +22,12 @@ testEngine("SimulatedEngine", () => {
     method === "pull" && subject === lostImage ? new DriverError("transient", "no such host") : undefined;
   return Promise.resolve({ engine, image: "box:1", lostImage, [Symbol.asyncDispose]: () => Promise.resolve() });
 });
+
+testDriver(
+  "simulated",
+  () => ({ driver: dockerDriver(new SimulatedEngine({ clock: systemClock, images: ["box:1"] })), image: "box:1" }),
+  { isSimulated: true },
+);
 
 Deno.test("a simulated engine fails as it is told: before, after, or without an answer", async () => {
   const clock = new VirtualClock();

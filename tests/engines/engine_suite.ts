@@ -48,7 +48,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
   test("takes a container through its life, and each step twice", async ({ engine, spec, name, labels }) => {
     const id = await engine.create(spec());
     const state = async () => (await engine.container(id))?.state;
-    assert.deepEqual(await engine.container(id), { id, name, labels, state: "created", exitCode: 0 });
+    assert.partialDeepStrictEqual(await engine.container(id), { id, name, labels, state: "created", exitCode: 0 });
     for (const _ of [1, 2]) await engine.start(id);
     assert.equal(await state(), "running");
     for (const _ of [1, 2]) await engine.stop(id, { graceSeconds: 0 });
@@ -93,8 +93,8 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
       const [container] = await engine.containers(own);
       return container.state === "stopped" && container;
     });
-    assert.deepEqual(listed, { id: ended, name, labels: own, state: "stopped", exitCode: 7 });
-    assert.deepEqual(await engine.container(ended), listed);
+    assert.deepEqual(listed, { id: ended, name, labels: own, state: "stopped", exitCode: 7, volumes: [], ports: [] });
+    assert.partialDeepStrictEqual(await engine.container(ended), listed);
   });
 
   test("refuses a container whose image is missing, or whose name is taken", async ({ engine, spec }) => {

@@ -1,7 +1,9 @@
 /** What only a real engine can show: what a container is like from inside. */
 import assert from "node:assert/strict";
 import { DriverError, type EngineName, openEngine } from "../../src/drivers/mod.ts";
+import { type DriverTarget, testDriver } from "../conformance/driver_suite.ts";
 import { until } from "../e2e/deadline.ts";
+import { dockerDriver } from "../fakes/docker_driver.ts";
 import { bytes, type EngineTest, outputOf, refuses, tarOf, testEngine } from "./engine_suite.ts";
 import { startEngine, TEST_IMAGE } from "./real_engine.ts";
 
@@ -10,9 +12,11 @@ const OUTPUT_BYTES = 50_000_000;
 
 /** Declares all tests for a private engine, which is started for them. */
 export function testRealEngine(name: EngineName): EngineTest {
+  let target: DriverTarget;
   const test = testEngine(name, async () => {
     const server = await startEngine(name);
     const engine = openEngine(server);
+    target = { driver: dockerDriver(engine), image: TEST_IMAGE };
     return {
       engine,
       image: TEST_IMAGE,
@@ -24,11 +28,13 @@ export function testRealEngine(name: EngineName): EngineTest {
     };
   });
 
+  testDriver(name, () => target);
+
   test("gives a container and its commands what they were told", async ({ engine, started }) => {
     const id = await started({
       hostname: "ana-web",
       environment: ["A=1"],
-      capAdd: ["CAP_SYS_TIME"],
+      capAdd: ["CAP_SYS_TIME", "CAP_AUDIT_WRITE"],
       capDrop: ["CAP_MKNOD"],
     });
     const said = async (script: string, options = {}) =>

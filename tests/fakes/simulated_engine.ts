@@ -13,10 +13,14 @@ import { EchoShell, scriptOf } from "./echo_shell.ts";
 import { EventFeed } from "./event_feed.ts";
 import type {
   Container,
+  ContainerDetails,
   ContainerEvent,
+  CreateSettings,
   Engine,
   EngineInfo,
   EngineName,
+  Image,
+  Network,
   Volume,
   VolumeTransfer,
 } from "../../src/drivers/docker/engine.ts";
@@ -43,6 +47,8 @@ interface SimulatedContainer {
   state: Container["state"];
   exitCode: number;
   readonly log: LogLine[];
+  /** Aliases by network. */
+  readonly networks: Map<string, readonly string[]>;
   readonly archives: Map<string, Uint8Array<ArrayBuffer>>;
   readonly shells: Set<EchoShell>;
 }
@@ -67,6 +73,7 @@ export class SimulatedEngine implements Engine {
   readonly #images: Set<string>;
   readonly #volumes = new Map<string, Volume>();
   readonly #containers = new Map<string, SimulatedContainer>();
+  readonly #networks = new Map<string, Network>();
   readonly #events = new EventFeed();
   #created: number;
 
@@ -128,11 +135,47 @@ export class SimulatedEngine implements Engine {
     );
   }
 
-  container(id: string): Promise<Container | undefined> {
+  container(id: string): Promise<ContainerDetails | undefined> {
     return this.#call("container", id, () => {
       const container = this.#find(id);
-      return container && shown(container);
+      return container && {
+        ...shown(container),
+        user: "",
+        program: container.spec.command[0] ?? "",
+        networkMode: container.spec.network,
+        networks: [...container.networks].map(([name, aliases]) => ({ id: name, name, aliases })),
+        isOomKilled: false,
+        memoryLimitBytes: container.spec.memoryBytes,
+      };
     });
+  }
+
+  image(name: string): Promise<Image> {
+    return this.#call("image", name, () => ({ entrypoint: [], command: ["serve"], volumes: [] }));
+  }
+
+  networks(): Promise<Network[]> {
+    return this.#call("networks", "", () => [...this.#networks.values()]);
+  }
+
+  createNetwork({ name, subnet }: { name: string; subnet: string }): Promise<void> {
+    return this.#call(
+      "createNetwork",
+      name,
+      () => void this.#networks.set(name, { id: name, name, subnets: [subnet] }),
+    );
+  }
+
+  removeNetwork(name: string): Promise<void> {
+    return this.#call("removeNetwork", name, () => void this.#networks.delete(name));
+  }
+
+  connectNetwork(id: string, network: string, aliases: readonly string[]): Promise<void> {
+    return this.#call("connectNetwork", id, () => void this.#found(id).networks.set(network, aliases));
+  }
+
+  disconnectNetwork(id: string, network: string): Promise<void> {
+    return this.#call("disconnectNetwork", id, () => void this.#found(id).networks.delete(network));
   }
 
   hasImage(image: string): Promise<boolean> {
@@ -150,12 +193,13 @@ export class SimulatedEngine implements Engine {
     }, signal);
   }
 
-  create(spec: ContainerSpec): Promise<string> {
+  create(spec: ContainerSpec, { aliases = [] }: CreateSettings = {}): Promise<string> {
     return this.#call("create", spec.name, () => {
       if (!this.#images.has(spec.image)) throw new DriverError("rejected", `No such image: ${spec.image}`);
       if (this.#find(spec.name)) throw new DriverError("transient", `The name "${spec.name}" is in use`);
       const id = (++this.#created).toString(16).padStart(64, "0");
-      const parts = { log: [], archives: new Map(), shells: new Set<EchoShell>() };
+      const networks = new Map([[spec.network || "bridge", aliases]]);
+      const parts = { networks, log: [], archives: new Map(), shells: new Set<EchoShell>() };
       this.#containers.set(id, { id, spec, state: "created", exitCode: 0, ...parts });
       for (const { source } of spec.mounts.filter(isVolume)) this.#addVolume({ name: source, labels: {} });
       return id;

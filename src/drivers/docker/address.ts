@@ -1,7 +1,16 @@
 import { directClient } from "../../base/mod.ts";
 
-/** Docker's own port without TLS. */
-const TCP_PORT = 2375;
+/** Docker's default ports. */
+const TCP_PORT = 2375, TLS_PORT = 2376;
+
+/** An address at which an engine may be listening. */
+export interface Endpoint {
+  readonly host: string;
+  /** How discovery found it, for messages. */
+  readonly source?: string;
+  /** PEM contents. If present, `tcp://` uses TLS. */
+  readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+}
 
 /** The two ways to an engine: requests, and raw connections for what runs in a terminal. */
 export interface EngineAddress extends Disposable {
@@ -16,7 +25,7 @@ export interface EngineAddress extends Disposable {
  *
  * @throws {TypeError} for anything else
  */
-export function engineAddress(host: string): EngineAddress {
+export function engineAddress({ host, tls }: Endpoint): EngineAddress {
   // A kept connection may have died with the engine's last restart. New ones cost next to nothing on one machine.
   const options = { poolMaxIdlePerHost: 0 };
   const path = /^unix:\/\/(\/.+)$/.exec(host)?.[1];
@@ -29,19 +38,21 @@ export function engineAddress(host: string): EngineAddress {
       [Symbol.dispose]: () => client.close(),
     };
   }
-  const url = new URL(host.replace(/^tcp:/, "http:"));
-  if (host.startsWith("tcp:") && url.port === "") url.port = String(TCP_PORT);
-  const client = directClient(options);
+  if (!/^(tcp|https?):/.test(host)) {
+    throw new TypeError("only unix://, tcp://, http:// and https:// addresses are supported");
+  }
+  const url = new URL(host.replace(/^tcp:/, tls ? "https:" : "http:"));
+  if (host.startsWith("tcp:") && new URL(host).port === "") url.port = String(tls ? TLS_PORT : TCP_PORT);
+  const certificates = { caCerts: tls?.ca ? [tls.ca] : [], ...(tls?.cert && { cert: tls.cert, key: tls.key }) };
+  const client = directClient({ ...options, ...certificates });
   const hostname = url.hostname.replace(/^\[|\]$/g, "");
   const isSecure = url.protocol === "https:";
   const port = Number(url.port) || (isSecure ? 443 : 80);
   return {
     url: url.href.replace(/\/+$/, ""),
     client,
-    async connect(signal) {
-      const connection = await Deno.connect({ hostname, port, signal });
-      return isSecure ? await Deno.startTls(connection, { hostname }) : connection;
-    },
+    connect: (signal) =>
+      isSecure ? Deno.connectTls({ hostname, port, ...certificates }) : Deno.connect({ hostname, port, signal }),
     [Symbol.dispose]: () => client.close(),
   };
 }

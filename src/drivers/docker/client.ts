@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { printable } from "../../base/mod.ts";
 import { DriverError } from "../driver.ts";
-import { type EngineAddress, engineAddress } from "./address.ts";
+import { type Endpoint, type EngineAddress, engineAddress } from "./address.ts";
 import { ENGINE_TITLES, type EngineName } from "./engine.ts";
 import { type RawLine, upgrade } from "./upgrade.ts";
 
@@ -22,6 +22,9 @@ const LASTING = new RegExp(
     "not found|no such file|denied|unauthorized|invalid reference|manifest unknown|name unknown|no matching manifest",
     "must be lowercase|unknown capability|invalid volume|invalid mount|duplicate mount|unable to set memory limit",
     "cannot overwrite|file exists|not a directory|no command or entrypoint|no container with name|address already in use|port is already allocated",
+    "forbidden|\\b40[134]\\b(?![.:/-]\\w)|authentication required|no basic auth|incorrect username|x509|no such host",
+    "HTTP response to HTTPS|no image found|short-name|unsupported media type|exec format error|read-only file system",
+    "unable to find (user|group)|could not select device driver|unknown runtime|cannot assign requested address",
   ].join("|"),
   "i",
 );
@@ -76,16 +79,18 @@ export async function unless<T>(statuses: readonly number[], task: Promise<T>): 
 /** Speaks Docker's REST API. Every method throws {@link DriverError} and nothing else. */
 export class EngineClient implements Disposable {
   readonly name: EngineName;
-  readonly #host: string;
-  readonly #address: EngineAddress;
+  readonly #findEndpoints: () => readonly Endpoint[];
+  /** The endpoint being tried, or in use. */
+  #current: { readonly endpoint: Endpoint; readonly address: EngineAddress } | undefined;
+  /** An endpoint has responded. The client keeps it, because another engine would have different containers. */
+  #isPinned = false;
   #prefix: Promise<string> | undefined;
   /** Of open streams. Deno forgets the signal of a `fetch` whose response was collected as garbage: nothing could end the line then. */
   readonly #responses = new WeakMap<ReadableStream, Response>();
 
-  constructor({ name, host }: { name: EngineName; host: string }) {
+  constructor(name: EngineName, findEndpoints: () => readonly Endpoint[]) {
     this.name = name;
-    this.#host = host;
-    this.#address = engineAddress(host);
+    this.#findEndpoints = findEndpoints;
   }
 
   /** Takes no notice of what a successful answer holds. */
@@ -166,34 +171,70 @@ export class EngineClient implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.#address[Symbol.dispose]();
+    this.#current?.address[Symbol.dispose]();
   }
 
   get #place(): string {
-    return `${ENGINE_TITLES[this.name]} at ${this.#host}`;
+    const { host, source } = this.#current!.endpoint;
+    return `${ENGINE_TITLES[this.name]} at ${host}${source ? ` (${source})` : ""}`;
+  }
+
+  get #address(): EngineAddress {
+    return this.#current!.address;
+  }
+
+  /** Finds the endpoint and returns the API's path prefix. The error names every endpoint that was tried. */
+  async #connect(): Promise<string> {
+    if (this.#isPinned) return await this.#askVersion();
+    const failures: DriverError[] = [];
+    for (const endpoint of this.#configure(this.#findEndpoints)) {
+      const address = this.#configure(() => engineAddress(endpoint), ` at ${endpoint.host}`);
+      this.#current?.address[Symbol.dispose]();
+      this.#current = { endpoint, address };
+      try {
+        const prefix = await this.#askVersion();
+        this.#isPinned = true;
+        return prefix;
+      } catch (error) {
+        failures.push(error as DriverError);
+      }
+    }
+    throw failures.length === 1
+      ? failures[0]
+      : new DriverError("unavailable", failures.map(({ message }) => message).join("; "));
+  }
+
+  #configure<T>(step: () => T, location = ""): T {
+    try {
+      return step();
+    } catch (cause) {
+      throw new DriverError(
+        "unavailable",
+        `Cannot connect to ${ENGINE_TITLES[this.name]}${location}: ${reasonOf(cause)}`,
+        { cause },
+      );
+    }
   }
 
   async #path({ path, query = {} }: Call): Promise<string> {
-    this.#prefix ??= this.#askVersion();
+    this.#prefix ??= this.#connect().catch((error) => {
+      this.#prefix = undefined;
+      throw error;
+    });
     const search = new URLSearchParams(query).toString();
     return `${await this.#prefix}${path}${search === "" ? "" : `?${search}`}`;
   }
 
   /** New engines refuse old versions (Docker 29 those before 1.44), and old engines new ones. */
   async #askVersion(): Promise<string> {
-    try {
-      const call = { aim: "tell its version", path: "/version", answerMsMax: VERSION_MS_MAX };
-      const { ApiVersion, MinAPIVersion = "" } = this.parse(
-        VERSION,
-        await this.#exchange(call.path, call, textOf),
-        call,
-      );
-      const minor = (version: string) => Number(/^1\.(\d+)$/.exec(version)?.[1] ?? 0);
-      return `/v1.${Math.max(minor(MinAPIVersion), Math.min(minor(ApiVersion) || API_MINOR_MAX, API_MINOR_MAX))}`;
-    } catch (error) {
-      this.#prefix = undefined;
-      throw error;
-    }
+    const call = { aim: "tell its version", path: "/version", answerMsMax: VERSION_MS_MAX };
+    const { ApiVersion, MinAPIVersion = "" } = this.parse(
+      VERSION,
+      await this.#exchange(call.path, call, textOf),
+      call,
+    );
+    const minor = (version: string) => Number(/^1\.(\d+)$/.exec(version)?.[1] ?? 0);
+    return `/v1.${Math.max(minor(MinAPIVersion), Math.min(minor(ApiVersion) || API_MINOR_MAX, API_MINOR_MAX))}`;
   }
 
   #exchange<T>(path: string, call: Call, read: (response: Response) => Promise<T>): Promise<T> {
@@ -243,7 +284,7 @@ export class EngineClient implements Disposable {
     if (call.signal?.aborted && !isTimeout(call.signal.reason)) {
       return new DriverError("transient", `${ENGINE_TITLES[this.name]} was asked to ${call.aim}, and then to leave it`);
     }
-    this.#prefix = undefined; // The engine that comes back may be another one.
+    if (this.#isPinned) this.#prefix = undefined; // The engine that comes back may be another one.
     return new DriverError("unavailable", `${this.#place} does not answer: ${shown(reasonOf(error))}`, {
       cause: error,
     });

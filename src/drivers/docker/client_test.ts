@@ -184,7 +184,7 @@ Deno.test("an engine that dies in the middle of an answer is an error", async ()
     await fails(engine.info(), "unavailable", /does not answer: /);
   });
   await withRawEngine({ answer: "HTTP/1.1 101 Upg", isOpen: false }, async (host) => {
-    using client = new EngineClient({ name: "docker", host });
+    using client = new EngineClient("docker", () => [{ host }]);
     await fails(
       client.upgrade({ aim: "think", path: "/think" }),
       "unavailable",
@@ -195,13 +195,13 @@ Deno.test("an engine that dies in the middle of an answer is an error", async ()
 
 Deno.test("an engine that hangs is given up", async () => {
   await withRawEngine({ answer: "HTTP/1.1 ", isOpen: true }, async (host) => {
-    using client = new EngineClient({ name: "docker", host });
+    using client = new EngineClient("docker", () => [{ host }]);
     const call = { aim: "think", path: "/think", answerMsMax: 50 };
     await fails(client.json(z.unknown(), call), "unavailable", /does not answer: it took more than 0\.05 s/);
     await fails(client.upgrade(call), "unavailable", /does not answer: it took more than 0\.05 s/);
   });
   await withRawEngine({ answer: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", isOpen: true }, async (host) => {
-    using client = new EngineClient({ name: "docker", host });
+    using client = new EngineClient("docker", () => [{ host }]);
     const body = await client.open({ aim: "think", path: "/think", bodyMsMax: 50 });
     await fails(Array.fromAsync(body), "unavailable", /does not answer: it took more than 0\.05 s/);
   });
@@ -212,7 +212,7 @@ Deno.test("a line that has been open for long ends when it is told to", async ()
   const collectGarbage: () => void = runInNewContext("gc");
   const answer = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
   await withRawEngine({ answer, isOpen: true }, async (host) => {
-    using client = new EngineClient({ name: "docker", host });
+    using client = new EngineClient("docker", () => [{ host }]);
     const leaving = new AbortController();
     const pieces = await client.open({ aim: "tell of changes", path: "/events", signal: leaving.signal });
     const next = pieces.getReader().read();

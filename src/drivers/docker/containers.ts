@@ -1,8 +1,8 @@
 import { z } from "zod";
-import type { PublishedPort } from "../container_spec.ts";
+import type { ContainerSpec, PublishedPort } from "../container_spec.ts";
 import { type EngineClient, unless } from "./client.ts";
 import { createBody } from "./create_body.ts";
-import type { Container, Engine } from "./engine.ts";
+import type { Container, ContainerDetails, CreateSettings, Engine } from "./engine.ts";
 import { localName } from "./images.ts";
 
 /** Beyond the grace: engines kill, unmount and tidy up. */
@@ -36,34 +36,33 @@ const NEVER = "0001-01-01T00:00:00Z";
 const INSPECTED = z.object({
   Id: z.string(),
   Name: z.string(),
-  State: z.object({ Status: z.string(), ExitCode: z.number(), StartedAt: z.string().default(NEVER) }),
-  Config: z.object({ Labels: LABELS }),
+  State: z.object({
+    Status: z.string(),
+    ExitCode: z.number(),
+    StartedAt: z.string().default(NEVER),
+    OOMKilled: z.boolean().default(false),
+  }),
+  Config: z.object({ Labels: LABELS, Cmd: z.array(z.string()).nullish(), User: z.string().default("") }),
+  HostConfig: z.object({ NetworkMode: z.string().default(""), Memory: z.number().default(0) }).prefault({}),
+  NetworkSettings: z.object({
+    Networks: z.record(
+      z.string(),
+      z.object({ NetworkID: z.string().default(""), Aliases: z.array(z.string()).nullish() }),
+    ).nullish(),
+  }).nullish(),
   Mounts: VOLUMES,
 });
 const CREATED = z.object({ Id: z.string() });
+const COMPONENTS = z.object({ Components: z.array(z.object({ Name: z.string() })).nullish() });
+/** Podman's error if `catatonit` is not installed. */
+const INIT_MISSING = /container-init|catatonit/;
 const LOGGING = z.object({ LoggingDriver: z.string().nullish() });
 
 type ContainerCalls = Pick<Engine, "containers" | "container" | "create" | "rename" | "start" | "stop" | "remove">;
 
 /** Makes and unmakes containers, and says which there are. */
 export function containerCalls(client: EngineClient): ContainerCalls {
-  const container: Engine["container"] = async (id) => {
-    const call = { aim: `look at container ${named(id)}`, path: `/containers/${encodeURIComponent(id)}/json` };
-    const found = await unless([404], client.json(INSPECTED, call));
-    // Engines also take the beginning of an id, and a name may look like one.
-    if (found === undefined || (found.Id !== id && plainName(found.Name) !== id)) return undefined;
-    const { Status, ExitCode, StartedAt } = found.State;
-    const known = stateOf(Status, ExitCode);
-    return {
-      id: found.Id,
-      name: plainName(found.Name),
-      labels: found.Config.Labels,
-      volumes: found.Mounts,
-      ports: [],
-      ...known,
-      state: known.state === "created" && StartedAt !== NEVER ? "stopped" : known.state,
-    };
-  };
+  const container = (id: string) => inspectContainer(client, id);
   return {
     container,
 
@@ -85,16 +84,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
       return await Promise.all(found.map((one) => one.state === "created" ? known(one) : one));
     },
 
-    async create(spec) {
-      const aim = `create container ${named(spec.name)}`;
-      const image = await localName(client, spec.image) ?? spec.image;
-      const query = { name: spec.name };
-      // Podman never tells its log driver here, and takes a third of a second to say so.
-      const driver = client.name === "docker" ? (await client.json(LOGGING, { aim, path: "/info" })).LoggingDriver : "";
-      const body = createBody({ ...spec, image }, { hasLogFile: driver === "json-file" });
-      const call = { aim, method: "POST", path: "/containers/create", query, body } as const;
-      return (await client.json(CREATED, call)).Id;
-    },
+    create: (spec, settings = {}) => createContainer(client, spec, settings),
 
     async rename(id, name) {
       const aim = `rename container ${named(id)} to ${named(name)}`;
@@ -134,6 +124,69 @@ export function containerCalls(client: EngineClient): ContainerCalls {
       await unless([404], client.done(call));
     },
   };
+}
+
+async function inspectContainer(client: EngineClient, id: string): Promise<ContainerDetails | undefined> {
+  const call = { aim: `inspect container ${named(id)}`, path: `/containers/${encodeURIComponent(id)}/json` };
+  const found = await unless([404], client.json(INSPECTED, call));
+  // Engines also match ID prefixes, and a name can look like one.
+  if (found === undefined || (found.Id !== id && plainName(found.Name) !== id)) return undefined;
+  const { Status, ExitCode, StartedAt, OOMKilled } = found.State;
+  const { state, exitCode } = stateOf(Status, ExitCode);
+  return {
+    id: found.Id,
+    name: plainName(found.Name),
+    labels: found.Config.Labels,
+    state: state === "created" && StartedAt !== NEVER ? "stopped" : state,
+    exitCode,
+    volumes: found.Mounts,
+    ports: [],
+    user: found.Config.User,
+    program: found.Config.Cmd?.[0] ?? "",
+    networkMode: found.HostConfig.NetworkMode,
+    networks: Object.entries(found.NetworkSettings?.Networks ?? {}).map(([name, { NetworkID, Aliases }]) => ({
+      id: NetworkID,
+      name,
+      aliases: Aliases ?? [],
+    })),
+    isOomKilled: OOMKilled,
+    memoryLimitBytes: found.HostConfig.Memory,
+  };
+}
+
+async function createContainer(
+  client: EngineClient,
+  spec: ContainerSpec,
+  { prefersInit, openStdin, aliases }: CreateSettings,
+): Promise<string> {
+  const aim = `create container ${named(spec.name)}`;
+  const isDocker = client.name === "docker";
+  const hasDockerInit = async () =>
+    (await client.json(COMPONENTS, { aim, path: "/version" })).Components?.some(({ Name }) => Name.endsWith("init"));
+  const [image = spec.image, logging, triesInit] = await Promise.all([
+    localName(client, spec.image),
+    // Podman's /info is slow and does not name the log driver.
+    isDocker ? client.json(LOGGING, { aim, path: "/info" }) : undefined,
+    spec.init === undefined && prefersInit && (!isDocker || hasDockerInit()),
+  ]);
+  const create = async (init: boolean | undefined) => {
+    const body = {
+      ...createBody({ ...spec, image, init }, { hasLogFile: logging?.LoggingDriver === "json-file" }),
+      OpenStdin: openStdin,
+      NetworkingConfig: aliases && { EndpointsConfig: { [spec.network]: { Aliases: aliases } } },
+    };
+    return (await client.json(CREATED, {
+      aim,
+      method: "POST",
+      path: "/containers/create",
+      query: { name: spec.name },
+      body,
+    })).Id;
+  };
+  if (!triesInit) return await create(spec.init);
+  return await create(true).catch((error) =>
+    INIT_MISSING.test(error.message) ? create(undefined) : Promise.reject(error)
+  );
 }
 
 /** As engines want labels in their filters. */

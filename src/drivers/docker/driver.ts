@@ -1,4 +1,4 @@
-import { z } from "zod";
+import type { Mount } from "../container_spec.ts";
 import {
   type CreateOptions,
   type Driver,
@@ -9,29 +9,37 @@ import {
   type LogLine,
   type LogOptions,
   type PrepareOptions,
+  type SpaceIdentity,
   STOP_GRACE_PERIOD_MS,
   type ToolArchive,
-  TOOLS_VOLUME,
   type Usage,
   type Workload,
 } from "../driver.ts";
 import type { Command, Process } from "../process.ts";
-import type { Container, Engine, EngineName } from "./engine.ts";
+import type { ContainerDetails, Engine, EngineName } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
+import { planMainProcess } from "./main_process.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
+import { type NetworkSettings, UserNetworks } from "./user_networks.ts";
+import { chownAfterStart, chownBeforeStart } from "./volume_owner.ts";
 import { DockerVolumes } from "./volume_store.ts";
-import { containerJobOf, pullImage } from "./workload.ts";
+import { containerJobOf, exitReason, pullImage, toInstance, uncoveredVolumes, workloadLabels } from "./workload.ts";
 
 /** Leaves room for a suffix within the engines' limit on container names. */
 const NAME_PREFIX_LENGTH_MAX = 100;
 /** Name suffix of a container that is kept for rolling an update back. */
 const REPLACED_SUFFIX = /\.replaced-[\w-]+$/;
 
+/** What tini and catatonit log when they cannot execute the command. */
+const INIT_EXEC_FAILURE = /FATAL tini.* exec |catatonit.* failed to exec/;
+
 /** Dependencies of {@link DockerDriver}. */
 export interface DockerDriverDeps extends Ownership {
   readonly engine: Engine;
   /** An engine that is used instead if both addresses lead to it, as with the `podman-docker` package. */
   readonly aliasOf?: Engine;
+  /** Without it, containers share the engine's default network. */
+  readonly network?: NetworkSettings;
 }
 
 /** Runs each space as a container in Docker, or in Podman through the same API. */
@@ -42,10 +50,12 @@ export class DockerDriver implements Driver {
   readonly volumes: DockerVolumes;
   readonly #deps: DockerDriverDeps;
   readonly #engine: Engine;
+  readonly #networks: UserNetworks | undefined;
 
   constructor(deps: DockerDriverDeps) {
     const engine = this.#engine = deps.engine;
     this.#deps = deps;
+    this.#networks = deps.network && new UserNetworks(engine, deps.network);
     this.name = engine.name;
     this.volumes = new DockerVolumes(engine, deps);
     this.files = {
@@ -64,7 +74,12 @@ export class DockerDriver implements Driver {
 
   async instances(spaceId?: string): Promise<Instance[]> {
     const containers = await this.#engine.containers(spaceId === undefined ? {} : { [LABELS.space]: spaceId });
-    return containers.filter(({ labels }) => isManaged(this.#deps, labels)).map(toInstance);
+    const instances = containers.filter(({ labels }) => isManaged(this.#deps, labels)).map(toInstance);
+    if (spaceId === undefined) return instances;
+    return await Promise.all(instances.map(async (instance) => {
+      const container = instance.exitCode === 0 ? undefined : await this.#engine.container(instance.id);
+      return { ...instance, reason: container && await this.#explainExit(container) };
+    }));
   }
 
   async *changes(signal: AbortSignal): AsyncIterable<string> {
@@ -80,45 +95,59 @@ export class DockerDriver implements Driver {
   async create(workload: Workload, options: CreateOptions): Promise<void> {
     const { container } = containerJobOf(workload);
     await this.prepare(workload, options);
+    const image = await this.#engine.image(container.image);
+    const imageMounts: Mount[] = [];
+    for (const target of uncoveredVolumes(container, image)) {
+      imageMounts.push({ source: await options.reserveImageVolume(target), target, modes: [] });
+    }
     const labels = spaceLabels(this.#deps, workload.spaceId);
-    for (const name of workload.volumes) await this.#engine.createVolume({ name, labels });
+    for (const name of [...workload.volumes, ...imageMounts.map(({ source }) => source)]) {
+      await this.#engine.createVolume({ name, labels });
+    }
+    using network = container.network === "" ? await this.#networks?.acquire(workload.userId) : undefined;
     if (options.replaces !== undefined) {
       await options.beforeReplace?.();
       await this.#setAside(options.replaces);
     }
-    const directories = container.mounts.filter(({ source }) => workload.volumes.includes(source)).map(({ target }) =>
-      target
-    );
+    const { command, ...settings } = planMainProcess(container, image);
     await this.#engine.create({
       ...container,
+      command,
       name: await this.#freeName(container.name, workload.spaceId),
-      mounts: [...container.mounts, TOOLS_MOUNT],
-      labels: {
-        ...labels,
-        [LABELS.request]: workload.requestId,
-        [LABELS.specHash]: workload.specHash,
-        [LABELS.template]: workload.templateId,
-        [LABELS.volumes]: JSON.stringify(workload.volumes),
-        [LABELS.directories]: JSON.stringify(directories),
-      },
-    });
+      network: network?.name ?? container.network,
+      mounts: [...container.mounts, ...imageMounts, TOOLS_MOUNT],
+      labels: { ...labels, ...workloadLabels(workload) },
+    }, { ...settings, aliases: network && [workload.spaceName.toLowerCase()] });
   }
 
-  async start({ id }: InstanceRef): Promise<void> {
-    const container = await this.#engine.container(id);
-    if (container !== undefined && REPLACED_SUFFIX.test(container.name)) {
-      // An update is being rolled back. Another container may have taken the name since.
-      await this.#engine.rename(id, container.name.replace(REPLACED_SUFFIX, "")).catch(() => {});
+  async start({ id }: InstanceRef, space: SpaceIdentity): Promise<void> {
+    const engine = this.#engine;
+    const container = await engine.container(id);
+    if (container === undefined) {
+      throw new DriverError("transient", `The container of space "${space.spaceName}" was removed`);
     }
-    await this.#engine.start(id);
+    if (container.state === "running") return;
+    await this.#rejectRunningPredecessor(space);
+    if (REPLACED_SUFFIX.test(container.name)) {
+      // An update is being rolled back. Another container may have taken the name since.
+      await engine.rename(id, container.name.replace(REPLACED_SUFFIX, "")).catch(() => {});
+    }
+    using _network = await this.#networks?.attach(container, space);
+    const isFirstStart = container.state === "created";
+    if (isFirstStart && engine.name === "docker") await chownBeforeStart(engine, container);
+    await engine.start(id);
+    if (isFirstStart && engine.name === "podman") await chownAfterStart(engine, container);
   }
 
   async stop({ id }: InstanceRef, { gracePeriodMs }: { readonly gracePeriodMs: number }): Promise<void> {
-    await this.#engine.stop(id, { graceSeconds: Math.ceil(gracePeriodMs / 1000) });
+    const fromJob = (await this.#engine.container(id))?.labels[LABELS.gracePeriod];
+    await this.#engine.stop(id, { graceSeconds: Math.ceil(Number(fromJob ?? gracePeriodMs) / 1000) });
   }
 
-  remove({ id }: InstanceRef): Promise<void> {
-    return this.#engine.remove(id, { keepVolumes: true });
+  async remove({ id }: InstanceRef): Promise<void> {
+    const container = await this.#engine.container(id).catch(() => undefined); // A half-removed one may fail inspection.
+    await this.#engine.remove(id, { keepVolumes: true });
+    if (container !== undefined) await this.#networks?.release(container);
   }
 
   exec({ id }: InstanceRef, command: Command): Promise<Process> {
@@ -135,6 +164,31 @@ export class DockerDriver implements Driver {
 
   installTool({ id }: InstanceRef, tool: ToolArchive): Promise<void> {
     return this.#engine.installTool(id, tool);
+  }
+
+  /** Under an init process, a missing program is only named in the log. */
+  async #explainExit(container: ContainerDetails): Promise<string | undefined> {
+    const reason = exitReason(container);
+    if (![1, 126, 127].includes(container.exitCode)) return reason;
+    const [last] = await Array.fromAsync(this.#engine.logs(container.id, { tail: 1 })).catch(() => []);
+    if (!INIT_EXEC_FAILURE.test(last?.text ?? "")) return reason;
+    return `cannot execute "${container.program}": ${
+      /permission denied/i.test(last.text) ? "permission denied" : "command not found"
+    }`;
+  }
+
+  /** Two containers must not write to the volumes of a migrated space concurrently. */
+  async #rejectRunningPredecessor({ predecessor }: SpaceIdentity): Promise<void> {
+    if (predecessor === undefined) return;
+    const running = (await this.#engine.containers({})).find(({ id, state, labels, volumes }) =>
+      state === "running" && labels[LABELS.space] === undefined &&
+      (id === predecessor.containerId || volumes.some(({ name }) => predecessor.volumes.includes(name)))
+    );
+    if (running === undefined) return;
+    throw new DriverError(
+      "rejected",
+      `A container that knot does not manage is using the space's volumes: stop container "${running.name}" first`,
+    );
   }
 
   /** Stops a container and frees its name for its replacement. */
@@ -162,21 +216,4 @@ export function dockerDrivers(
   return engines.map((engine) =>
     new DockerDriver({ ...deps, engine, aliasOf: engine === podman ? undefined : podman })
   );
-}
-
-function toInstance({ id, state, exitCode, labels, volumes, ports }: Container): Instance {
-  const declared = z.array(z.string()).parse(JSON.parse(labels[LABELS.volumes] ?? "[]"));
-  return {
-    spaceId: labels[LABELS.space],
-    id,
-    state,
-    exitCode,
-    requestId: labels[LABELS.request] ?? "",
-    specHash: labels[LABELS.specHash] ?? "",
-    templateId: labels[LABELS.template] ?? "",
-    serverId: labels[LABELS.server],
-    volumes: volumes.filter(({ name }) => name !== TOOLS_VOLUME)
-      .map((volume) => ({ ...volume, fromImage: !declared.includes(volume.name) })),
-    ports,
-  };
 }

@@ -37,6 +37,43 @@ export interface VolumeTransfer {
   readonly signal: AbortSignal;
 }
 
+/** A container with the fields that only an inspection returns. */
+export interface ContainerDetails extends Container {
+  /** `USER[:GROUP]`, or "" for root. */
+  readonly user: string;
+  /** The first word of its command. */
+  readonly program: string;
+  readonly networkMode: string;
+  readonly networks: ReadonlyArray<{ readonly id: string; readonly name: string; readonly aliases: readonly string[] }>;
+  readonly isOomKilled: boolean;
+  /** 0 for no limit. */
+  readonly memoryLimitBytes: number;
+}
+
+/** Settings that the driver adds to a job's container. */
+export interface CreateSettings {
+  /** Adds an init process if the engine has one, unless the spec sets `init`. */
+  readonly prefersInit?: boolean;
+  readonly openStdin?: boolean;
+  /** DNS names in the spec's network. */
+  readonly aliases?: readonly string[];
+}
+
+/** The defaults that an image declares. */
+export interface Image {
+  readonly entrypoint: readonly string[];
+  readonly command: readonly string[];
+  /** The directories of its `VOLUME` instructions. */
+  readonly volumes: readonly string[];
+}
+
+/** A container network. */
+export interface Network {
+  readonly id: string;
+  readonly name: string;
+  readonly subnets: readonly string[];
+}
+
 /** A named volume. */
 export interface Volume {
   readonly name: string;
@@ -59,14 +96,16 @@ export interface Engine {
   /** All that carry these labels, whether they run or not. */
   containers(labels: Readonly<Record<string, string>>): Promise<Container[]>;
   /** By id or name. */
-  container(id: string): Promise<Container | undefined>;
+  container(id: string): Promise<ContainerDetails | undefined>;
+  /** Inspects a local image. */
+  image(name: string): Promise<Image>;
   hasImage(image: string): Promise<boolean>;
   pull(
     image: string,
     options: { login?: RegistryLogin; onProgress?: (progress: PullProgress) => void; signal?: AbortSignal },
   ): Promise<void>;
   /** Gives the container's id. */
-  create(spec: ContainerSpec): Promise<string>;
+  create(spec: ContainerSpec, settings?: CreateSettings): Promise<string>;
   /** Also one that runs. */
   rename(id: string, name: string): Promise<void>;
   start(id: string): Promise<void>;
@@ -87,6 +126,12 @@ export interface Engine {
   writeVolume(transfer: VolumeTransfer, archive: ReadableStream<Uint8Array>): Promise<void>;
   /** Bytes on the disk by volume; volumes whose size the engine does not know are missing. Takes long with much data. */
   volumeSizes(): Promise<ReadonlyMap<string, number>>;
+  networks(): Promise<Network[]>;
+  /** Creates a bridge network that is isolated from the others. */
+  createNetwork(network: { name: string; subnet: string; labels: Readonly<Record<string, string>> }): Promise<void>;
+  removeNetwork(name: string): Promise<void>;
+  connectNetwork(id: string, network: string, aliases: readonly string[]): Promise<void>;
+  disconnectNetwork(id: string, network: string): Promise<void>;
   /** A program that does not exist ends with 126 or 127. The reason is in its output. */
   run(id: string, command: Command): Promise<Process>;
   logs(id: string, options?: LogOptions): AsyncIterable<LogLine>;

@@ -10,6 +10,10 @@ const PULL_MS_MAX = 2 * 60 * 60 * 1000;
 /** An engine answers after it has found the image in the registry. */
 const PULL_ANSWER_MS_MAX = 5 * 60 * 1000;
 
+const WORDS = z.array(z.string()).nullish();
+const INSPECTED = z.object({
+  Config: z.object({ Entrypoint: WORDS, Cmd: WORDS, Volumes: z.record(z.string(), z.unknown()).nullish() }).nullish(),
+});
 const PROGRESS = z.object({
   id: z.string().optional(),
   status: z.string().optional(),
@@ -18,8 +22,18 @@ const PROGRESS = z.object({
 });
 
 /** Looks for images and gets them. */
-export function imageCalls(client: EngineClient): Pick<Engine, "hasImage" | "pull"> {
+export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasImage" | "pull"> {
   return {
+    async image(name) {
+      const path = imagePath(await localName(client, name) ?? name);
+      const { Config } = await client.json(INSPECTED, { aim: `inspect image "${name}"`, path });
+      return {
+        entrypoint: Config?.Entrypoint ?? [],
+        command: Config?.Cmd ?? [],
+        volumes: Object.keys(Config?.Volumes ?? {}),
+      };
+    },
+
     async hasImage(image) {
       return await localName(client, image) !== undefined;
     },
@@ -53,10 +67,14 @@ export async function localName(client: EngineClient, image: string): Promise<st
   const hasRegistry = /^(localhost|[^/]*[.:][^/]*)\//.test(image);
   const names = client.name === "podman" && !hasRegistry ? [image, `localhost/${image}`] : [image];
   for (const name of names) {
-    const path = `/images/${name.split("/").map(encodeURIComponent).join("/")}/json`;
+    const path = imagePath(name);
     const found = client.done({ aim: `look for image "${image}"`, path }).then(() => true);
     if (await unless([404], found)) return name;
   }
+}
+
+function imagePath(name: string): string {
+  return `/images/${name.split("/").map(encodeURIComponent).join("/")}/json`;
 }
 
 /** Without a tag, Docker would pull all that there are. A digest goes where the tag goes. */

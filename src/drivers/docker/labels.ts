@@ -9,8 +9,12 @@ export const LABELS = {
   directories: "knot.folders",
   /** JSON array: the names of the volumes that the template declares. */
   volumes: "knot.volumes",
-  /** On a private network: its user's ID. */
+  /** The ID of the owner of a container or private network. */
   user: "knot.user",
+  /** "private", or "job" if the job names a network. */
+  network: "knot.network",
+  /** The job's stop grace period in ms, if it sets one. */
+  gracePeriod: "knot.stop-grace-ms",
 } as const;
 
 /** Labels by name. */

@@ -1,8 +1,10 @@
 import { z } from "zod";
 import { EngineClient } from "./client.ts";
+import { type EngineSettings, findEndpoints, systemEnvironment } from "./discovery.ts";
+import { networkCalls } from "./networks.ts";
 import { commandCalls } from "./process.ts";
 import { containerCalls } from "./containers.ts";
-import type { Engine, EngineName } from "./engine.ts";
+import type { Engine } from "./engine.ts";
 import { eventCalls } from "./events.ts";
 import { fileCalls } from "./files.ts";
 import { imageCalls } from "./images.ts";
@@ -33,8 +35,9 @@ const INFO = z.object({
  * ```
  * @throws {TypeError} if `host` has another form
  */
-export function openEngine({ name, host }: { name: EngineName; host: string }): Engine & Disposable {
-  const client = new EngineClient({ name, host });
+export function openEngine(settings: EngineSettings): Engine & Disposable {
+  const { name } = settings;
+  const client = new EngineClient(name, () => findEndpoints(settings, systemEnvironment()));
   return {
     name,
     async info() {
@@ -59,6 +62,7 @@ export function openEngine({ name, host }: { name: EngineName; host: string }): 
     ...usageCalls(client),
     ...fileCalls(client),
     ...eventCalls(client),
+    ...networkCalls(client),
     installTool: toolInstaller(client),
     [Symbol.dispose]: () => client[Symbol.dispose](),
   };

@@ -1,7 +1,11 @@
 import { z } from "zod";
+import { pause, systemClock } from "../../base/mod.ts";
 import type { EngineClient } from "./client.ts";
 import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
+
+/** Time between the two samples of a Podman container. Docker uses the same. */
+const SAMPLE_INTERVAL_MS = 1_000;
 
 const CPU = z.object({
   cpu_usage: z.object({ total_usage: z.number() }),
@@ -9,6 +13,7 @@ const CPU = z.object({
   online_cpus: z.number().optional(),
 });
 const STATS = z.object({
+  read: z.string().default(""),
   cpu_stats: CPU,
   precpu_stats: CPU,
   memory_stats: z.object({
@@ -23,19 +28,28 @@ export function usageCalls(client: EngineClient): Pick<Engine, "usage"> {
   return {
     async usage(id) {
       const aim = `measure container ${named(id)}`;
-      // The engine compares two samples: this takes a second or two.
+      const sample = () => client.json(STATS, { aim, path: `/containers/${id}/stats`, query: { stream: "false" } });
       const [stats, { HostConfig }] = await Promise.all([
-        client.json(STATS, { aim, path: `/containers/${id}/stats`, query: { stream: "false" } }),
+        sample(),
         client.json(LIMITS, { aim, path: `/containers/${id}/json` }),
       ]);
       return {
-        cpuPercent: cpuPercent(stats),
+        cpuPercent: client.name === "docker"
+          ? cpuPercent(stats)
+          : cpuPercentBetween(stats, await pause(systemClock, SAMPLE_INTERVAL_MS).then(sample)),
         memoryBytes: memoryBytes(stats),
         // The statistics have the machine's memory where there is no limit.
         memoryLimitBytes: HostConfig.Memory,
       };
     },
   };
+}
+
+/** Podman reports no previous sample, and its system counter has another unit. */
+function cpuPercentBetween(first: z.output<typeof STATS>, second: z.output<typeof STATS>): number {
+  const usedNs = second.cpu_stats.cpu_usage.total_usage - first.cpu_stats.cpu_usage.total_usage;
+  const elapsedNs = (Date.parse(second.read) - Date.parse(first.read)) * 1e6;
+  return elapsedNs > 0 && usedNs > 0 ? usedNs / elapsedNs * 100 : 0;
 }
 
 function cpuPercent({ cpu_stats: now, precpu_stats: before }: z.output<typeof STATS>): number {
