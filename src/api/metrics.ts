@@ -7,6 +7,7 @@ import type { Gate } from "./gate.ts";
 import { addLinkMetrics } from "./link_metrics.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 import { addOperationGauges } from "./operation_metrics.ts";
+import { addSpaceMetrics } from "./space_metrics.ts";
 
 /** Methods that are counted by name; strangers may invent others, each of which would be a series for ever. */
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
@@ -36,6 +37,7 @@ export function createMetrics(parts: ApiParts): Metrics {
   addOperationGauges(registry, parts);
   addRecordGauges(registry, parts);
   addMemberGauges(registry, parts);
+  addSpaceMetrics(registry, parts);
   if (parts.links) addLinkMetrics(registry, parts.links);
   return {
     registry,

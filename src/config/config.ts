@@ -1,4 +1,5 @@
 import type { BackupConfig } from "./backup_keys.ts";
+import type { EngineConfig } from "./engine_keys.ts";
 import type { TemplateConfig } from "./template_keys.ts";
 import type { AcmeConfig } from "./acme_keys.ts";
 import type { OidcConfig } from "./oidc_keys.ts";
@@ -44,9 +45,8 @@ export interface KnotConfig {
       readonly caFile: string;
       readonly skipVerify: boolean;
     };
-    /** Address of an engine: `unix:///path`, `tcp://host:port` or a URL; '' where there is none. */
-    readonly docker: { readonly host: string };
-    readonly podman: { readonly host: string };
+    readonly docker: EngineConfig;
+    readonly podman: EngineConfig;
     /** Disabled while `addr` is empty. */
     readonly nomad: {
       readonly addr: string;
@@ -68,7 +68,10 @@ export interface KnotConfig {
       readonly volumeSize: string;
     };
     /** The first that runs is taken where a template leaves the choice. */
-    readonly localContainers: { readonly runtimePref: ReadonlyArray<"docker" | "podman"> };
+    readonly localContainers: {
+      readonly runtimePref: ReadonlyArray<"docker" | "podman">;
+      readonly networkRanges: readonly string[];
+    };
     readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
     readonly backup: BackupConfig;
     readonly templateValues: TemplateConfig;

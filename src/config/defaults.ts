@@ -1,5 +1,6 @@
 import { timezoneNamed } from "../base/mod.ts";
 import { parseHostPort } from "./address.ts";
+import { ENGINE_DEFAULTS } from "./engine_keys.ts";
 import type { Values } from "./keys.ts";
 import { BACKUP_DEFAULTS } from "./backup_keys.ts";
 import { TEMPLATE_DEFAULTS } from "./template_keys.ts";
@@ -45,8 +46,7 @@ export const DEFAULTS: Values = {
   "server.tls.cert_file": "",
   "server.tls.key_file": "",
   "server.tls.ca_file": "",
-  "server.docker.host": "unix:///var/run/docker.sock",
-  "server.podman.host": "unix:///run/podman/podman.sock",
+  ...ENGINE_DEFAULTS,
   "server.nomad.addr": "",
   "server.nomad.token": "",
   "server.nomad.namespace": "default",

@@ -1,13 +1,7 @@
 import { z } from "zod";
 import { timezoneNamed } from "../base/mod.ts";
-import {
-  bindProblem,
-  clusterAddressProblem,
-  engineProblem,
-  networkProblem,
-  urlProblem,
-  withAsciiHost,
-} from "./address.ts";
+import { bindProblem, clusterAddressProblem, networkProblem, urlProblem, withAsciiHost } from "./address.ts";
+import { ENGINE_KEYS } from "./engine_keys.ts";
 import { SCHEDULER_KEYS } from "./scheduler_keys.ts";
 import { checkedText, choice, integer, label, list, path, toggle } from "./value.ts";
 import { normalizeWildcardDomain, wildcardDomainProblem } from "./wildcard_domain.ts";
@@ -271,22 +265,7 @@ export const KEYS = {
     help: "certificates in PEM of a private authority to trust besides the public ones",
     aliases: ["tls.ca_file"],
   },
-  "server.docker.host": {
-    schema: checkedText(engineProblem),
-    form: "text",
-    flag: "docker-host",
-    environment: "KNOT_DOCKER_HOST",
-    placeholder: "ADDRESS",
-    help: 'where Docker listens, "" for none (default unix:///var/run/docker.sock)',
-  },
-  "server.podman.host": {
-    schema: checkedText(engineProblem),
-    form: "text",
-    flag: "podman-host",
-    environment: "KNOT_PODMAN_HOST",
-    placeholder: "ADDRESS",
-    help: 'where Podman listens, "" for none (default unix:///run/podman/podman.sock)',
-  },
+  ...ENGINE_KEYS,
   ...SCHEDULER_KEYS,
   "server.local_containers.runtime_pref": {
     // The original also knows Apple's containers. A file that names them is no mistake.

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { checkTogether } from "./check.ts";
 import type { KnotConfig } from "./config.ts";
 import { completed, DEFAULTS, type Machine, thisMachine } from "./defaults.ts";
+import { engineConfig } from "./engine_keys.ts";
 import type { ReadFile } from "./file_facts.ts";
 import { readConfigFile } from "./file_source.ts";
 import { type Given, shown } from "./given.ts";
@@ -187,8 +188,8 @@ function toConfig(values: Values): KnotConfig {
         caFile: values["server.tls.ca_file"],
         skipVerify: values["tls.skip_verify"],
       },
-      docker: { host: values["server.docker.host"] },
-      podman: { host: values["server.podman.host"] },
+      docker: engineConfig(values, "docker"),
+      podman: engineConfig(values, "podman"),
       nomad: {
         addr: values["server.nomad.addr"],
         token: values["server.nomad.token"],
@@ -208,6 +209,7 @@ function toConfig(values: Values): KnotConfig {
         volumeSize: values["server.kubernetes.volume_size"],
       },
       localContainers: {
+        networkRanges: values["server.local_containers.network_ranges"],
         runtimePref: values["server.local_containers.runtime_pref"].filter((name) => name !== "apple"),
       },
       totp: {

@@ -2,7 +2,7 @@ import { type DriverInstance, type PrepareOptions, STOP_GRACE_PERIOD_MS } from "
 import type { Node } from "../node/mod.ts";
 import type { Space } from "../spaces/mod.ts";
 import type { Observer } from "./observer.ts";
-import { type Action, isActive, rankInstances, type Snapshot } from "./plan.ts";
+import { type Action, isActive, rankInstances, RESTART_NOTICE, type Snapshot } from "./plan.ts";
 import type { StatusWriter } from "./status_writer.ts";
 import type { VolumeLedger } from "./volumes/ledger.ts";
 import { identityOf, type Workloads } from "./workloads.ts";
@@ -99,8 +99,10 @@ export class Executor {
       if (await reload() === undefined) return; // It was just removed, and the next step recreates it.
       throw error;
     }
+    const hasCrashed = instance.reason !== undefined && space.state?.reason.includes(instance.reason);
+    const reason = hasCrashed ? `${RESTART_NOTICE}${instance.reason}.` : undefined;
     // Reported even if it has already exited, so that the exit counts as a crash.
-    await status.report(space, { phase: "running" }, await reload().catch(() => undefined) ?? instance);
+    await status.report(space, { phase: "running", reason }, await reload().catch(() => undefined) ?? instance);
   }
 
   async #stop(instance: DriverInstance): Promise<void> {

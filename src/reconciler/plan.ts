@@ -6,6 +6,9 @@ export const CRASH_WINDOW_MS = 60_000;
 /** Consecutive crashes after which a start has failed. */
 const CRASHES_MAX = 3;
 
+/** Prefix of the message that a running space keeps after a crash with a known cause. */
+export const RESTART_NOTICE = "Restarted automatically: ";
+
 const STATE_RANKS = ["running", "unknown", "pending", "stopping", "stopped", "created", "removing"];
 const DURATION_UNITS = [["day", 86_400_000], ["hour", 3_600_000], ["minute", 60_000]] as const;
 
@@ -129,8 +132,9 @@ function planRunning(snapshot: Snapshot, state: ObservedState, instance: Instanc
   if (health.kind === "unhealthy" && restartsUnhealthy) {
     return { kind: "report", phase: "restarting", reason: health.reason };
   }
-  if (health.kind !== state.health || health.reason !== state.reason || instance.id !== state.container_id) {
-    return { kind: "report", phase: "running", reason: health.reason };
+  const reason = health.reason || (state.reason.startsWith(RESTART_NOTICE) ? state.reason : "");
+  if (health.kind !== state.health || reason !== state.reason || instance.id !== state.container_id) {
+    return { kind: "report", phase: "running", reason };
   }
   return { kind: "converged", untilMs: Math.min(deadlineMs, schedule.untilMs) };
 }

@@ -40,7 +40,8 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isF
       const aim = `write to "${folder}" in container ${named(id)}`;
       await reachVolumes(client, { id, path: folder, aim });
       const path = `/containers/${id}/archive`;
-      const query = { path: folder, noOverwriteDirNonDir: "true" };
+      // Unlike Docker, Podman replaces the archive's owners unless `copyUIDGID` is false.
+      const query = { path: folder, noOverwriteDirNonDir: "true", copyUIDGID: "false" };
       await client.done({ aim, method: "PUT", path, query, body: archive, answerMsMax: TRANSFER_MS_MAX });
     },
   };
