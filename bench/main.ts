@@ -10,6 +10,7 @@ const USAGE = `Usage: deno task bench [cluster]
        deno task bench http [--seconds N]
        deno task bench flood [--seconds N] [--connections N] [--templates N] [--only PATTERN]
        deno task bench access [GROUP…]
+       deno task bench backup
        deno task bench cli
        deno task bench latency [PATH…]
        deno task bench spaces
@@ -25,6 +26,7 @@ async function main([name = "cluster", ...args]: readonly string[]): Promise<num
   if (name === "peers") return await (await import("./peers.ts")).benchPeers({ writesOnly: args[0] === "writes" });
   if (name === "catch-up") return await (await import("./catch_up.ts")).benchCatchUp(args);
   if (name === "cli" && args.length === 0) return await (await import("./cli.ts")).benchCli();
+  if (name === "backup" && args.length === 0) return await (await import("./backup.ts")).benchBackup();
   if (name === "access") return await (await import("./access.ts")).benchAccess(args);
   if (name === "latency") return await (await import("./latency.ts")).benchLatency(args);
   if (name === "http") return await (await import("./http.ts")).benchHttp(args);
