@@ -1,7 +1,8 @@
-/** What it costs to look after spaces with which nothing happens: in the simulator, an hour at a time. */
+/** Measures the cost of idle spaces in the simulator, and start and takeover times on real schedulers. */
 import process from "node:process";
 import { OPERATOR } from "../src/accounts/mod.ts";
 import { QuietServer } from "../tests/simulation/spaces/quiet_server.ts";
+import { SCHEDULER_BENCHMARKS } from "./schedulers/mod.ts";
 
 const SPACES = 500;
 const MINUTE_MS = 60_000;
@@ -10,8 +11,19 @@ const HOUR_MS = 60 * MINUTE_MS;
 const PERCENT_MAX = 1;
 const ALL_DAY = { enabled: true, from: "12:00am", to: "11:59pm" };
 
-/** Prints the figure. Exit code: 0 when it is reached, else 1. */
-export async function benchSpaces(): Promise<number> {
+/** Runs the named parts, or all. Exit code: 0 if all targets are met, 1 if not, 2 for an unknown part. */
+export async function benchSpaces(names: readonly string[]): Promise<number> {
+  const parts = new Map(Object.entries({ "idle-docker": benchIdleContainers, ...SCHEDULER_BENCHMARKS }));
+  if (names.some((name) => !parts.has(name))) {
+    console.error(`Usage: deno task bench spaces [${[...parts.keys()].join("|")} …]`);
+    return 2;
+  }
+  let code = 0;
+  for (const name of names.length > 0 ? names : parts.keys()) if (!await parts.get(name)!()) code = 1;
+  return code;
+}
+
+async function benchIdleContainers(): Promise<boolean> {
   const server = new QuietServer();
   // Schedules are looked up at each look.
   await server.begin({
@@ -33,5 +45,5 @@ export async function benchSpaces(): Promise<number> {
   const { user, system } = process.cpuUsage(before); // In µs.
   const percent = (user + system) / 1_000 / HOUR_MS * 100;
   console.log(`${running} of ${SPACES} spaces run; looking after them takes ${percent.toFixed(3)} % of a core`);
-  return running === SPACES && percent < PERCENT_MAX ? 0 : 1;
+  return running === SPACES && percent < PERCENT_MAX;
 }

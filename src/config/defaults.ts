@@ -75,7 +75,11 @@ export const DEFAULTS: Values = {
 };
 
 /** Fills in what follows from other values or from the machine where it was left empty. */
-export function completed(values: Values, machine: Machine): Values {
+export function completed(
+  values: Values,
+  machine: Machine,
+  env: Readonly<Record<string, string | undefined>> = {},
+): Values {
   const hostname = values["server.hostname"] || machine.hostname;
   return {
     ...values,
@@ -85,6 +89,8 @@ export function completed(values: Values, machine: Machine): Values {
     "server.timezone": values["server.timezone"] || machine.timezone,
     // Upstream configurations may set only the token, and rely on the default address.
     "server.nomad.addr": values["server.nomad.addr"] || (values["server.nomad.token"] && "http://127.0.0.1:4646"),
+    "server.nomad.dc": values["server.nomad.dc"] || (env.NOMAD_DC ?? ""),
+    "server.nomad.region": values["server.nomad.region"] || (env.NOMAD_REGION ?? ""),
     "server.url": values["server.url"].replace(/\/+$/, "") || localUrl(values),
   };
 }

@@ -62,7 +62,7 @@ export function loadConfig(sources: Sources): Loaded {
   if (problems.length > 0) return { kind: "invalid", problems: inOrder(problems), warnings: inOrder(warnings) };
   return {
     kind: "loaded",
-    config: toConfig(completed(checked.values, machine)),
+    config: toConfig(completed(checked.values, machine, env)),
     file: file.file,
     warnings: inOrder(warnings),
   };

@@ -31,6 +31,8 @@ export interface Allocation {
   readonly Namespace: string;
   readonly TaskGroup: string;
   readonly CreateIndex: number;
+  /** Nanoseconds since the Unix epoch. */
+  readonly CreateTime: number;
   readonly ClientStatus: string;
   readonly DesiredStatus: string;
   readonly DesiredDescription?: string;

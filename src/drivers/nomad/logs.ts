@@ -9,20 +9,23 @@ export interface TaskRef {
   readonly namespace: string;
   readonly allocationId: string;
   readonly task: string;
+  readonly createdAtMs: number;
 }
 
 /**
  * Reads a task's log. Nomad keeps the two streams apart and stores no times, so existing stdout lines precede existing
- * stderr lines, and each line carries the time at which it was read.
+ * stderr lines. A line's time is that of the allocation, with the line's number as the fraction, which identifies it.
  */
 export async function* taskLog(
   api: ApiClient,
-  { namespace, allocationId, task }: TaskRef,
+  { namespace, allocationId, task, createdAtMs }: TaskRef,
   options: LogOptions,
 ): AsyncGenerator<LogLine> {
   const finished = new AbortController();
   const signal = AbortSignal.any([finished.signal, ...options.signal ? [options.signal] : []]);
   const offsets = { stdout: 0, stderr: 0 };
+  const counts = { stdout: 0, stderr: 0 };
+  const [second] = new Date(createdAtMs).toISOString().split(".");
   async function* chunks(type: LogLine["stream"], follow: boolean): AsyncGenerator<Uint8Array> {
     const query = {
       namespace,
@@ -46,7 +49,7 @@ export async function* taskLog(
   ): AsyncGenerator<LogLine> {
     for (const stream of streams) {
       for await (const text of splitLines(chunks(stream, follow), LOG_LINE_LENGTH_MAX)) {
-        yield { stream, time: new Date().toISOString().replace("Z", "000000Z"), text };
+        yield { stream, time: `${second}.${String(counts[stream]++).padStart(9, "0")}Z`, text };
       }
     }
   }

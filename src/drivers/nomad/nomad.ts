@@ -23,7 +23,7 @@ import { nomadApi, type NomadSettings } from "./api.ts";
 import { containerJobSpec } from "./container_job.ts";
 import { execChannel } from "./exec_channel.ts";
 import { hclJobSpec } from "./hcl_job.ts";
-import { type JobSpec, mainTask, managedJob, META } from "./job.ts";
+import { type JobSpec, mainTask, managedJob, META, NS_PER_MS } from "./job.ts";
 import {
   type Allocation,
   currentAllocation,
@@ -134,8 +134,8 @@ export class Nomad implements Scheduler {
   }
 
   async openExec(instance: InstanceRef, { argv, tty }: ExecRequest): Promise<ExecChannel> {
-    const { allocationId, ...task } = await this.#taskOf(instance);
-    const query = { ...task, tty: `${tty}`, command: JSON.stringify(argv) };
+    const { allocationId, namespace, task } = await this.#taskOf(instance);
+    const query = { namespace, task, tty: `${tty}`, command: JSON.stringify(argv) };
     return execChannel(
       await this.#api.socket({
         operation: "execute a command",
@@ -241,7 +241,12 @@ export class Nomad implements Scheduler {
     const job = await this.#jobOf(instance);
     const allocation = job && await this.#allocationOf(job);
     if (!job || !allocation) throw new DriverError("rejected", "The space is not running. Start it first");
-    return { namespace: job.Namespace, allocationId: allocation.ID, task: job.Meta![META.task] };
+    return {
+      namespace: job.Namespace,
+      allocationId: allocation.ID,
+      task: job.Meta![META.task],
+      createdAtMs: allocation.CreateTime / NS_PER_MS,
+    };
   }
 
   async #whyQueued(job: JobStub): Promise<string | undefined> {

@@ -40,7 +40,8 @@ export function wrapCommand(command: Command, nonce: string): { argv: string[]; 
   const script = [
     ...workdir ? [`cd ${quote(workdir)} || exit 126`] : [],
     ...environment.map((entry) => `export ${quote(entry)}`),
-    `exec ${command.command.map(quote).join(" ")}`,
+    // Like a plain exec, the command leads a process group. In a terminal it has to stay in the wrapper's session.
+    `exec ${terminal ? "" : "$(command -v setsid) "}${command.command.map(quote).join(" ")}`,
   ].join("; ");
   // Arguments travel in the URL, which is short and gets logged. But a terminal would edit a script sent as input.
   return terminal === undefined

@@ -103,6 +103,17 @@ for (const [truncated, complete] of [["stdout", "stderr"], ["stderr", "stdout"]]
   });
 }
 
+Deno.test("an extraction tolerates a mount point that root owns, but no other error of tar", async () => {
+  const extract = async (stderr: string) => {
+    const { process } = await play([["stdout", 9], ["stderr", stderr], ["stderr", 2], ["stdout", 2]]);
+    await upload(process, new Blob(["x"]).stream(), "write");
+  };
+  const harmless = "tar: home: Cannot utime: Operation not permitted\n";
+  await extract(harmless);
+  await assert.rejects(extract(`${harmless}tar: home/a: Cannot write: No space left on device\n`), /No space left/);
+  await assert.rejects(extract(""), /exit code 2/);
+});
+
 Deno.test("usage is computed from the files of cgroup v1 and v2", () => {
   const memory = "used 900\ninactive_file 100\nlimit";
   assert.deepEqual(

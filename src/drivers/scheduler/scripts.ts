@@ -3,6 +3,11 @@ import { DriverError, type DriverFiles, type InstanceRef, type Usage } from "../
 import { collectStdout, type Command, type Process } from "../process.ts";
 
 const ERROR_LENGTH_MAX = 400;
+const TAR_RECORD_BYTES = 10_240;
+const STDERR_LENGTH_MAX = 64 * 1024;
+/** What GNU tar fails for although no data is lost: a running program changes files, or root owns the mount point. */
+const HARMLESS_TAR_ERROR =
+  /: (file changed as we read it|File removed before we read it|socket ignored|Cannot (utime|change mode to \S+): Operation not permitted|Exiting with failure status due to previous errors)$/;
 
 /** Prints uptime and CPU time twice, then memory counters, each as `NAME VALUE`. Supports cgroup v1 and v2. */
 const USAGE_SCRIPT = `cd /sys/fs/cgroup || exit
@@ -21,12 +26,12 @@ export type Exec = (instance: InstanceRef, command: Command) => Promise<Process>
 export function filesOverExec(exec: Exec): DriverFiles {
   return {
     async read(instance, path) {
-      const script = `ls -d "$1" >/dev/null && exec tar -cf - -C "$2" -- "$3"`;
+      const script = `ls -d "$1" >/dev/null && LC_ALL=C tar -cf - -C "$2" -- "$3"`;
       const command = ["sh", "-c", script, "sh", path, posix.dirname(path), posix.basename(path) || "."];
       return await download(await exec(instance, { command }), `read "${path}"`);
     },
     async write(instance, directory, archive) {
-      await upload(await exec(instance, extractCommand(directory, ["-o"])), archive, `write to "${directory}"`);
+      await upload(await exec(instance, extractCommand(directory)), orEmptyArchive(archive), `write to "${directory}"`);
     },
     async isDirectory(instance, path) {
       const command = ["sh", "-c", `[ ! -d "$1" ] || echo`, "sh", path];
@@ -36,10 +41,32 @@ export function filesOverExec(exec: Exec): DriverFiles {
   };
 }
 
+/** Replaces an empty stream, which Docker accepts and `tar` does not, with an archive without entries. */
+function orEmptyArchive(archive: ReadableStream<Uint8Array>): ReadableStream<Uint8Array> {
+  let isEmpty = true;
+  return archive.pipeThrough(
+    new TransformStream({
+      transform(chunk, controller) {
+        isEmpty &&= chunk.length === 0;
+        controller.enqueue(chunk);
+      },
+      flush(controller) {
+        if (isEmpty) controller.enqueue(new Uint8Array(TAR_RECORD_BYTES));
+      },
+    }),
+  );
+}
+
 /** Returns a command that extracts its input, consumes any trailing padding, and runs the script `afterwards`. */
-export function extractCommand(directory: string, flags: readonly string[], afterwards = ":"): Command {
+export function extractCommand(directory: string, afterwards = ":"): Command {
   return {
-    command: ["sh", "-c", `tar -xpf - "$@" && cat >/dev/null && { ${afterwards}; }`, "sh", "-C", directory, ...flags],
+    command: [
+      "sh",
+      "-c",
+      `LC_ALL=C tar -xpf - --numeric-owner -C "$1" && cat >/dev/null && { ${afterwards}; }`,
+      "sh",
+      directory,
+    ],
   };
 }
 
@@ -99,13 +126,16 @@ async function* checkedStdout(process: Process, operation: string): AsyncGenerat
   let stderr = "";
   for await (const { stream, bytes } of process.output) {
     if (stream === "stdout") yield bytes;
-    else stderr = (stderr + new TextDecoder().decode(bytes)).slice(0, ERROR_LENGTH_MAX);
+    else stderr = (stderr + new TextDecoder().decode(bytes)).slice(0, STDERR_LENGTH_MAX);
   }
   const code = await process.exitCode();
   if (code === undefined) {
     throw new DriverError("transient", `Cannot ${operation}: the connection to the space was lost`);
   }
-  if (code !== 0) throw new DriverError("rejected", `Cannot ${operation}: ${stderr.trim() || `exit code ${code}`}`);
+  const errors = stderr.trim().split("\n").filter((line) => !HARMLESS_TAR_ERROR.test(line));
+  if (code === 0 || (code <= 2 && errors.length === 0 && stderr.length < STDERR_LENGTH_MAX)) return;
+  const cause = errors.join("; ").slice(0, ERROR_LENGTH_MAX) || `exit code ${code}`;
+  throw new DriverError("rejected", `Cannot ${operation}: ${cause}`);
 }
 
 /** Measures usage from the container's cgroup files, which needs no metrics server and no permission on nodes. */

@@ -45,7 +45,7 @@ export class VolumeHelpers {
     const helper = await this.#start(volume, submission, resources);
     const process = await this.#driver.exec(
       helper,
-      extractCommand("/", ["--numeric-owner"], "sync -f /volume || sync"),
+      extractCommand("/", "sync -f /volume || sync"),
     );
     const input = archive.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), { signal: volume.signal });
     await upload(process, input, `write volume "${volume.name}"`);

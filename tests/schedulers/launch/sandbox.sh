@@ -82,6 +82,10 @@ mkdir -p image/root/{bin,etc,root,tmp}
 chmod 1777 image/root/tmp
 cp /bin/busybox image/root/bin/
 for name in $(busybox --list); do [ "$name" = busybox ] || ln -s busybox "image/root/bin/$name"; done
+# glibc, which the browser editor needs.
+cp -L --parents /lib/*-linux-gnu/lib{c.so.6,m.so.6,dl.so.2,rt.so.1,pthread.so.0,util.so.1,resolv.so.2} \
+  "$(ldd /bin/sh | grep -o '/[^ ]*ld-linux[^ ]*')" image/root
+echo root:x:0:0::/root:/bin/sh >image/root/etc/passwd
 tar -C image/root -cf image/layer.tar .
 cat >image/config.json <<END
 {"architecture": "$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')", "os": "linux",

@@ -1,0 +1,21 @@
+import assert from "node:assert/strict";
+import { loadWith } from "./sources_fixture.ts";
+
+function nomadSettings(env: Record<string, string>) {
+  const loaded = loadWith({ env });
+  assert.ok(loaded.kind === "loaded");
+  const { addr, dc, region } = loaded.config.server.nomad;
+  return [addr, dc, region];
+}
+
+Deno.test("Nomad's own variables supply datacenter and region, but do not enable the driver", () => {
+  assert.deepEqual(nomadSettings({ NOMAD_ADDR: "http://nomad.test", NOMAD_DC: "dc2", NOMAD_REGION: "eu" }), [
+    "",
+    "dc2",
+    "eu",
+  ]);
+});
+
+Deno.test("a Nomad token alone selects upstream's default address", () => {
+  assert.deepEqual(nomadSettings({ KNOT_NOMAD_TOKEN: "token" }), ["http://127.0.0.1:4646", "", ""]);
+});
