@@ -20,7 +20,7 @@ const LINGER_MS = 2_000;
 /** The values that ssh2 assumes for every channel. */
 const CHANNEL_WINDOW_BYTES = 2 * 1024 * 1024, CHANNEL_PACKET_BYTES = 32 * 1024;
 /** Numbers from RFC 4250, sections 4.1.2 and 4.2.2. */
-const MSG_DISCONNECT = 1, MSG_USERAUTH_BANNER = 53, DISCONNECT_BY_APPLICATION = 11;
+const MSG_DISCONNECT = 1, MSG_USERAUTH_BANNER = 53, DISCONNECT_SERVICE_NOT_AVAILABLE = 7;
 
 /** Receives the result of opening a channel to the client. */
 export type ChannelCallback = (error: Error | undefined, channel: ServerChannel) => void;
@@ -100,7 +100,7 @@ export class SshTransport {
 
   /** Closes the connection and shows the user why. Idempotent. */
   disconnect(message: string): void {
-    this.#send(MSG_DISCONNECT, sshEncode(DISCONNECT_BY_APPLICATION, printable(message), ""));
+    this.#send(MSG_DISCONNECT, sshEncode(DISCONNECT_SERVICE_NOT_AVAILABLE, printable(message), ""));
     this.#close();
   }
 
