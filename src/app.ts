@@ -158,7 +158,9 @@ export async function startServer(
       timezone: config.server.timezone,
       wildcardDomain: config.server.wildcardDomain,
       nomad: server.nomad,
+      configured: server.templateValues,
     },
+    withSetup: true,
     remote: connectOverLinks(links),
     agent: (local) => agents.of(local),
     announce(drivers) {

@@ -1,7 +1,7 @@
 import type { Context } from "hono";
-import type { Common, Read } from "../resources/mod.ts";
+import type { Read } from "../resources/mod.ts";
 import { ApiError } from "./api_error.ts";
-import type { ServedVersions } from "./served_versions.ts";
+import type { ServedVersions, Versioned } from "./served_versions.ts";
 
 /** A version as the `ETag` and `If-Match` headers have it (RFC 9110 §8.8.3). Answers also tell of what is in no version, so none is a 304. */
 export function etag(version: string): string {
@@ -21,7 +21,7 @@ function versionsIn(header: string): string[] {
  */
 export function readBefore(
   c: Context,
-  { served, item }: { served: ServedVersions; item: Common | undefined },
+  { served, item }: { served: ServedVersions; item: Versioned | undefined },
 ): Read | undefined {
   const header = c.req.header("If-Match");
   if (header === undefined || header.trim() === "*" || item === undefined) return undefined;

@@ -150,6 +150,11 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
     about: "Sets one's own SSH public keys",
     body: z.object({ ssh_public_key: text, github_username: text.optional() }),
   },
+  "GET /api/users/whoami/git-key": {
+    about: "Returns the public key that the caller's spaces use for Git",
+    answer: z.object({ public_key: text }),
+  },
+  "POST /api/users/whoami/git-key": { about: "Replaces the caller's Git key", answer: z.object({ public_key: text }) },
   "PUT /api/users/whoami/ssh-private-key": {
     about: "Sets one's own SSH private key",
     body: z.object({ ssh_private_key: text }),
@@ -191,8 +196,8 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
   },
   "GET /api/spaces": {
     about: "One's own spaces in this zone, or everybody's for those who manage them",
-    query: ["user_id", "all_zones"],
-    answer: z.object({ count: number, spaces: z.array(space) }),
+    query: ["user_id", "all_zones", "q", "limit", "cursor"],
+    answer: z.object({ count: number, spaces: z.array(space), next_cursor: text.optional() }),
   },
   "POST /api/spaces": {
     about: "Makes a space",
@@ -205,6 +210,7 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
   "PUT /api/spaces/{id}": { about: "Changes a space", query: write, body: SpaceChange },
   "DELETE /api/spaces/{id}": { about: "Deletes a space that does not run", query: write },
   "POST /api/spaces/{id}/start": { about: "Starts a space", query: write },
+  "POST /api/spaces/{id}/setup": { about: "Retries the setup of a running space" },
   "POST /api/spaces/{id}/stop": { about: "Stops it", query: write },
   "POST /api/spaces/{id}/restart": { about: "Restarts it", query: write },
   "POST /api/spaces/{id}/update": { about: "Starts or restarts it from the template as it is now", query: write },
@@ -226,7 +232,7 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
     answer: z.object({ count: number, volumes: z.array(unusedVolume), other_servers }),
   },
   "DELETE /api/volumes/unused/{name}": { about: "Deletes one of them" },
-  "GET /api/spaces/{id}/logs": { about: "What it writes", query: ["tail", "follow"], media: LINES },
+  "GET /api/spaces/{id}/logs": { about: "What it writes", query: ["tail", "follow", "source"], media: LINES },
   "GET /api/spaces/{id}/usage/current": {
     about: "What it takes of its server",
     answer: z.object({

@@ -29,6 +29,7 @@ import { operationRoutes } from "./space_operations.ts";
 import { spaceRoutes } from "./spaces.ts";
 import { terminalRoutes } from "./terminals.ts";
 import { askedPath } from "../web/mod.ts";
+import { upstreamAgentRoutes } from "./upstream_agent.ts";
 import { userRoutes } from "./users.ts";
 import { whoamiRoutes } from "./whoami.ts";
 
@@ -62,6 +63,7 @@ export function apiRoutes(parts: ApiParts): Api {
   });
   app.route("/metrics", metricsRoutes(metrics, createGate(parts, Permission.ViewClusterInfo)));
   app.route("/", healthRoutes(parts, gate));
+  app.route("/agents", upstreamAgentRoutes(gate));
   app.route("/api/auth", authRoutes(parts, gate));
   app.route("/api/setup", setupRoutes(parts, gate));
   app.route("/api", serverInfoRoutes(parts, gate));
@@ -79,7 +81,7 @@ export function apiRoutes(parts: ApiParts): Api {
   app.route("/api/spaces", deletedSpaceRoutes(parts, spaces));
   app.route("/api/volumes", unusedVolumeRoutes(parts, spaces));
   app.route("/api/spaces", operationRoutes(parts, spaces));
-  app.route("/api/spaces", spaceRoutes(parts, spaces));
+  app.route("/api/spaces", spaceRoutes(parts, spaces, shared.served));
   app.route("/proxy/spaces", terminals.routes);
   app.route("/api/spaces", spaceFileRoutes(parts, spaces));
   app.route("/", streams.routes);

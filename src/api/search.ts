@@ -3,6 +3,7 @@ import { type Common, type Kind, valueOf } from "../resources/mod.ts";
 import { answer } from "./answer.ts";
 import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
+import { searchSpaces } from "./space_list.ts";
 
 /** Hits of one kind, as the original: a palette shows a handful, the page shows all. */
 const HITS_MAX = 5;
@@ -10,7 +11,7 @@ const HITS_MAX = 5;
 const QUERY_CHARACTERS_MAX = 256;
 
 /** `GET /api/search?q=`: names that hold the text, of what the caller may see; kinds without a hit are left out. */
-export function searchRoutes({ resources }: ApiParts, gate: Gate): Hono<SignedIn> {
+export function searchRoutes({ resources, spaces }: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.get("/", gate.signedIn(), async (c) => {
     const { principal } = c.var;
@@ -22,6 +23,8 @@ export function searchRoutes({ resources }: ApiParts, gate: Gate): Hono<SignedIn
       const hits = await collection.search(principal, query, HITS_MAX);
       if (hits.length > 0) found[many] = hits.map((item) => hitOf(collection.kind, item));
     }
+    const hits = query === "" ? [] : searchSpaces(spaces.service.list(principal), query).slice(0, HITS_MAX);
+    if (hits.length > 0) found.spaces = hits.map(({ space_id: id, name, description }) => ({ id, name, description }));
     return answer(c, { query, ...found });
   });
   return routes;

@@ -1,4 +1,8 @@
-import type { Common } from "../resources/mod.ts";
+/** The contents of a record at one version. */
+export interface Versioned {
+  readonly id: string;
+  readonly version: string;
+}
 
 /** Served contents are remembered up to so many bytes of JSON: a few templates with large jobs, or all of the small records. */
 const BYTES_MAX = 64 * 1024 * 1024;
@@ -9,11 +13,11 @@ const ENTRIES_MAX = 5_000;
  * longest unused goes first, and whoever edits that one is asked to read it again.
  */
 export class ServedVersions {
-  readonly #entries = new Map<string, { item: Common; bytes: number }>();
+  readonly #entries = new Map<string, { item: Versioned; bytes: number }>();
   #bytes = 0;
 
   /** `item` is kept, not copied: it must not change any more. */
-  remember(item: Common): void {
+  remember(item: Versioned): void {
     if (this.find(item.id, item.version)) return; // Equal versions, equal contents.
     const bytes = JSON.stringify(item).length;
     this.#entries.set(`${item.id}:${item.version}`, { item, bytes });
@@ -22,7 +26,7 @@ export class ServedVersions {
   }
 
   /** What this version of a record held, if it is still known. */
-  find(id: string, version: string): Common | undefined {
+  find(id: string, version: string): Versioned | undefined {
     const key = `${id}:${version}`;
     const entry = this.#entries.get(key);
     if (!entry) return undefined;

@@ -1,6 +1,6 @@
 import { timeText } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
-import { idleStatusOf, reasonOf, type Space, statusOf } from "../spaces/mod.ts";
+import { idleStatusOf, reasonOf, setupOf, type Space, statusOf } from "../spaces/mod.ts";
 import type { ApiParts } from "./parts.ts";
 
 /** The flags of which the original's clients make a state. */
@@ -69,6 +69,9 @@ function commonBody(parts: ApiParts, space: Space) {
     stack_prefix: "",
     resource_usage: null,
     alt_names: [],
+    repo: space.repo,
+    branch: space.branch,
+    setup: setupOf(node, space),
     custom_fields: space.custom_fields,
     /** Ours: where it is on its way, and why it failed or ended. */
     state: statusOf(space, isReached),

@@ -14,9 +14,10 @@ import { callSpace, streamLines, streamResponse, withConnection } from "./space_
 
 const TAR = { "Content-Type": "application/x-tar" };
 const COMMAND_SECONDS = 60, COMMAND_SECONDS_MAX = 3_600;
-const LINES_MAX = 10_000;
 
-const line = z.string().max(8_192);
+/** Linux limits one argument to 128 KiB. */
+const line = z.string().max(128 * 1024 - 1);
+const EXEC_BODY_BYTES_MAX = 256 * 1024;
 /** Request body of `run-command`. */
 export const RunRequest = z.object({
   command: line.min(1),
@@ -26,7 +27,7 @@ export const RunRequest = z.object({
 });
 /** Request body of `exec`. */
 export const ExecRequest = z.object({
-  command: z.array(line).min(1).max(1_000),
+  command: z.array(line).min(1).max(10_000),
   workdir: line.default(""),
   /** Base64 stdin. For larger input, send it as the body, with `command` and `workdir` in the query. */
   input: z.base64().default(""),
@@ -52,13 +53,14 @@ export function operationRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
 
 function getLogs(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
   const requested = c.req.query("tail") ?? "1000";
-  const tail = /^\d+$/.test(requested) ? Math.min(LINES_MAX, Number(requested)) : LINES_MAX;
+  const tail = /^\d{1,9}$/.test(requested) ? Number(requested) : undefined;
+  const source = c.req.query("source") === "setup" ? "setup" : undefined;
   const follow = c.req.query("follow") === "true";
   return withConnection(
     c,
     parts,
     "logs",
-    async (connection) => streamLines(c, connection, await connection.logs({ tail, follow })),
+    async (connection) => streamLines(c, connection, await connection.logs({ tail, follow, source })),
   );
 }
 
@@ -85,7 +87,9 @@ async function postRunCommand(c: Context<SignedIn>, parts: ApiParts): Promise<Re
 
 async function postExec(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
   const isRaw = mediaType(c) === "application/octet-stream";
-  const fields = isRaw ? { command: c.req.queries("command"), workdir: c.req.query("workdir") } : await readBody(c);
+  const fields = isRaw
+    ? { command: c.req.queries("command"), workdir: c.req.query("workdir") }
+    : await readBody(c, EXEC_BODY_BYTES_MAX);
   const { input, ...request } = checked(ExecRequest, fields);
   return await withConnection(c, parts, "exec", async (connection) => {
     const process = await connection.exec(request);

@@ -1,41 +1,56 @@
 import { type Context, Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
-import { extendSpace, type LifecycleAction, type Space } from "../spaces/mod.ts";
-import { answer, answerCreated, answerDone, answerList } from "./answer.ts";
+import {
+  editableFields,
+  extendSpace,
+  type LifecycleAction,
+  mergeSpaceEdit,
+  retrySetup,
+  type Space,
+} from "../spaces/mod.ts";
+import { answer, answerCreated, answerDone } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
+import { etag, readBefore } from "./conditional.ts";
 import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
-import { listBody, spaceBody } from "./space_body.ts";
+import type { ServedVersions } from "./served_versions.ts";
+import { spaceBody } from "./space_body.ts";
+import { listSpaces } from "./space_list.ts";
+import { ignoredSpaceKeys, sendWarnings } from "./warnings.ts";
 import { idempotencyKey, writeOptions } from "./write_options.ts";
 
 /** Routes under `/api/spaces`: shapes and states are the original's. */
-export function spaceRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
+export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions): Hono<SignedIn> {
   const { service } = parts.spaces;
   const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const routes = new Hono<SignedIn>();
   const found = (c: Context<SignedIn>) => spaceIn(c, parts);
 
-  routes.get("/", use, async (c) => {
-    const { principal } = c.var;
-    const asked = c.req.query("user_id") || undefined;
-    const userId = asked && (parts.resources.users.idOf(asked) ?? asked);
-    const zones = c.req.query("all_zones") === "true" ? undefined : parts.zone;
-    const spaces = service.list(principal, userId).filter(({ zone }) => zones === undefined || zone === zones);
-    const shown = (space: Space) => listBody(parts, space);
-    return await answerList(c, { name: "spaces", items: spaces, shown, rest: { count: spaces.length } });
-  });
+  routes.get("/", use, (c) => listSpaces(c, parts));
 
   routes.post("/", use, async (c) => {
     const options = { write: writeOptions(c), key: idempotencyKey(c), isKeyStrict: true };
     const input = await readBody(c);
     const outcome = await service.create(c.var.principal, input, options);
     if (outcome.kind !== "created") throw refusalError(outcome, "space");
+    sendWarnings(c, ignoredSpaceKeys(input));
     return answerCreated(c, "space_id", outcome);
   });
 
-  routes.get("/:id", use, (c) => answer(c, spaceBody(parts, found(c))));
+  routes.get("/:id", use, (c) => {
+    const space = found(c);
+    served.remember(editableFields(space));
+    c.header("ETag", etag(space.version));
+    return answer(c, spaceBody(parts, space));
+  });
+
+  routes.post("/:id/setup", use, async (c) => {
+    const outcome = await retrySetup(parts, c.var.principal, found(c));
+    if (outcome.kind !== "updated") throw refusalError(outcome, "space");
+    return answerDone(c, outcome);
+  });
 
   routes.post("/:id/extend", use, async (c) => {
     const input = await readBody(c);
@@ -47,8 +62,18 @@ export function spaceRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   routes.put("/:id", use, async (c) => {
     const write = writeOptions(c);
     const input = await readBody(c);
-    const outcome = await service.update(c.var.principal, found(c).space_id, input, { write });
+    const space = found(c), item = editableFields(space), { principal } = c.var;
+    const outcome = await mergeSpaceEdit(service, principal, {
+      id: item.id,
+      input,
+      read: readBefore(c, { served, item }),
+      write,
+    });
     if (outcome.kind !== "updated") throw refusalError(outcome, "space");
+    sendWarnings(c, ignoredSpaceKeys(input, spaceBody(parts, space)));
+    const after = service.get(principal, item.id);
+    if (after !== undefined) served.remember(editableFields(after));
+    if (outcome.version !== undefined) c.header("ETag", etag(outcome.version));
     return answerDone(c, outcome);
   });
 

@@ -1,5 +1,6 @@
 import type { Context } from "hono";
 import { type Kind, misspelledRestrictions, unknownKeys } from "../resources/mod.ts";
+import { NewSpace } from "../spaces/mod.ts";
 import { refusalError } from "./refusal_error.ts";
 
 /** Reverse proxies commonly limit response headers to 4 KiB. */
@@ -16,6 +17,14 @@ export function reviewKeys(kind: Kind, input: unknown, returned: object = {}): s
   const fields = misspelledRestrictions(kind, unknown);
   if (Object.keys(fields).length > 0) throw refusalError({ kind: "invalid", fields }, kind.one);
   return unknown.map((key) => `${key} is ignored: unknown field`);
+}
+
+/** Returns a warning for each key of a space's request body that is neither accepted nor part of `returned`. */
+export function ignoredSpaceKeys(input: unknown, returned: object = {}): string[] {
+  const known = { ...NewSpace.shape, ...returned };
+  return Object.keys(Object(input)).filter((key) => !Object.hasOwn(known, key)).map((key) =>
+    `${key} is ignored: unknown field`
+  );
 }
 
 /** Sends warnings as a JSON array in the `Knot-Warnings` header, because the response to an update has no body. */

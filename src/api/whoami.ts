@@ -1,5 +1,5 @@
 import { type Context, Hono } from "hono";
-import type { User } from "../resources/mod.ts";
+import type { GitKeyOutcome, User } from "../resources/mod.ts";
 import { answer, answerDone, tellCopies } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
@@ -16,7 +16,7 @@ const ONE = { isListed: false };
  * to scopes may ask too; secrets are left out then.
  */
 export function whoamiRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
-  const { users } = parts.resources;
+  const { users, gitKeys } = parts.resources;
   const own = (c: Context<SignedIn>) => {
     const user = users.get(c.var.principal, c.var.principal.userId);
     if (!user) throw new ApiError(401, "Sign in first: your user is gone");
@@ -48,6 +48,12 @@ export function whoamiRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
     return answerDone(c, await change(c, ["ssh_public_key", "github_username"]));
   });
   routes.put("/whoami/ssh-private-key", signedIn, async (c) => answerDone(c, await change(c, ["ssh_private_key"])));
+  const gitKey = (c: Context, outcome: GitKeyOutcome) => {
+    if (outcome.kind !== "key") throw refusalError(outcome, "user");
+    return answer(c, { public_key: outcome.publicKey });
+  };
+  routes.get("/whoami/git-key", signedIn, async (c) => gitKey(c, await gitKeys.publicKey(own(c).id)));
+  routes.post("/whoami/git-key", signedIn, async (c) => gitKey(c, await gitKeys.rotate(c.var.principal)));
   routes.get("/preferences/nav", signedIn, (c) => answer(c, { starred: own(c).starred }));
   routes.put("/preferences/nav", signedIn, async (c) => {
     tellCopies(c, await change(c, ["starred"]));

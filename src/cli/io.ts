@@ -22,8 +22,8 @@ export interface Io {
   /** A file or folder as a tar archive, with `name` as its first part. @throws {Deno.errors.NotFound} */
   readonly packFiles: (path: string, name: string) => ReadableStream<Uint8Array>;
   /**
-   * Unpacks a tar archive in a folder that exists; `name` takes the place of the first part of each path. Tells which links it left out, because
-   * they lead out of the folder.
+   * Extracts a tar archive. `name` replaces the first segment of each path. Returns the symbolic links that could
+   * not be created.
    */
   readonly unpackFiles: (archive: ReadableStream<Uint8Array>, folder: string, name?: string) => Promise<string[]>;
   readonly openFile: (path: string) => ReadableStream<Uint8Array>;

@@ -1,13 +1,10 @@
 import { lookup } from "node:dns/promises";
 import { statSync } from "node:fs";
-import { dirname, posix } from "node:path";
+import { dirname } from "node:path";
 import process from "node:process";
-import { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
-import type { ReadableStream as NodeReadableStream } from "node:stream/web";
-import type { UnpackOptionsFS } from "modern-tar/fs";
 import { decodeText, directClient, isLoopback, pause, systemClock, TextBytes } from "../base/mod.ts";
 import type { FileFacts, ReadFile } from "../config/mod.ts";
+import { packFiles, unpackFiles } from "./archives.ts";
 import type { FetchInit, Io } from "./io.ts";
 import { inputInPieces } from "./pieces.ts";
 import { openRawTerminal } from "./raw_terminal.ts";
@@ -114,40 +111,6 @@ function writePrivateFile(path: string, text: string): void {
     Deno.removeSync(unfinished);
     throw error;
   }
-}
-
-function packFiles(path: string, name: string): ReadableStream<Uint8Array> {
-  const source = Deno.realPathSync(path); // Of a link, what it leads to. Throws where there is nothing.
-  const { isDirectory, isFile } = Deno.statSync(source);
-  if (!isDirectory && !isFile) throw new Error("it is neither a file nor a folder");
-  const type = isDirectory ? "directory" : "file";
-  return ReadableStream.from(async function* () {
-    const { packTar } = await import("modern-tar/fs");
-    yield* packTar([{ type, source, target: name }]);
-  }());
-}
-
-/** Nothing could be put into a folder that its owner may not write to, such as those of Go's modules. */
-const FOLDER_MODE = 0o700;
-
-async function unpackFiles(archive: ReadableStream<Uint8Array>, folder: string, name?: string): Promise<string[]> {
-  const leftOut: string[] = [];
-  const renamed = (path: string) => name === undefined ? path : path.replace(/^[^/]*/, () => name);
-  const map: UnpackOptionsFS["map"] = ({ linkname = "", ...header }) => ({
-    ...header,
-    name: renamed(header.name),
-    linkname: header.type === "link" ? renamed(linkname) : linkname, // A second name of a file.
-    mode: header.type === "directory" ? (header.mode ?? 0) | FOLDER_MODE : header.mode,
-  });
-  const filter: UnpackOptionsFS["filter"] = ({ type, name, linkname = "" }) => {
-    const leadsOut = linkname.startsWith("/") || /^\.\.(\/|$)/.test(posix.join(posix.dirname(name), linkname));
-    if (type !== "symlink" || !leadsOut) return true;
-    leftOut.push(name);
-    return false;
-  };
-  const { unpackTar } = await import("modern-tar/fs");
-  await pipeline(Readable.fromWeb(archive as NodeReadableStream), unpackTar(folder, { map, filter }));
-  return leftOut;
 }
 
 async function saveFile(path: string, bytes: ReadableStream<Uint8Array>): Promise<void> {

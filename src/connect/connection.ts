@@ -68,8 +68,10 @@ export interface SpaceOperations extends AgentOperations {
   exec(request: ExecRequest): Promise<Process>;
   /** Attaches to a terminal session, or starts one. A new session waits for a starting space. */
   terminal(request: TerminalRequest): Promise<TerminalAttachment>;
-  /** Streams log lines until the log ends or the connection closes. */
-  logs(options: { readonly tail?: number; readonly follow?: boolean }): Promise<AsyncIterable<LogLine>>;
+  /** Streams the container's log, or the setup output, until it ends or the connection closes. */
+  logs(
+    options: { readonly tail?: number; readonly follow?: boolean; readonly source?: "setup" },
+  ): Promise<AsyncIterable<LogLine>>;
   usage(): Promise<Usage>;
   /** Returns undefined unless an image pull is in progress. */
   pullProgress(): Promise<PullProgress | undefined>;

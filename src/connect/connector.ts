@@ -1,5 +1,5 @@
 import type { Principal } from "../accounts/mod.ts";
-import type { PullProgress } from "../drivers/mod.ts";
+import type { LogLine, LogOptions, PullProgress } from "../drivers/mod.ts";
 import type { ConnectAction, Space } from "../spaces/mod.ts";
 import type { AccessGuard } from "./access_guard.ts";
 import { type ActivitySink, withActivity } from "./activity.ts";
@@ -32,6 +32,7 @@ export interface ConnectorDeps {
   /** Absent on a server without a cluster. */
   readonly remote?: RemoteConnect;
   readonly agent?: (local: LocalSpace) => AgentOperations;
+  readonly setupLogs?: (spaceId: string, options: LogOptions) => AsyncIterable<LogLine>;
   readonly editor?: (local: LocalSpace) => Promise<EditorStatus>;
 }
 
@@ -89,7 +90,8 @@ export class SpaceConnector implements Connector {
 
   /** Each operation looks the instance up again, so a connection outlives a restart of its space. */
   #localOperations(request: ConnectRequest, signal: AbortSignal): SpaceOperations {
-    const { localSpaces, terminals, pullProgress, agent = unsupported, editor = unsupported } = this.#deps;
+    const { localSpaces, terminals, pullProgress, agent = unsupported, editor = unsupported, setupLogs = unsupported } =
+      this.#deps;
     const { spaceId } = request;
     const inside = <T>(use: (local: LocalSpace) => T) => use(localSpaces.get(spaceId));
     const running = () => localSpaces.running(spaceId);
@@ -105,8 +107,10 @@ export class SpaceConnector implements Connector {
       sftp: () => agent(running()).sftp(),
       ports: () => agent(running()).ports(),
       editor: () => editor(running()),
-      logs: (options) =>
-        inside(({ driver, instance }) => Promise.resolve(driver.logs(instance, { ...options, signal }))),
+      logs: ({ source, ...options }) =>
+        source === "setup"
+          ? Promise.resolve(setupLogs(spaceId, { ...options, signal }))
+          : inside(({ driver, instance }) => Promise.resolve(driver.logs(instance, { ...options, signal }))),
       usage: () => inside(({ driver, instance }) => driver.usage(instance)),
       pullProgress: () => Promise.resolve(pullProgress(spaceId)),
       readFiles: (path) => inside(({ driver, instance }) => driver.files.read(instance, path)),

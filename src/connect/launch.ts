@@ -4,6 +4,7 @@ import { systemClock, within } from "../base/mod.ts";
 import { collectStdout, type Command, type OutputChunk, type Process, type TerminalSize } from "../drivers/mod.ts";
 import { SHELLS } from "../spaces/mod.ts";
 import type { ExecRequest } from "./connection.ts";
+import { asSpaceUser } from "./space_user.ts";
 
 /** How long a hang-up waits for the launcher to report its process ID. */
 const BANNER_TIMEOUT_MS = 5_000;
@@ -111,7 +112,7 @@ export async function launch(exec: Exec, request: ExecRequest, defaults: LaunchD
     markerOf(defaults.spaceId),
   ];
   const process = await exec({
-    command: ["sh", "-c", script.join("\n"), "knot", shells, workdir, ...[command].flat()],
+    command: ["sh", "-c", asSpaceUser(script.join("\n")), "knot", shells, workdir, ...[command].flat()],
     environment: [...new Map(entries.map((entry) => [entry.split("=")[0], entry])).values()],
     terminal,
   });
@@ -131,7 +132,10 @@ export async function runHelper(
   timeoutMs?: number,
 ): Promise<string> {
   try {
-    return await collectStdout(await exec({ command: ["sh", "-c", script, "knot-helper", ...args] }), timeoutMs);
+    return await collectStdout(
+      await exec({ command: ["sh", "-c", asSpaceUser(script), "knot-helper", ...args] }),
+      timeoutMs,
+    );
   } catch {
     return "";
   }

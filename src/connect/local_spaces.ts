@@ -15,7 +15,7 @@ export interface LocalSpacesDeps {
   readonly drivers: DriverRegistry;
   readonly clock: Clock;
   /** Returns extra `KEY=value` entries for every shell and command in a space. */
-  readonly environmentOf?: (space: Space) => readonly string[];
+  readonly environmentOf?: (local: LocalSpace) => Promise<readonly string[]>;
 }
 
 /** Finds the instances of this server's spaces and starts processes in them. Performs no authorization. */
@@ -70,16 +70,16 @@ export class LocalSpaces {
 
   /** Starts a process. `shell` overrides the space's shell and the owner's preference. */
   async launch(
-    { space, driver, instance }: LocalSpace,
+    local: LocalSpace,
     request: ExecRequest,
     shell?: string,
   ): Promise<LaunchedProcess> {
-    const { node, environmentOf } = this.#deps;
+    const { node, environmentOf } = this.#deps, { space, driver, instance } = local;
     try {
       return await launch((command) => driver.exec(instance, command), request, {
         spaceId: space.space_id,
         shell: shell || space.shell || node.get("user", space.user_id)?.fields.preferred_shell?.toString(),
-        environment: environmentOf?.(space) ?? [],
+        environment: await environmentOf?.(local) ?? [],
       });
     } catch (error) {
       // Each runtime has its own wording for an instance that is not running.

@@ -12,3 +12,5 @@ export { LocalSpaces } from "./local_spaces.ts";
 export { type CommandResult, feedInput, programOrShellLine, runCommand } from "./run_command.ts";
 export { TerminalSessions } from "./terminal/sessions.ts";
 export { deleteFile, readFile, writeFile, writeSymlink } from "./single_files.ts";
+export { launch } from "./launch.ts";
+export { READY_FILE } from "./space_user.ts";

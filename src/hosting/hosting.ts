@@ -4,6 +4,7 @@ import {
   AccessGuard,
   type Connector,
   type ConnectorDeps,
+  type LocalSpace,
   LocalSpaces,
   SpaceConnector,
   TerminalSessions,
@@ -28,6 +29,7 @@ import {
   VolumeRetention,
   Workloads,
 } from "../reconciler/mod.ts";
+import { Environments, Provisioner } from "../provisioning/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import { RunPolicies, SpaceService } from "../spaces/mod.ts";
 import { SshServer } from "../ssh/mod.ts";
@@ -46,6 +48,8 @@ export interface SpacesDeps extends Pick<ConnectorDeps, "remote" | "agent" | "ed
   readonly entropy: Entropy;
   readonly log: Logger;
   readonly server: ServerValues;
+  /** Runs Git configuration and setup in spaces, which needs a runtime that really executes scripts. */
+  readonly withSetup?: boolean;
   /** Announces the available drivers to the cluster. */
   readonly announce: (drivers: readonly DriverName[]) => void;
 }
@@ -82,7 +86,16 @@ export function createSpaces(deps: SpacesDeps): Spaces {
   const owned = new OwnedIds(node, "space");
   const ledger = new VolumeLedger(node);
   const policies = new RunPolicies({ ...deps, owned, timezone });
-  const localSpaces = new LocalSpaces({ ...deps, drivers });
+  const { gitKeys } = deps.resources;
+  const environments: Environments = new Environments({
+    node,
+    gitKeys,
+    directoriesOf: (space) => workloads.directoriesOf(space),
+  });
+  const environmentOf = deps.withSetup
+    ? async (local: LocalSpace) => (await environments.of(local)).variables
+    : undefined;
+  const localSpaces = new LocalSpaces({ ...deps, drivers, environmentOf });
   const idle: IdleTimers = new IdleTimers({
     ...deps,
     onChange: (spaceId) => reconciler.enqueue(spaceId),
@@ -90,7 +103,7 @@ export function createSpaces(deps: SpacesDeps): Spaces {
   });
   const claims = new Claims({ ...deps, zone, drivers, ledger });
   const shared = { ...deps, idle, zone, audit: accounts.audit, claims, drivers, owned, ledger, policies, localSpaces };
-  const { reconciler, health } = createReconciler(shared);
+  const { reconciler, health, workloads } = createReconciler(shared);
   const enqueue = (spaceId: string) => reconciler.enqueue(spaceId);
   const takeovers = (deps.schedulers ?? []).filter(isShared).map((driver) =>
     new Takeover(driver, { ...shared, enqueue })
@@ -99,7 +112,9 @@ export function createSpaces(deps: SpacesDeps): Spaces {
   const terminals = new TerminalSessions({ ...shared, guard });
   const pullProgress = (spaceId: string) => reconciler.pullProgress(spaceId);
   const service = new SpaceService({ ...shared, deletedSpaces: ledger });
-  const connector = new SpaceConnector({ ...shared, guard, terminals, pullProgress });
+  const provisioner = new Provisioner({ ...shared, gitKeys, environments });
+  const setupLogs = provisioner.logs.bind(provisioner);
+  const connector = new SpaceConnector({ ...shared, guard, terminals, setupLogs, pullProgress });
   const ssh = new SshServer({ ...deps, service, connector });
   return {
     service,
@@ -115,12 +130,13 @@ export function createSpaces(deps: SpacesDeps): Spaces {
     start() {
       reconciler.start();
       drivers.start();
+      if (deps.withSetup) provisioner.start();
       for (const takeover of takeovers) takeover.start();
     },
     async close() {
       drivers.close();
       for (const takeover of takeovers) takeover.close();
-      const closing = Promise.all([terminals.close(), reconciler.close()]);
+      const closing = Promise.all([provisioner.close(), terminals.close(), reconciler.close()]);
       guard.close();
       await closing;
       ssh.close();

@@ -15,3 +15,4 @@ export { VolumeRetention } from "./volumes/retention.ts";
 export { type UnusedVolume, UnusedVolumes } from "./volumes/unused.ts";
 export { Workloads } from "./workloads.ts";
 export { IdleTimers } from "./idle_timers.ts";
+export type { PersistentDirectories } from "./workspace_volume.ts";

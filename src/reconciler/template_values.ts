@@ -2,6 +2,7 @@ import type { Node } from "../node/mod.ts";
 import { readFields } from "../records/mod.ts";
 import type { Template } from "../resources/mod.ts";
 import type { Space } from "../spaces/mod.ts";
+import type { JobValues } from "../templates/mod.ts";
 
 /** The `.server` values of templates. */
 export interface ServerValues {
@@ -10,12 +11,17 @@ export interface ServerValues {
   readonly timezone: string;
   /** With a leading dot and an optional port. */
   readonly wildcardDomain?: string;
+  /** Further values from the configuration. */
+  readonly configured?: Partial<JobValues["server"]>;
   /** The `.nomad` values. */
   readonly nomad?: { readonly dc: string; readonly region: string };
 }
 
 /** The fields of a space that a job can refer to. */
-export type RenderableSpace = Pick<Space, "space_id" | "name" | "user_id" | "template_id" | "custom_fields" | "state">;
+export type RenderableSpace = Pick<
+  Space,
+  "space_id" | "name" | "user_id" | "template_id" | "custom_fields" | "state" | "repo" | "setup"
+>;
 
 const USER = { username: "", email: "", timezone: "UTC", service_password: "" };
 
@@ -39,7 +45,7 @@ export class TemplateValues {
 
   /** Returns the values for one space, under upstream knot's names. */
   of(space: RenderableSpace, template: Pick<Template, "id" | "name">) {
-    const { node, server: { wildcardDomain = "", nomad, ...server }, variables, decrypt } = this.#deps;
+    const { node, server: { wildcardDomain = "", nomad, configured, ...server }, variables, decrypt } = this.#deps;
     const user = readFields(node.get("user", space.user_id) ?? { fields: {} }, USER);
     return {
       space: {
@@ -58,6 +64,7 @@ export class TemplateValues {
         base_image_registry: "",
         base_image_registry_user: "",
         base_image_registry_password: "",
+        ...configured,
       },
       nomad: { dc: nomad?.dc ?? "", region: nomad?.region ?? "" },
       var: variables(),

@@ -2,12 +2,14 @@ import { OPERATOR } from "../accounts/mod.ts";
 import type { Driver, DriverName, DriverRegistry, Instance, SpaceIdentity, Workload } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Resources, Template } from "../resources/mod.ts";
-import { findSpace, type InstanceDetails, shortHash, type Space, specHash } from "../spaces/mod.ts";
+import { detailsOf, findSpace, type InstanceDetails, shortHash, type Space, specHash } from "../spaces/mod.ts";
 import { isContainerJob, issuesByField, type RenderedJob, type RenderedNomadJob } from "../templates/mod.ts";
 import type { Claims } from "./claims/claims.ts";
+import { createHostPaths, resolveHostPath } from "./host_paths.ts";
 import type { RenderableSpace, TemplateValues } from "./template_values.ts";
 import { parseBinding } from "./volumes/bindings.ts";
 import type { VolumeLedger } from "./volumes/ledger.ts";
+import { type PersistentDirectories, persistentDirectories, withWorkspaceVolume } from "./workspace_volume.ts";
 
 type ReadyJob = Extract<RenderedJob | RenderedNomadJob, { kind: "ready" }>;
 
@@ -56,6 +58,7 @@ export class Workloads {
     await this.identifyVolumes();
     const names = await ledger.assign(space, { volumes: job.volumes, source: template.volumes, jobHash });
     await claims.acquire(space.space_id, driver); // Copies the new volumes into the claim.
+    if ("paths" in job && !driver.capabilities.shared) await createHostPaths(job.paths ?? []);
     return { driver, workload: this.toWorkload(space, { template, job }, names) };
   }
 
@@ -77,7 +80,7 @@ export class Workloads {
       ...all,
       space: { ...all.space, ...overrides },
     });
-    if (job.kind === "ready") return { template, job };
+    if (job.kind === "ready") return { template, job: "nomad" in job ? job : withWorkspaceVolume(job, space) };
     const [problem] = Object.entries(issuesByField(job.problems));
     throw new InvalidJobError(`The template "${template.name}" cannot be used: ${problem.join(" ")}`);
   }
@@ -99,6 +102,16 @@ export class Workloads {
     };
   }
 
+  /** Lists the directories of a space's current instance that can hold a repository. */
+  async directoriesOf(space: Space): Promise<PersistentDirectories> {
+    const job = (await this.#tryRender(space))?.job;
+    const mounted = detailsOf(space)?.directories.map((path) => path.replace(/\/+$/, ""));
+    if (job === undefined || "nomad" in job) return { private: [], shared: mounted ?? [] };
+    // The job may have gained volumes since the instance was created.
+    const directories = persistentDirectories(job);
+    return { ...directories, private: directories.private.filter((path) => mounted?.includes(path) ?? true) };
+  }
+
   #driverJob(job: ReadyJob, names: ReadonlyMap<string, string>): Workload["job"] {
     if ("nomad" in job) {
       return {
@@ -112,7 +125,12 @@ export class Workloads {
     const container = {
       ...job.container,
       environment: [...defaults.filter((entry) => !isOverridden(entry)), ...environment],
-      mounts: mounts.map((mount) => ({ ...mount, source: names.get(mount.source) ?? mount.source })),
+      mounts: mounts.map((mount) => ({
+        ...mount,
+        source: job.paths?.includes(mount.source)
+          ? resolveHostPath(mount.source)
+          : names.get(mount.source) ?? mount.source,
+      })),
     };
     return { kind: "container", container, pull: job.pull, login: job.login };
   }
@@ -189,10 +207,10 @@ export class Workloads {
     }
   }
 
-  #inputsOf({ name, custom_fields, template_id, user_id }: Space): string {
+  #inputsOf({ name, custom_fields, template_id, user_id, repo }: Space): string {
     const { node } = this.#deps;
     const versions = [node.get("template", template_id)?.version, node.get("user", user_id)?.version];
-    return JSON.stringify([name, custom_fields, template_id, user_id, versions, this.#variablesVersion]);
+    return JSON.stringify([name, custom_fields, template_id, user_id, repo, versions, this.#variablesVersion]);
   }
 }
 

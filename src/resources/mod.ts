@@ -16,7 +16,7 @@ export {
   longTextLength,
   valueOf,
 } from "./definition.ts";
-export { contestedFields, givenBack, hashed, isHashed, type Read } from "./edit_base.ts";
+export { changesIn, contestedFields, givenBack, hashed, isHashed, type Read } from "./edit_base.ts";
 export { fieldsFor, inputSchema } from "./input_schema.ts";
 export type { Group } from "./kinds/group.ts";
 export type { Role } from "./kinds/role.ts";
@@ -27,3 +27,5 @@ export type { Variable } from "./kinds/variable.ts";
 export type { Choice } from "./record_list.ts";
 export { createResources, KINDS, type Resources } from "./resources.ts";
 export { misspelledRestrictions, unknownKeys } from "./unknown_keys.ts";
+export type { GitKeyOutcome, GitKeys } from "./git_keys.ts";
+export { checkSetupSupport, repositoryName, repositoryUrl } from "./repository.ts";

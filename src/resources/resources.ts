@@ -5,6 +5,7 @@ import { Collection } from "./collection.ts";
 import { watchConflicts } from "./conflict_watch.ts";
 import { Creations } from "./creations.ts";
 import type { Kind } from "./definition.ts";
+import { GitKeys } from "./git_keys.ts";
 import { group } from "./kinds/group.ts";
 import { role } from "./kinds/role.ts";
 import { type Template, template } from "./kinds/template.ts";
@@ -56,6 +57,7 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
     /** Renders a template whose job is Nomad HCL. */
     renderNomadJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
       renderNomadJob(template, values, parts.yaml),
+    gitKeys: new GitKeys(parts),
     templateFiles: new TemplateFiles({
       ...collections,
       yaml: parts.yaml,

@@ -19,8 +19,17 @@ export function ineffectiveSettings(template: Input): SpecificationIssue[] {
     startup_script_id: scripts,
     shutdown_script_id: scripts,
   };
-  return Object.entries(reasons).filter(([field, reason]) => template[field] && reason)
+  const ignored = Object.entries(reasons).filter(([field, reason]) => template[field] && reason)
     .map(([field, reason]) => ({ field, message: `is ignored: ${reason}`, line: 0 }));
+  const unrendered = ["on_create_script", "on_start_script"].filter((field) =>
+    typeof template[field] === "string" && template[field].includes("${{")
+  )
+    .map((field) => ({
+      field,
+      message: "is not rendered as a template: pass values in the job's environment",
+      line: 0,
+    }));
+  return [...ignored, ...unrendered];
 }
 
 /** Names the variables and custom fields that a job reads but that are not defined. */

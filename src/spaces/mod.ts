@@ -21,3 +21,6 @@ export { shortHash, specHash } from "./spec_hash.ts";
 export { type TemplateUsage, templateUsage } from "./template_usage.ts";
 export { isSharedWith, PORT_VISIBILITIES, type PortVisibility, type Share, shareElement } from "./shares.ts";
 export { extendSpace, IdleExtension, idleStatusOf, idleWarningText } from "./idle.ts";
+export { editableFields, mergeSpaceEdit } from "./conditional_update.ts";
+export { isSetupDue, retrySetup, setupInputs, setupOf, startId } from "./setup.ts";
+export { SETUP_STEP_TITLES, SETUP_STEPS, type SetupState, type SetupStep, type SetupSummary } from "./setup_state.ts";

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Node, Value } from "../node/mod.ts";
 import type { RecordView } from "../records/mod.ts";
+import { SetupRegister } from "./setup_state.ts";
 import { PortVisibilities, type PortVisibility, readShares, type Share } from "./shares.ts";
 
 /** The shells that a space can use, in order of preference. */
@@ -103,6 +104,12 @@ export const SpaceFields = z.object({
   template_id: text,
   shell: text,
   icon_url: text,
+  /** The Git repository to clone, and its branch or tag. */
+  repo: text,
+  branch: text,
+  setup: SetupRegister,
+  /** Changes with each request to retry the setup. */
+  setup_request: text,
   zone: text,
   /** The host server. */
   node_id: text,

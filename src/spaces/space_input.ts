@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { line, list, orLeftOut, orNull } from "../base/mod.ts";
+import { repositoryUrl } from "../resources/mod.ts";
 import { SHELLS } from "./space.ts";
 
 /** Upstream knot's limit. */
@@ -26,6 +27,8 @@ export const SpaceChange = z.object({
   template_id: line.min(1).max(64),
   shell: orLeftOut(z.enum(SHELLS)),
   icon_url: orNull(line.max(512)),
+  repo: orNull(repositoryUrl),
+  branch: orNull(line.max(255)),
   custom_fields: list(customField, CUSTOM_FIELDS_MAX),
   /** The host server. Chosen automatically if omitted. */
   selected_node_id: orLeftOut(line.max(64)),

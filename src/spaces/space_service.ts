@@ -17,7 +17,7 @@ import {
 import { check, type Clock, type Entropy } from "../base/mod.ts";
 import type { Value, WriteOptions } from "../node/mod.ts";
 import { recordId } from "../records/mod.ts";
-import type { CreateOptions } from "../resources/mod.ts";
+import { checkSetupSupport, type CreateOptions } from "../resources/mod.ts";
 import { authorize, canManageFor, type SpaceAction } from "./authorize.ts";
 import type { DeletedSpace, DeletedSpaces } from "./deleted_spaces.ts";
 import type { RunPolicies } from "./policy.ts";
@@ -64,7 +64,7 @@ const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update:
 /** Creations per user: a burst of 500, then one every 3 minutes. Each leaves a permanent tombstone on every server. */
 const CREATION_LIMITS = { burst: 500, refillMs: 180_000 };
 
-const TEXT_FIELDS = ["name", "description", "note", "shell", "icon_url"] as const;
+const TEXT_FIELDS = ["name", "description", "note", "shell", "icon_url", "repo", "branch"] as const;
 
 /** Dependencies of {@link SpaceService}. */
 export interface SpaceServiceDeps extends QuotaDeps {
@@ -175,7 +175,9 @@ export class SpaceService {
     }
     using _lock = await this.#locks.acquire(user.id);
     const template = resources.templates.get(principal, template_id);
-    const rejection = checkTemplate(template, user) ?? checkCustomFields(template!, custom_fields);
+    const rejection = checkTemplate(template, user) ?? checkCustomFields(template!, custom_fields) ??
+      checkSetupSupport(node, given.repo) ??
+      (given.branch && !given.repo ? invalid("branch", "needs a repository") : undefined);
     if (rejection !== undefined) return rejection;
     const hosts = hostsFor(node, template!);
     const host = selectHost(hosts, { nodeId: selected_node_id, zone, ownZone: this.#deps.zone });
@@ -233,8 +235,8 @@ export class SpaceService {
     // Clients send back everything they read, including fields that the template no longer declares.
     const existing = new Set(space.custom_fields.map(({ name }) => name));
     const added = given.custom_fields?.filter(({ name }) => !existing.has(name)) ?? [];
-    const unknown = template && checkCustomFields(template, added);
-    if (unknown !== undefined) return unknown;
+    const rejection = (template && checkCustomFields(template, added)) ?? checkSetupSupport(node, given.repo);
+    if (rejection !== undefined) return rejection;
     const fields: Record<string, Value> = {};
     for (const [name, value] of Object.entries(given)) if (value !== undefined) fields[name] = value;
     if (selected_node_id !== undefined && selected_node_id !== space.node_id) {

@@ -7,9 +7,12 @@ import { printJson } from "../print_json.ts";
 import { Names } from "../records/names.ts";
 import { type Fields, type Remote, remoteOf, rowsOf } from "../records/remote.ts";
 import { tableOf, timeCell } from "../table.ts";
-import { copyCommand, exportCommand, importCommand } from "./copy.ts";
-import { execCommand, logsCommand } from "./inside.ts";
+import { copyCommand } from "./copy.ts";
+import { exportCommand, importCommand } from "./volume_files.ts";
+import { execCommand } from "./exec.ts";
+import { logsCommand } from "./logs.ts";
 import { undeleteCommand, volumesCommand } from "./left_behind.ts";
+import { followSetup, gitKeyCommand, setupCommand } from "./setup.ts";
 import { shellCommand } from "./shell.ts";
 import { addressOf, settled } from "./space.ts";
 
@@ -21,6 +24,8 @@ interface CreateOptions extends Output {
   readonly template: string;
   readonly description?: string;
   readonly zone?: string;
+  readonly repo?: string;
+  readonly branch?: string;
   readonly set: readonly string[];
   readonly start?: true;
 }
@@ -29,6 +34,8 @@ interface EditOptions {
   readonly name?: string;
   readonly description?: string;
   readonly template?: string;
+  readonly repo?: string;
+  readonly branch?: string;
   readonly set: readonly string[];
 }
 
@@ -52,6 +59,8 @@ export function spacesCommand(io: Io): Command {
     .addCommand(deleteCommand(io))
     .addCommand(undeleteCommand(io))
     .addCommand(volumesCommand(io))
+    .addCommand(setupCommand(io))
+    .addCommand(gitKeyCommand(io))
     .addCommand(logsCommand(io))
     .addCommand(execCommand(io))
     .addCommand(shellCommand(io))
@@ -107,6 +116,8 @@ function createCommand(io: Io): Command {
     .option("--description <TEXT>", "what it is for")
     .option("--zone <ZONE>", "where it is to run; near the connected server where it is left out")
     .option("--set <FIELD=VALUE>", "a field that the template asks for; repeat it for more", collect, [])
+    .option("--repo <URL>", "Git repository to clone; see knot spaces git-key for private ones")
+    .option("--branch <NAME>", "branch or tag to check out")
     .option("--start", "start it, and wait until it runs")
     .option("--json", "print the id as JSON")
     .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set branch=main --start")
@@ -122,9 +133,12 @@ function createCommand(io: Io): Command {
       const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, tried });
       if (start) await act(remote, io, { name: String(space_id), shown: name, action: "start" });
       if (json) printJson(io, { space_id });
-      else {io.stdout(
+      if (start) await followSetup(remote, io, { name, print: io.stderr });
+      if (!json) {
+        io.stdout(
           start ? `Space "${name}" runs\n` : `Created space "${name}". Start it with knot spaces start ${name}\n`,
-        );}
+        );
+      }
     });
 }
 
@@ -156,6 +170,8 @@ function editCommand(io: Io): Command {
   return new Command("edit")
     .description("change a space; fields of the template count from the next knot spaces update on")
     .argument("<NAME>", "name or id")
+    .option("--repo <URL>", "Git repository to clone at the next start or setup retry")
+    .option("--branch <NAME>", "branch or tag for a clone that has not been made yet")
     .option("--name <NAME>", "a new name")
     .option("--template <NAME>", "another template, from the next start on; only volumes stay")
     .option("--description <TEXT>", "what it is for")

@@ -78,11 +78,6 @@ Deno.test("volumes go through a pipe, where - stands for the file", async () => 
     },
   });
   assert.deepEqual([filled.code, sent], [0, "an archive"], filled.stderr);
-  const copied = await ann.run(["spaces", "cp", "web:/home/a b", "-"], "", { fetch: answering({}) });
-  assert.deepEqual([copied.code, copied.stderr], [
-    2,
-    "knot: Cannot copy: - is no file. Use knot spaces exec, with cat, and --stdin to write\n",
-  ]);
 });
 
 Deno.test("a folder of a space goes into a folder here by its own name, whatever the archive calls it", async () => {
@@ -98,7 +93,7 @@ Deno.test("a folder of a space goes into a folder here by its own name, whatever
       },
     });
   }
-  assert.deepEqual(names, ["data", undefined, undefined]);
+  assert.deepEqual(names, ["data", ".", "."]);
 });
 
 Deno.test("a command may have options without -- in front", async () => {

@@ -1,182 +1,131 @@
 import { Command } from "commander";
-import { basename, posix, resolve } from "node:path";
+import { basename, dirname, posix, resolve } from "node:path";
 import { printable } from "../../base/mod.ts";
 import { CommandFailure, ProgramEnded, readable } from "../failure.ts";
 import type { Io } from "../io.ts";
-import { type Call, type Remote, remoteOf } from "../records/remote.ts";
 import { inPieces } from "../pieces.ts";
-import { BROKEN_PIPE } from "./inside.ts";
+import { type Call, type Remote, remoteOf } from "../records/remote.ts";
+import { printBytes } from "./output.ts";
 import { addressOf } from "./space.ts";
 
-/** Progress is shown so often, in bytes. */
-const SHOWN_BYTES = 8 * 1024 * 1024;
+/** The same limit as Linux's. */
+const LINK_DEPTH_MAX = 40;
+/** A path such as `src/.` or `/`, which stands for the contents of a directory. */
+const CONTENTS = /(?:^|\/)\.{1,2}\/*$|^\/+$/;
+/** A path that can only name a directory. */
+const DIRECTORY = /\/\.?$/;
 
-/** `knot spaces cp`, as `scp` and `docker cp`. */
-export function copyCommand(io: Io): Command {
-  return new Command("cp")
-    .description("copy files or folders to or from a space")
-    .argument("<FROM>", "a path here, or NAME:PATH in a space")
-    .argument("<TO>", "the other way round")
-    .addHelpText(
-      "after",
-      "\nExamples:\n  knot spaces cp notes.txt web-shop:/home/\n  knot spaces cp web-shop:/home/dist .",
-    )
-    .action(async (from: string, to: string) => {
-      if (from === "-" || to === "-") {
-        const way = "Use knot spaces exec, with cat, and --stdin to write";
-        throw new CommandFailure(`Cannot copy: - is no file. ${way}`, "usage");
-      }
-      const [source, target] = [placeIn(from), placeIn(to)];
-      if ((source === undefined) === (target === undefined)) {
-        throw new CommandFailure("Cannot copy: one of the two must be in a space, as NAME:PATH", "usage");
-      }
-      if (target !== undefined) await upload(io, from, target);
-      else await download(io, source!, to);
-    });
-}
-
-interface Place {
+/** An absolute path in a space. */
+interface SpacePath {
   readonly space: string;
   readonly path: string;
 }
 
-/** A space's name has two letters at least: `C:\file` is a path. */
-function placeIn(text: string): Place | undefined {
-  const [, space, path] = /^([a-z\d][a-z\d-]+):(.*)$/is.exec(text) ?? [];
-  if (space === undefined) return undefined;
-  if (!path.startsWith("/")) {
-    throw new CommandFailure(`Cannot use "${text}": write an absolute path, as ${space}:/home`, "usage");
-  }
-  return { space, path };
+interface Copy {
+  readonly io: Io;
+  readonly remote: Remote;
+  readonly tried: string;
+  readonly archive?: true;
+  readonly followLink?: true;
 }
 
-/** Into a folder the file goes by its own name, else by the path's. */
-async function upload(io: Io, from: string, { space, path }: Place): Promise<void> {
-  const tried = `Cannot copy "${from}" to space "${space}"`;
-  const source = resolve(io.cwd, from);
-  const remote = remoteOf(io);
-  const isFolder = path.endsWith("/") || await isFolderIn(remote, { space, path });
-  const [folder, name] = isFolder ? [path, basename(source)] : [posix.dirname(path), posix.basename(path)];
-  try {
-    await remote.call({
-      ...unpacking(
-        `${addressOf(space)}/files?owner=folder&path=${encodeURIComponent(folder)}`,
-        () => io.packFiles(source, name),
-      ),
-      tried,
+/** `knot spaces cp`, with the path rules of `docker cp`. */
+export function copyCommand(io: Io): Command {
+  return new Command("cp")
+    .description("copy files or directories to or from a space")
+    .argument("<FROM>", "a local path, NAME:PATH in a space, or - for a tar archive; DIR/. copies the contents")
+    .argument("<TO>", "likewise; paths in a space are relative to /")
+    .option("-a, --archive", "keep the owners of files copied to a space")
+    .option("-L, --follow-link", "follow a symbolic link that is the source in a space")
+    .addHelpText(
+      "after",
+      "\nExamples:\n  knot spaces cp notes.txt web-shop:/home/\n  knot spaces cp web-shop:/home/dist .",
+    )
+    .action(async (from: string, to: string, options: Pick<Copy, "archive" | "followLink">) => {
+      const source = parseSpacePath(from), target = parseSpacePath(to), tried = `Cannot copy "${from}" to "${to}"`;
+      if ((source === undefined) === (target === undefined)) {
+        throw new CommandFailure(`${tried}: exactly one of them must be in a space, as NAME:PATH`, "usage");
+      }
+      const copy = { ...options, io, remote: remoteOf(io), tried };
+      try {
+        await (target === undefined ? download(copy, source!, to) : upload(copy, from, target));
+      } catch (error) {
+        if (error instanceof CommandFailure || error instanceof ProgramEnded) throw error;
+        throw new CommandFailure(`${tried}: ${readable(error)}`);
+      }
     });
-  } catch (error) {
-    throw error instanceof CommandFailure ? error : new CommandFailure(`${tried}: ${readable(error)}`);
-  }
 }
 
-/** False also where nobody can tell: the copy itself says why. */
-async function isFolderIn(remote: Remote, { space, path }: Place): Promise<boolean> {
-  const address = `${addressOf(space)}/files?path=${encodeURIComponent(path)}`;
-  const looked = remote.call({ method: "HEAD", path: address, tried: "" });
-  return (await looked.catch(() => undefined))?.headers.get("Knot-Folder") === "true";
-}
-
-/** A request to unpack an archive. An empty one goes first. */
-function unpacking(path: string, open: () => ReadableStream<Uint8Array>): Omit<Call, "tried"> {
+/** Builds a request that extracts an archive. An empty one goes first, so that a rejection consumes no input. */
+export function extractRequest(path: string, open: () => ReadableStream<Uint8Array>): Omit<Call, "tried"> {
   const pieces = () => open().pipeThrough(inPieces());
   return { method: "PUT", path, bytes: { type: "application/x-tar", open: pieces, first: { method: "PUT", path } } };
 }
 
-async function download(io: Io, { space, path }: Place, to: string): Promise<void> {
-  const tried = `Cannot copy "${path}" from space "${space}"`;
-  const remote = remoteOf(io);
-  const address = `${addressOf(space)}/files?path=${encodeURIComponent(path)}`;
-  const response = await remote.call({ path: address, tried, isStream: true });
-  const target = resolve(io.cwd, to);
-  const isFolder = io.isFolder(target);
-  const name = isFolder ? posix.basename(path) : basename(target);
-  try {
-    const leftOut = await io.unpackFiles(
-      response.body!,
-      isFolder ? target : resolve(target, ".."),
-      ["", ".", ".."].includes(name) ? undefined : name,
-    );
-    for (const link of leftOut) {
-      io.stderr(printable(`knot: warning: left out the link ${link}: it leads elsewhere`) + "\n");
-    }
-  } catch (error) {
-    throw new CommandFailure(`${tried} to "${to}": ${readable(error)}`);
+/** A space's name has at least two characters, so `C:\file` is a local path. */
+function parseSpacePath(text: string): SpacePath | undefined {
+  const [, space, path] = /^([a-z\d][a-z\d-]+):(.*)$/is.exec(text) ?? [];
+  if (space === undefined) return undefined;
+  if (/^~(?:\/|$)/.test(path)) {
+    throw new CommandFailure(`Cannot use "${text}": ~ is not expanded, so write the full path`, "usage");
+  }
+  return { space, path: path.startsWith("/") ? path : `/${path}` };
+}
+
+function filesUrl({ space, path }: SpacePath): string {
+  return `${addressOf(space)}/files?path=${encodeURIComponent(path)}`;
+}
+
+/** Returns undefined if the request fails. Its response has no body, so the copy itself reports the cause. */
+async function isDirectory({ remote, tried }: Copy, path: SpacePath): Promise<boolean | undefined> {
+  const response = await remote.call({ method: "HEAD", path: filesUrl(path), tried }).catch(() => undefined);
+  return response && response.headers.get("Knot-Folder") === "true";
+}
+
+async function upload(copy: Copy, from: string, to: SpacePath): Promise<void> {
+  const { io, remote, tried } = copy, source = resolve(io.cwd, from);
+  const isExisting = await isDirectory(copy, to) !== false;
+  const needsDirectory = from === "-" || (DIRECTORY.test(to.path) && !io.isFolder(source));
+  const path = isExisting || needsDirectory ? to.path : posix.dirname(posix.normalize(to.path));
+  // Podman would create missing directories.
+  if (!isExisting && (needsDirectory || await isDirectory(copy, { ...to, path }) === false)) {
+    throw new Error(`the space has no directory "${path}"`);
+  }
+  const name = !isExisting ? posix.basename(posix.normalize(to.path)) : CONTENTS.test(from) ? "." : basename(source);
+  const url = filesUrl({ ...to, path }) + (copy.archive ? "" : "&owner=folder");
+  await remote.call({ ...extractRequest(url, from === "-" ? io.inputBytes : () => io.packFiles(source, name)), tried });
+}
+
+async function download(copy: Copy, from: SpacePath, to: string): Promise<void> {
+  const { io } = copy;
+  const source = copy.followLink ? await followLinks(copy, from) : from;
+  if (to === "-") return await printBytes(io, await readArchive(copy, source));
+  const target = resolve(io.cwd, to), isExisting = io.isFolder(target);
+  const directory = isExisting ? target : dirname(target);
+  if (!io.isFolder(directory)) throw new Error(`there is no directory "${directory}"`);
+  if (!isExisting && DIRECTORY.test(to) && await isDirectory(copy, source) === false) {
+    throw new Error(`there is no directory "${to}"`);
+  }
+  const name = !isExisting ? basename(target) : CONTENTS.test(from.path) ? "." : posix.basename(from.path);
+  // Engines differ in how they name the entries of "DIR/.", so the directory itself is requested.
+  const archive = await readArchive(copy, { ...source, path: source.path.replace(/\/\.\/*$/, "/") });
+  for (const link of await io.unpackFiles(archive, directory, name)) {
+    io.stderr(`knot: warning: cannot create the symbolic link ${printable(link)}\n`);
   }
 }
 
-/** `knot spaces export`: the volumes of a space in one file. */
-export function exportCommand(io: Io): Command {
-  return new Command("export")
-    .description("save all volumes of a space in a file (tar)")
-    .argument("<NAME>", "name or id")
-    .argument("<FILE>", "is replaced where it exists; - is standard output")
-    .action(async (name: string, file: string) => {
-      const tried = `Cannot export space "${name}"`;
-      const remote = remoteOf(io);
-      const response = await remote.call({ path: `${addressOf(name)}/volumes`, tried, isStream: true });
-      const { counted, total } = counting(io, response.body!);
-      try {
-        if (file === "-") await print(io, counted);
-        else await io.saveFile(resolve(io.cwd, file), counted);
-      } catch (error) {
-        if (error instanceof ProgramEnded) throw error;
-        throw new CommandFailure(`${tried} to "${file}": ${readable(error)}`);
-      }
-      const tell = file === "-" ? io.stderr : io.stdout;
-      tell(`Saved the volumes of space "${name}": ${megabytes(total())}\n`);
-    });
+async function readArchive({ remote, tried }: Copy, path: SpacePath): Promise<ReadableStream<Uint8Array>> {
+  return (await remote.call({ path: filesUrl(path), tried, isStream: true })).body!;
 }
 
-async function print(io: Io, bytes: ReadableStream<Uint8Array>): Promise<void> {
-  for await (const part of bytes) {
-    io.writeBytes("stdout", part);
-    if (io.hasNoReader()) throw new ProgramEnded(BROKEN_PIPE);
+async function followLinks(copy: Copy, { space, path }: SpacePath): Promise<SpacePath> {
+  const { createTarDecoder } = await import("modern-tar");
+  for (let depth = 0; depth < LINK_DEPTH_MAX; depth++) {
+    const entries = (await readArchive(copy, { space, path })).pipeThrough(createTarDecoder()).getReader();
+    const header = (await entries.read()).value?.header;
+    await entries.cancel();
+    if (header?.type !== "symlink") return { space, path };
+    path = posix.resolve(posix.dirname(path), header.linkname ?? "");
   }
-}
-
-/** `knot spaces import`: fills the volumes of a space from such a file. This is also how a space moves. */
-export function importCommand(io: Io): Command {
-  return new Command("import")
-    .description("fill the volumes of a space from a file of knot spaces export; the space must have been started once")
-    .argument("<NAME>", "name or id")
-    .argument("<FILE>", "- is standard input; files of the same name are replaced")
-    .action(async (name: string, file: string) => {
-      const tried = `Cannot import "${file}" into space "${name}"`;
-      let total = () => 0;
-      const archive = () => {
-        try {
-          const bytes = counting(io, file === "-" ? io.inputBytes() : io.openFile(resolve(io.cwd, file)));
-          total = bytes.total;
-          return bytes.counted;
-        } catch (error) {
-          throw new CommandFailure(`${tried}: ${readable(error)}`, "usage");
-        }
-      };
-      const remote = remoteOf(io);
-      await remote.call({ ...unpacking(`${addressOf(name)}/files?path=/`, archive), tried });
-      if (total() === 0) throw new CommandFailure(`${tried}: the file is empty`);
-      io.stdout(`Filled the volumes of space "${name}"\n`);
-    });
-}
-
-/** The same bytes, with a word on standard error now and then where a person waits. */
-function counting(io: Io, bytes: ReadableStream<Uint8Array>) {
-  let total = 0, shown = 0;
-  const counter = new TransformStream<Uint8Array, Uint8Array>({
-    transform(chunk, controller) {
-      total += chunk.length;
-      if (io.stdoutIsTerminal && total - shown >= SHOWN_BYTES) {
-        shown = total;
-        io.stderr(`\r${megabytes(total)}`);
-      }
-      controller.enqueue(chunk);
-    },
-    flush: () => shown > 0 ? io.stderr("\r") : undefined,
-  });
-  return { counted: bytes.pipeThrough(counter), total: () => total };
-}
-
-function megabytes(bytes: number): string {
-  return `${(bytes / 1_000_000).toFixed(1)} MB`;
+  throw new Error("too many levels of symbolic links");
 }

@@ -24,6 +24,7 @@ import {
   textField,
   zonesField,
 } from "../fields.ts";
+import { checkSetupSupport } from "../repository.ts";
 import { variableName } from "./variable.ts";
 
 const DESCRIPTION_CHARACTERS_MAX = 4_096;
@@ -164,7 +165,10 @@ export const template = defineKind({
   rules({ node, zone, yaml }) {
     return {
       refuse({ task, id, record, given }) {
-        if (task !== "delete") return healthRefusal(record, given) ?? hoursRefusal(record, given);
+        if (task !== "delete") {
+          return healthRefusal(record, given) ?? hoursRefusal(record, given) ??
+            checkSetupSupport(node, given.on_create_script, given.on_start_script);
+        }
         const spaces = node.list("space").filter(({ fields }) => fields.template_id === id).length;
         return spaces === 0 ? undefined : { kind: "wrong_state", reason: whyKept(spaces) };
       },

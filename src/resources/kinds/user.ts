@@ -11,6 +11,7 @@ import { line, list, timeText, timezoneLike, timezoneNamed } from "../../base/mo
 import { readFields } from "../../records/mod.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
 import { choiceField, flagField, limitFields, recordsField, textField, wordsField } from "../fields.ts";
+import { repositoryUrl } from "../repository.ts";
 import { userRules } from "./user_rules.ts";
 
 /** More roles than any team names; keeps one user's record small. */
@@ -86,6 +87,12 @@ export const user = defineKind({
       hint: "An IANA name: Europe/London. Empty for the server's when the user is made, and for no change later.",
     }),
     github_username: textField("GitHub username", { rule: line.max(GITHUB_NAME_CHARACTERS_MAX) }),
+    git_name: textField("Git name", { hint: "The author of commits in spaces. Defaults to the username." }),
+    git_email: textField("Git email", { hint: "Defaults to the account's email." }),
+    dotfiles_repo: textField("Dotfiles repository", {
+      rule: repositoryUrl,
+      hint: "A Git URL. Installed when a space starts.",
+    }),
     ssh_public_key: textField("SSH public keys", { control: "code", rule: sshPublicKey, hint: "One key a line." }),
     oidc_subject: textField("SSO subject", {
       rule: z.string().trim().max(255),

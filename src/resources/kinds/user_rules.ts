@@ -14,12 +14,16 @@ import { ADMIN_ROLE_ID, readFields, type RecordView, type Value } from "../../re
 import { added, isAsMade, removed } from "../change.ts";
 import type { Change, Rules, Stored } from "../definition.ts";
 import type { ResourceParts } from "../parts.ts";
+import { checkSetupSupport } from "../repository.ts";
 
 /** What everybody may change of themselves. */
 const OWN_FIELDS = new Set([
   "email",
   "ssh_public_key",
   "github_username",
+  "git_name",
+  "git_email",
+  "dotfiles_repo",
   "preferred_shell",
   "timezone",
   "starred",
@@ -93,6 +97,8 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       }
       const unlinkable = given.oidc_subject ? linkProblem(given.oidc_subject) : undefined;
       if (unlinkable !== undefined) return { kind: "invalid", fields: { oidc_subject: unlinkable } };
+      const unsupported = checkSetupSupport(node, given.dotfiles_repo);
+      if (unsupported) return unsupported;
       if (given.ssh_private_key && !seesSecrets(change)) return NOT_YOUR_KEY;
       if (isOwn(principal, record) && given.active === false) {
         return { kind: "invalid", fields: { active: "cannot be taken from yourself" } };

@@ -1,0 +1,61 @@
+import { Command } from "commander";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { remoteOf } from "../records/remote.ts";
+import { jsonLines, safeForTerminal } from "./output.ts";
+import { addressOf } from "./space.ts";
+
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
+
+interface LogsOptions {
+  readonly tail?: string;
+  readonly follow?: true;
+  readonly timestamps?: true;
+  readonly times?: true;
+  readonly since?: string;
+  readonly until?: string;
+}
+
+/** `knot spaces logs`, with the options of `docker logs`. */
+export function logsCommand(io: Io): Command {
+  return new Command("logs")
+    .description("print the log of a space")
+    .argument("<NAME>", "name or id")
+    .option("-n, --tail <LINES>", 'number of lines from the end, or "all" (default 1000, or all within a time range)')
+    .option("-f, --follow", "keep printing new lines")
+    .option("-t, --timestamps", "print the time of each line")
+    .option("--times", "same as --timestamps")
+    .option("--since <TIME>", "omit lines before a timestamp, or older than a duration such as 1h30m")
+    .option("--until <TIME>", "omit lines after a timestamp, or newer than a duration")
+    .action(async (name: string, options: LogsOptions) => {
+      const { since, until, follow, times, timestamps = times, tail = since || until ? "all" : "1000" } = options;
+      if (!/^(?:\d+|all)$/.test(tail)) {
+        throw new CommandFailure(`Cannot use --tail "${tail}": write a number of lines, or "all"`, "usage");
+      }
+      const sinceMs = since ? parseTime(since, io.nowMs()) : -Infinity,
+        untilMs = until ? parseTime(until, io.nowMs()) : Infinity;
+      const query = new URLSearchParams({ tail, ...(follow && { follow: "true" }) });
+      const tried = `Cannot read the log of space "${name}"`;
+      const response = await remoteOf(io).call({ path: `${addressOf(name)}/logs?${query}`, tried, isStream: true });
+      let isContinued = false;
+      for await (const { time, text, partial } of jsonLines(response, tried)) {
+        const timeMs = Date.parse(String(time));
+        if (timeMs < sinceMs) continue;
+        if (timeMs > untilMs) return;
+        const shown = timestamps && !isContinued ? `${time} ${text}` : String(text);
+        io.stdout((io.stdoutIsTerminal ? safeForTerminal(shown) : shown) + (partial ? "" : "\n"));
+        isContinued = partial === true;
+        if (io.hasNoReader()) return;
+      }
+    });
+}
+
+/** Parses a duration before now, Unix seconds or an RFC 3339 time. */
+function parseTime(text: string, nowMs: number): number {
+  if (/^(?:\d+[smh])+$/.test(text)) {
+    return [...text.matchAll(/(\d+)(.)/g)].reduce((ms, [, count, unit]) => ms - Number(count) * UNIT_MS[unit], nowMs);
+  }
+  const ms = /^\d{4}-/.test(text) ? Date.parse(text) : Number(text) * 1_000;
+  if (Number.isFinite(ms)) return ms;
+  throw new CommandFailure(`Invalid time "${text}": write a duration such as 10m, or 2027-01-31T12:00:00Z`, "usage");
+}

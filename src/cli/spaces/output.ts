@@ -1,0 +1,31 @@
+import { printable } from "../../base/mod.ts";
+import { CommandFailure, ProgramEnded } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { linesOf } from "../lines.ts";
+import type { Fields } from "../records/remote.ts";
+
+/** The exit code that shells report for SIGPIPE. */
+export const BROKEN_PIPE = 141;
+
+/** Copies a stream to standard output. @throws {ProgramEnded} once nothing reads it */
+export async function printBytes(io: Io, bytes: ReadableStream<Uint8Array>): Promise<void> {
+  for await (const chunk of bytes) {
+    io.writeBytes("stdout", chunk);
+    if (io.hasNoReader()) throw new ProgramEnded(BROKEN_PIPE);
+  }
+}
+
+/** Yields the objects of an NDJSON response. @throws {CommandFailure} starting with `tried`, for an error line */
+export async function* jsonLines(response: Response, tried: string): AsyncGenerator<Fields> {
+  for await (const line of linesOf(response.body!)) {
+    const fields = JSON.parse(line);
+    if (typeof fields.error === "string") throw new CommandFailure(printable(`${tried}: ${fields.error}`));
+    yield fields;
+  }
+}
+
+/** Escapes control characters other than tabs and colors (ECMA-48 §8.3.117), which a terminal would obey. */
+export function safeForTerminal(text: string): string {
+  // deno-lint-ignore no-control-regex
+  return text.split(/(\t|\x1b\[[\d;]*m)/).map((part, at) => at % 2 === 1 ? part : printable(part)).join("");
+}

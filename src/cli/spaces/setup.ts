@@ -1,0 +1,87 @@
+import { Command } from "commander";
+import { printable } from "../../base/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { type Remote, remoteOf } from "../records/remote.ts";
+import { jsonLines, safeForTerminal } from "./output.ts";
+import { addressOf } from "./space.ts";
+
+const POLL_INTERVAL_MS = 250;
+
+interface SpaceWithSetup {
+  readonly state: string;
+  /** Absent from servers of version 0.2. */
+  readonly setup?: { readonly status: string; readonly error: string };
+}
+
+/** `knot spaces setup`. */
+export function setupCommand(io: Io): Command {
+  return new Command("setup")
+    .description("print the output of a space's clone, dotfiles and setup scripts, and wait for them")
+    .argument("<NAME>", "name or id")
+    .option("--retry", "run the steps that have not completed again")
+    .action(async (name: string, { retry }: { retry?: true }) => {
+      const remote = remoteOf(io);
+      if (retry) {
+        await remote.call({
+          method: "POST",
+          path: `${addressOf(name)}/setup`,
+          tried: `Cannot retry the setup of space "${name}"`,
+        });
+      }
+      const status = await followSetup(remote, io, { name, print: io.stdout });
+      if (status === "none") io.stdout(`Space "${name}" has no repository, dotfiles or setup scripts\n`);
+      if (status === "pending") io.stdout(`Setup runs when space "${name}" starts\n`);
+    });
+}
+
+/** `knot spaces git-key`. */
+export function gitKeyCommand(io: Io): Command {
+  return new Command("git-key")
+    .description("print the public SSH key with which your spaces reach private repositories")
+    .option("--rotate", "replace the key with a new one first")
+    .action(async ({ rotate }: { rotate?: true }) => {
+      const { public_key } = await remoteOf(io).read({
+        method: rotate ? "POST" : "GET",
+        path: "/api/users/whoami/git-key",
+        tried: "Cannot get your Git key",
+      });
+      io.stdout(`${printable(String(public_key))}\n`);
+    });
+}
+
+/** Prints the setup output of a space until the setup ends, and returns its status. @throws {CommandFailure} if it failed */
+export async function followSetup(
+  remote: Remote,
+  io: Io,
+  { name, print }: { name: string; print: (text: string) => void },
+): Promise<string> {
+  const path = addressOf(name), tried = `Cannot read the setup of space "${name}"`;
+  const waitWhile = async (status: string) => {
+    while (true) {
+      const { state, setup = { status: "none", error: "" } } = await remote.read<SpaceWithSetup>({ path, tried });
+      if (setup.status !== status || !["starting", "running"].includes(state)) return setup;
+      await io.pause(POLL_INTERVAL_MS);
+    }
+  };
+  const { status: first } = await waitWhile("pending");
+  if (first === "none" || first === "pending") return first;
+  try {
+    const response = await remote.call({
+      path: `${path}/logs?source=setup&follow=true&tail=all`,
+      tried,
+      isStream: true,
+    });
+    for await (const { text } of jsonLines(response, tried)) print(`${safeForTerminal(String(text))}\n`);
+  } catch (error) {
+    // The result is still available without the permission to view logs.
+    if (!(error instanceof CommandFailure)) throw error;
+    io.stderr(`knot: warning: ${error.message}\n`);
+  }
+  const { status, error } = await waitWhile("running");
+  if (status !== "failed") return status;
+  throw new CommandFailure([
+    printable(`Setup of space "${name}" failed: ${error}`),
+    `The space is usable. Retry with knot spaces setup ${name} --retry`,
+  ]);
+}

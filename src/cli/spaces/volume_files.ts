@@ -1,0 +1,80 @@
+import { Command } from "commander";
+import { resolve } from "node:path";
+import { CommandFailure, ProgramEnded, readable } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { remoteOf } from "../records/remote.ts";
+import { extractRequest } from "./copy.ts";
+import { printBytes } from "./output.ts";
+import { addressOf } from "./space.ts";
+
+/** Bytes between two progress updates. */
+const SHOWN_BYTES = 8 * 1024 * 1024;
+
+/** `knot spaces export`: the volumes of a space in one file. */
+export function exportCommand(io: Io): Command {
+  return new Command("export")
+    .description("save all volumes of a space in a file (tar)")
+    .argument("<NAME>", "name or id")
+    .argument("<FILE>", "is replaced where it exists; - is standard output")
+    .action(async (name: string, file: string) => {
+      const tried = `Cannot export space "${name}"`;
+      const remote = remoteOf(io);
+      const response = await remote.call({ path: `${addressOf(name)}/volumes`, tried, isStream: true });
+      const { counted, total } = counting(io, response.body!);
+      try {
+        if (file === "-") await printBytes(io, counted);
+        else await io.saveFile(resolve(io.cwd, file), counted);
+      } catch (error) {
+        if (error instanceof ProgramEnded) throw error;
+        throw new CommandFailure(`${tried} to "${file}": ${readable(error)}`);
+      }
+      const tell = file === "-" ? io.stderr : io.stdout;
+      tell(`Saved the volumes of space "${name}": ${megabytes(total())}\n`);
+    });
+}
+
+/** `knot spaces import`: fills the volumes of a space from such a file. */
+export function importCommand(io: Io): Command {
+  return new Command("import")
+    .description("fill the volumes of a space from a file of knot spaces export; the space must have been started once")
+    .argument("<NAME>", "name or id")
+    .argument("<FILE>", "- is standard input; files of the same name are replaced")
+    .action(async (name: string, file: string) => {
+      const tried = `Cannot import "${file}" into space "${name}"`;
+      let total = () => 0;
+      const archive = () => {
+        try {
+          const bytes = counting(io, file === "-" ? io.inputBytes() : io.openFile(resolve(io.cwd, file)));
+          total = bytes.total;
+          return bytes.counted;
+        } catch (error) {
+          throw new CommandFailure(`${tried}: ${readable(error)}`, "usage");
+        }
+      };
+      const remote = remoteOf(io);
+      await remote.call({ ...extractRequest(`${addressOf(name)}/files?path=/`, archive), tried });
+      if (total() === 0) throw new CommandFailure(`${tried}: the file is empty`);
+      io.stdout(`Filled the volumes of space "${name}"\n`);
+    });
+}
+
+/** Counts the bytes of a stream, and shows progress on a terminal. */
+function counting(io: Io, bytes: ReadableStream<Uint8Array>) {
+  let total = 0, shown = 0;
+  const counter = new TransformStream<Uint8Array, Uint8Array>({
+    transform(chunk, controller) {
+      total += chunk.length;
+      if (io.stdoutIsTerminal && total - shown >= SHOWN_BYTES) {
+        shown = total;
+        io.stderr(`\r${megabytes(total)}`);
+      }
+      controller.enqueue(chunk);
+    },
+    flush: () => shown > 0 ? io.stderr("\r") : undefined,
+  });
+  return { counted: bytes.pipeThrough(counter), total: () => total };
+}
+
+function megabytes(bytes: number): string {
+  return `${(bytes / 1_000_000).toFixed(1)} MB`;
+}

@@ -1,0 +1,51 @@
+import { z } from "zod";
+
+/** The steps that prepare a started space, in order. */
+export const SETUP_STEPS = ["clone", "dotfiles", "create", "start"] as const;
+
+/** One of {@link SETUP_STEPS}. */
+export type SetupStep = (typeof SETUP_STEPS)[number];
+
+/** Names of the steps in logs and messages. */
+export const SETUP_STEP_TITLES: Readonly<Record<SetupStep, string>> = {
+  clone: "Cloning the repository",
+  dotfiles: "Installing dotfiles",
+  create: "Running the creation script",
+  start: "Running the start script",
+};
+
+const SetupFields = z.object({
+  /** The {@link startId} and the retry request that this run belongs to. */
+  start: z.string(),
+  request: z.string(),
+  /** `none`: there is nothing to set up. */
+  status: z.enum(["none", "running", "succeeded", "failed"]),
+  /** The step that is running, or the last that failed. */
+  step: z.enum([...SETUP_STEPS, ""]).catch(""),
+  error: z.string(),
+  /** The repository's directory in the space. */
+  directory: z.string(),
+  /** For each completed step, a hash of the inputs with which it need not run again. */
+  completed: z.record(z.string(), z.string()),
+});
+
+/** The `setup` register of a space. Only the host writes it. */
+export type SetupState = Readonly<z.output<typeof SetupFields>>;
+
+/** Setup as users see it. `pending`: it runs as soon as the space and its host are ready. */
+export interface SetupSummary extends Pick<SetupState, "step" | "error" | "directory"> {
+  readonly status: SetupState["status"] | "pending";
+}
+
+const NEVER_RUN: SetupState = {
+  start: "",
+  request: "",
+  status: "none",
+  step: "",
+  error: "",
+  directory: "",
+  completed: {},
+};
+
+/** Parses the `setup` register. */
+export const SetupRegister = SetupFields.catch(NEVER_RUN);
