@@ -7,6 +7,7 @@ export interface Timer {
 interface Planned extends Timer {
   readonly atMs: number;
   readonly order: number;
+  readonly key: string;
 }
 
 /** Planned timers in time order (a binary heap); among equal times the first planned is due first, so that runs repeat. */
@@ -24,8 +25,8 @@ export class Timers {
 
   /** Plans a timer, in place of the one with this name. */
   plan(atMs: number, { kind, id }: Timer): void {
-    const planned = { kind, id, atMs, order: this.#order++ };
-    this.#current.set(`${kind} ${id}`, planned);
+    const planned = { kind, id, key: `${kind} ${id}`, atMs, order: this.#order++ };
+    this.#current.set(planned.key, planned);
     this.#push(planned);
   }
 
@@ -44,7 +45,7 @@ export class Timers {
   }
 
   #isCurrent(planned: Planned): boolean {
-    return this.#current.get(`${planned.kind} ${planned.id}`) === planned;
+    return this.#current.get(planned.key) === planned;
   }
 
   #push(planned: Planned): void {

@@ -12,6 +12,11 @@ export class Copies {
 
   constructor(private readonly env: ReplicationEnv) {}
 
+  /** True while any write waits for replicas. */
+  get isAwaited(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   /** The write `token` is on this server's disk. @param live servers that can be waited for, this one included */
   stored(
     token: number,

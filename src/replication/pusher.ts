@@ -20,6 +20,11 @@ const FRAME_BYTES = 80;
 /** An answer is overdue after so long beside two round trips, in milliseconds: the other disk may be busy. */
 const PACKET_MS = 500;
 const STREAM_MS = 10_000;
+/**
+ * Minimum interval between pushes to a member while writes outpace its acknowledgements. Every push costs two packets
+ * and a commit regardless of its size, which dominates the CPU time of a busy cluster.
+ */
+const BATCH_INTERVAL_MS = 40;
 
 interface Item {
   readonly key: RecordKey;
@@ -33,6 +38,10 @@ interface Outbox {
   sent: { readonly sequence: number; readonly items: readonly Item[]; readonly isRepeat: boolean } | undefined;
   /** The next push goes over the stream: a packet was lost. */
   isRepeat: boolean;
+  /** Monotonic time of the last push. */
+  sentMs: number;
+  /** The next push waits for the timer, to collect a larger batch. */
+  isBatching: boolean;
 }
 
 /**
@@ -75,8 +84,13 @@ export class Pusher {
     const outbox = this.#outboxes.get(from);
     if (outbox?.sent?.sequence !== sequence) return;
     for (const { tokens } of outbox.sent.items) for (const token of tokens) this.copies.add(token, from);
-    this.env.cancel("push", from);
+    const localWrites = outbox.sent.items.filter(({ tokens }) => tokens.size > 0).length;
+    const isBusy = localWrites > 0 && localWrites + outbox.waiting.size > 1;
+    const delayMs = outbox.sentMs + BATCH_INTERVAL_MS - this.env.now.monotonicMs;
     outbox.sent = undefined;
+    outbox.isBatching = isBusy && delayMs > 0;
+    if (outbox.isBatching) this.env.after(delayMs, "push", from);
+    else this.env.cancel("push", from);
   }
 
   /** Handles a push that `from` could not store. Comparison delivers its records once the disk has recovered. */
@@ -87,9 +101,10 @@ export class Pusher {
     outbox.sent = undefined;
   }
 
-  /** The timer `push`: `id` has not answered. */
+  /** Handles the timer `push`: a batch is due, or `id` has not acknowledged the last one. */
   overdue(id: NodeId): void {
     const outbox = this.#outboxes.get(id);
+    if (outbox !== undefined) outbox.isBatching = false;
     if (outbox?.sent === undefined) return;
     const { items, isRepeat } = outbox.sent;
     outbox.sent = undefined;
@@ -110,9 +125,11 @@ export class Pusher {
     this.#outboxes.delete(id);
   }
 
-  /** Sends what has come together. To be called at the end of each event. */
-  flush(): void {
+  /** Sends the queued records. Batches are not delayed while a writer waits for replicas or the server is stopping. */
+  flush({ isStopping }: { isStopping: boolean }): void {
+    const isUrgent = isStopping || this.copies.isAwaited;
     for (const [id, outbox] of this.#outboxes) {
+      if (outbox.isBatching && !isUrgent) continue;
       if (outbox.sent === undefined && outbox.waiting.size > 0) this.#send(id, outbox);
     }
   }
@@ -123,7 +140,10 @@ export class Pusher {
     for (const id of shared.length === 0 ? [] : told) {
       let outbox = this.#outboxes.get(id);
       if (outbox === undefined) {
-        this.#outboxes.set(id, outbox = { waiting: new Map(), sent: undefined, isRepeat: false });
+        this.#outboxes.set(
+          id,
+          outbox = { waiting: new Map(), sent: undefined, isRepeat: false, sentMs: -Infinity, isBatching: false },
+        );
       }
       for (const key of shared) this.#enqueue(outbox, key, token === undefined ? [] : [token]);
     }
@@ -160,7 +180,8 @@ export class Pusher {
     const sequence = this.#lastSequence = (this.#lastSequence + 1) >>> 0;
     // What went over the stream is not lost, only late: once is enough.
     outbox.sent = { sequence, items, isRepeat: !isPacket };
-    outbox.isRepeat = false;
+    outbox.isRepeat = outbox.isBatching = false;
+    outbox.sentMs = this.env.now.monotonicMs;
     this.env.after(isPacket ? PACKET_MS + 2 * this.peers.timeoutMs(id) : STREAM_MS, "push", id);
     const message = { kind: "push", sequence, clusterId: this.peers.clusterId!, records } as const;
     this.peers.send(id, isPacket ? "packet" : "stream", message);

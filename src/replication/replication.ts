@@ -88,7 +88,7 @@ export class Replication {
   /** Starts pending commits and pushes. Must be called after each event. */
   flush(): void {
     this.commits.flush();
-    this.#pusher.flush();
+    this.#pusher.flush({ isStopping: this.#isStopping });
   }
 
   /** Queues a local write. `newClusterId` is set only by first-run setup. */
