@@ -24,12 +24,12 @@ import {
   checkDatabase,
   ClusterNode,
   type DatabaseCheck,
-  forgetFormer,
+  EncryptedMessenger,
+  forgetFormerId,
   type FreshStart,
   type NodeOptions,
   openServerIdentity,
   otherPeers,
-  SealedMessenger,
   setLocalDataAside,
 } from "./node/mod.ts";
 import { createResources } from "./resources/mod.ts";
@@ -44,7 +44,7 @@ import {
 } from "./storage/mod.ts";
 import {
   hostPortTransport,
-  noWebsocketClusterAnswer,
+  noWebsocketClusterBody,
   type Transport,
   type WebsocketTransport,
   websocketTransport,
@@ -128,7 +128,7 @@ export async function startServer(
   const links = new Links({ node, endpoint: cluster?.linkEndpoint, clock, entropy, log: logger("links") });
   parts.defer(() => links.close());
   if (former?.formerNodeId !== undefined) {
-    parts.defer(forgetFormer({ node, formerNodeId: former.formerNodeId, log: logger("cluster") }));
+    parts.defer(forgetFormerId({ node, formerNodeId: former.formerNodeId, log: logger("cluster") }));
   }
   const { accounts, resources } = services(config, { node, url, store });
   parts.defer(() => accounts.close());
@@ -209,7 +209,7 @@ export async function startServer(
           key: () => clusterKey.present,
           changeKey: (key, options) => clusterKey.change(key, options),
           forget: (id, options) => node.forget(id, options),
-          leave: () => void node.stop({ forGood: true }).then(() => exit.resolve(0), exit.reject),
+          leave: () => void node.stop({ permanently: true }).then(() => exit.resolve(0), exit.reject),
         },
         log: logger("admin"),
       }),
@@ -365,7 +365,7 @@ function clusterOptions(
     hasDatagrams: transport.packetBytesMax > 0 && !cluster.tcpOnly,
     messenger: (events) =>
       linkEndpoint.wrapMessenger(events, (transport, events) =>
-        new SealedMessenger({
+        new EncryptedMessenger({
           nodeId,
           bootId,
           transport,
@@ -405,7 +405,7 @@ function followClusterKey({ server }: KnotConfig, { node, keys }: { node: Cluste
     use(key, members) {
       keys.cluster = deriveKeys(key);
       keys.members = members;
-      node.changedKey(keys.cluster.idHex, members);
+      node.announceKey(keys.cluster.idHex, members);
     },
   });
 }
@@ -436,7 +436,7 @@ function authorities({ server: { tls } }: KnotConfig): string[] {
 function clusterRoute(transport: Transport | WebsocketTransport | undefined): Hono {
   const app = new Hono({ getPath: askedPath });
   if (transport !== undefined && "clusterRoute" in transport) return app.get("/cluster", transport.clusterRoute);
-  return app.get("/cluster", (c) => c.json(noWebsocketClusterAnswer(transport ? "host_port" : "none"), 404));
+  return app.get("/cluster", (c) => c.json(noWebsocketClusterBody(transport ? "host_port" : "none"), 404));
 }
 
 /** What answers until everything is up. */

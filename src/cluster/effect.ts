@@ -62,7 +62,7 @@ export type Event =
   /** The commit in flight has ended. With `refusal`, nothing was stored. */
   | { readonly kind: "committed"; readonly refusal?: string }
   /** The server is stopping, or leaving the cluster permanently. */
-  | { readonly kind: "leaving"; readonly forGood: boolean }
+  | { readonly kind: "leaving"; readonly permanently: boolean }
   /** This server's metadata has changed. */
   | { readonly kind: "metadata_changed"; readonly metadata: Partial<MutableMetadata> }
   /** Remove a member permanently. */

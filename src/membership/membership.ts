@@ -125,8 +125,8 @@ export class Membership {
   }
 
   /** Announces a graceful stop or permanent departure. This server then neither suspects nor refutes. */
-  leave({ forGood }: { forGood: boolean }): void {
-    this.#state.leave(forGood ? "left" : "leaving");
+  leave({ permanently }: { permanently: boolean }): void {
+    this.#state.leave(permanently ? "left" : "leaving");
     this.#leaveWave();
   }
 

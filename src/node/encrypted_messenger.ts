@@ -54,8 +54,8 @@ const BULK_CLASSES: Partial<Record<Message["kind"], BulkClass>> = {
   records_end: "sync",
 };
 
-/** Options and dependencies of a {@link SealedMessenger}. */
-export interface SealedMessengerOptions {
+/** Options and dependencies of a {@link EncryptedMessenger}. */
+export interface EncryptedMessengerOptions {
   readonly nodeId: NodeId;
   readonly bootId: string;
   readonly transport: Transport;
@@ -73,8 +73,8 @@ export interface SealedMessengerOptions {
 /**
  * A messenger that encrypts everything. Small unreliable messages use datagrams; all others use one stream per peer.
  */
-export class SealedMessenger implements Messenger {
-  readonly #options: SealedMessengerOptions;
+export class EncryptedMessenger implements Messenger {
+  readonly #options: EncryptedMessengerOptions;
   readonly #events: MessengerEvents;
   readonly #packets: PacketSessions;
   readonly #warnings: RateLimitedLogger;
@@ -85,7 +85,7 @@ export class SealedMessenger implements Messenger {
   #cancelSweep: CancelTimer = () => {};
   #closing = false;
 
-  constructor(options: SealedMessengerOptions, events: MessengerEvents) {
+  constructor(options: EncryptedMessengerOptions, events: MessengerEvents) {
     this.#options = options;
     this.#events = events;
     const { clock, log } = options;

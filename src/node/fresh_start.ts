@@ -57,7 +57,7 @@ export async function setLocalDataAside({ how, dataDir, peers, clock, log }: {
 }
 
 /** Removes this server's former ID from the cluster once it is reported down. Returns a function that cancels this. */
-export function forgetFormer(
+export function forgetFormerId(
   { node, formerNodeId, log }: {
     node: Pick<Node, "status" | "onStatus"> & { forget(id: string): ForgetOutcome };
     formerNodeId: string;

@@ -7,7 +7,7 @@ export { auditRow, AuditRows } from "./audit_log.ts";
 export { checkDatabase, type DatabaseCheck } from "./check_database.ts";
 export {
   type ArchivedDatabase,
-  forgetFormer,
+  forgetFormerId,
   type FreshStart,
   FreshStartError,
   setLocalDataAside,
@@ -19,5 +19,5 @@ export { mixedVersionError, outdatedMembers } from "./mixed_versions.ts";
 export { ClusterNode, type ForgetOutcome } from "./node.ts";
 export type { NodeOptions } from "./node_options.ts";
 export { otherPeers } from "./other_peers.ts";
-export { SealedMessenger, type SealedMessengerOptions } from "./sealed_messenger.ts";
+export { EncryptedMessenger, type EncryptedMessengerOptions } from "./encrypted_messenger.ts";
 export { commitRows } from "./rows.ts";

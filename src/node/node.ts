@@ -143,7 +143,7 @@ export class ClusterNode implements Node {
   }
 
   /** Announces a new cluster key. Peers outside `members` are disconnected and must prove the key. */
-  changedKey(clusterKeyId: string, members?: ReadonlySet<NodeId>): void {
+  announceKey(clusterKeyId: string, members?: ReadonlySet<NodeId>): void {
     this.announce({ clusterKeyId });
     for (const { id } of this.#core.membership.members.all()) {
       if (members?.has(id) === false) this.#messenger?.disconnect(id);
@@ -154,9 +154,9 @@ export class ClusterNode implements Node {
    * Announces the stop, drains commits and closes connections, but not the store. With `permanently`, the server
    * leaves the cluster and gets a new ID at its next start.
    */
-  async stop({ forGood = false } = {}): Promise<void> {
+  async stop({ permanently = false } = {}): Promise<void> {
     if (this.#stopped) return;
-    this.#dispatch({ kind: "leaving", forGood });
+    this.#dispatch({ kind: "leaving", permanently });
     const { clock } = this.#options;
     const untilMs = clock.monotonicMs() + DRAIN_MS_MAX;
     if (this.#messenger !== undefined) await pause(clock, GOODBYE_MS);

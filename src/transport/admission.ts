@@ -29,7 +29,7 @@ export function isToken(text: string): boolean {
  * Returns the body of GET /cluster on a server without the WebSocket transport, so that a dialing peer can report the
  * misconfiguration.
  */
-export function noWebsocketClusterAnswer(transport: "none" | "host_port"): { error: string; transport: string } {
+export function noWebsocketClusterBody(transport: "none" | "host_port"): { error: string; transport: string } {
   const error = transport === "none"
     ? "This knot server is not in cluster mode: server.cluster.advertise_addr is not set"
     : "This knot server's cluster uses TCP and UDP: its peers are host:port addresses";

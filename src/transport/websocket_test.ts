@@ -4,7 +4,7 @@ import { silentLogger, systemClock, within } from "../base/mod.ts";
 import { Acceptor, eventually, Heard } from "../../tests/conformance/transport_suite.ts";
 import { clearAdmission, makeCertificate, websocketWorld } from "../../tests/conformance/websocket_world.ts";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
-import { noWebsocketClusterAnswer } from "./admission.ts";
+import { noWebsocketClusterBody } from "./admission.ts";
 import { hostPortTransport } from "./host_port.ts";
 import { STRANGERS_PER_ADDRESS_MAX } from "./strangers.ts";
 import { websocketTransport } from "./websocket.ts";
@@ -68,13 +68,13 @@ Deno.test("websocketTransport() says what it has met in place of a peer", async 
     ["an endless page", () => new Response(endless()), /is not a knot server/, "not_knot"],
     [
       "a server without cluster mode",
-      () => Response.json(noWebsocketClusterAnswer("none"), { status: 404 }),
+      () => Response.json(noWebsocketClusterBody("none"), { status: 404 }),
       /a knot server without cluster mode/,
       "other_transport",
     ],
     [
       "a server of the other transport",
-      () => Response.json(noWebsocketClusterAnswer("host_port"), { status: 404 }),
+      () => Response.json(noWebsocketClusterBody("host_port"), { status: 404 }),
       /uses TCP and UDP.*same transport/,
       "other_transport",
     ],

@@ -8,7 +8,7 @@ import {
   systemEntropy as entropy,
 } from "../../src/base/mod.ts";
 import { LinkEndpoint, Links } from "../../src/links/mod.ts";
-import { ClusterNode, openServerIdentity, SealedMessenger } from "../../src/node/mod.ts";
+import { ClusterNode, EncryptedMessenger, openServerIdentity } from "../../src/node/mod.ts";
 import { memoryStore } from "./memory_store.ts";
 import { DialError, hostPortTransport, type Transport, websocketTransport } from "../../src/transport/mod.ts";
 import {
@@ -76,7 +76,10 @@ export class LinkCluster implements AsyncDisposable {
         packetBytesMax: PACKET_PAYLOAD_BYTES_MAX,
         hasDatagrams: transport.packetBytesMax > 0,
         messenger: (events) =>
-          endpoint.wrapMessenger(events, (transport, events) => new SealedMessenger({ ...gossip, transport }, events)),
+          endpoint.wrapMessenger(
+            events,
+            (transport, events) => new EncryptedMessenger({ ...gossip, transport }, events),
+          ),
       },
     });
     await node.start();

@@ -207,7 +207,7 @@ Deno.test("a server that left for good is gone everywhere, and stays gone when o
   const leaver = servers[2];
   const { node } = leaver;
   leaver.node = undefined;
-  await simulation.finish(node!.stop({ forGood: true }));
+  await simulation.finish(node!.stop({ permanently: true }));
   await simulation.until("it is gone", () => allSee(simulation, leaver, undefined), 5_000);
   for (const server of [servers[0], servers[4]]) {
     simulation.crash(server);

@@ -2,10 +2,10 @@ import { type Random, seededRandom } from "../../src/base/mod.ts";
 import { defaultMembershipConfig, type MembershipConfig } from "../../src/cluster/mod.ts";
 import {
   ClusterNode,
+  EncryptedMessenger,
   type Messenger,
   type MessengerEvents,
   openServerIdentity,
-  SealedMessenger,
 } from "../../src/node/mod.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId } from "../../src/records/mod.ts";
 import { memoryStore } from "../fakes/memory_store.ts";
@@ -154,7 +154,7 @@ export class Simulation {
         config,
         messenger: (events) =>
           this.#traced(server, events, (events) =>
-            new SealedMessenger({
+            new EncryptedMessenger({
               nodeId: server.nodeId,
               bootId,
               transport,
