@@ -161,6 +161,7 @@ export async function startServer(
       configured: server.templateValues,
     },
     withSetup: true,
+    links,
     remote: connectOverLinks(links),
     agent: (local) => agents.of(local),
     announce(drivers) {

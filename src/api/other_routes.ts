@@ -5,6 +5,7 @@ import { shownSchema } from "./shown.ts";
 import { ExecRequest, RunRequest } from "./space_operations.ts";
 import { STREAM_ROUTES } from "./streams/descriptions.ts";
 import { moreOfUserSchema } from "./users.ts";
+import { MOVE_ROUTES } from "./space_moves.ts";
 
 /** What the API's document says of one route. */
 export interface Described {
@@ -209,6 +210,7 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
   "GET /api/spaces/{id}": { about: "Reads a space, by id or name", answer: space },
   "PUT /api/spaces/{id}": { about: "Changes a space", query: write, body: SpaceChange },
   "DELETE /api/spaces/{id}": { about: "Deletes a space that does not run", query: write },
+  ...MOVE_ROUTES,
   "POST /api/spaces/{id}/start": { about: "Starts a space", query: write },
   "POST /api/spaces/{id}/setup": { about: "Retries the setup of a running space" },
   "POST /api/spaces/{id}/stop": { about: "Stops it", query: write },

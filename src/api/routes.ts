@@ -26,6 +26,7 @@ import { spaceFileRoutes } from "./space_files.ts";
 import { streamRoutes } from "./streams/routes.ts";
 import { templateRoutes } from "./templates.ts";
 import { operationRoutes } from "./space_operations.ts";
+import { spaceMoveRoutes } from "./space_moves.ts";
 import { spaceRoutes } from "./spaces.ts";
 import { terminalRoutes } from "./terminals.ts";
 import { askedPath } from "../web/mod.ts";
@@ -81,6 +82,7 @@ export function apiRoutes(parts: ApiParts): Api {
   app.route("/api/spaces", deletedSpaceRoutes(parts, spaces));
   app.route("/api/volumes", unusedVolumeRoutes(parts, spaces));
   app.route("/api/spaces", operationRoutes(parts, spaces));
+  app.route("/api/spaces", spaceMoveRoutes(parts, spaces));
   app.route("/api/spaces", spaceRoutes(parts, spaces, shared.served));
   app.route("/proxy/spaces", terminals.routes);
   app.route("/api/spaces", spaceFileRoutes(parts, spaces));

@@ -10,6 +10,7 @@ import {
   TerminalSessions,
 } from "../connect/mod.ts";
 import { dockerDrivers, type Driver, type DriverName, DriverRegistry, type Engine } from "../drivers/mod.ts";
+import { createMoves, type MoveLinks, type MoveService, VolumeCopies } from "../moves/mod.ts";
 import type { Node } from "../node/mod.ts";
 import {
   Adoption,
@@ -44,6 +45,7 @@ export interface SpacesDeps extends Pick<ConnectorDeps, "remote" | "agent" | "ed
   readonly engines: readonly Engine[];
   /** Further drivers, ranked after the engines. */
   readonly schedulers?: readonly Driver[];
+  readonly links?: MoveLinks;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly log: Logger;
@@ -57,6 +59,7 @@ export interface SpacesDeps extends Pick<ConnectorDeps, "remote" | "agent" | "ed
 /** The spaces subsystem of one server. */
 export interface Spaces {
   readonly service: SpaceService;
+  readonly moves: MoveService;
   readonly policies: RunPolicies;
   readonly connector: Connector;
   readonly ssh: SshServer;
@@ -102,8 +105,22 @@ export function createSpaces(deps: SpacesDeps): Spaces {
     notify: (spaceId, text) => terminals.notify(spaceId, text),
   });
   const claims = new Claims({ ...deps, zone, drivers, ledger });
-  const shared = { ...deps, idle, zone, audit: accounts.audit, claims, drivers, owned, ledger, policies, localSpaces };
+  const copies = new VolumeCopies({ ...deps, drivers, ledger });
+  const shared = {
+    copies,
+    ...deps,
+    idle,
+    zone,
+    audit: accounts.audit,
+    claims,
+    drivers,
+    owned,
+    ledger,
+    policies,
+    localSpaces,
+  };
   const { reconciler, health, workloads } = createReconciler(shared);
+  const moves = createMoves({ ...shared, workloads });
   const enqueue = (spaceId: string) => reconciler.enqueue(spaceId);
   const takeovers = (deps.schedulers ?? []).filter(isShared).map((driver) =>
     new Takeover(driver, { ...shared, enqueue })
@@ -118,6 +135,7 @@ export function createSpaces(deps: SpacesDeps): Spaces {
   const ssh = new SshServer({ ...deps, service, connector });
   return {
     service,
+    moves: moves.service,
     policies,
     connector,
     ssh,
@@ -129,6 +147,7 @@ export function createSpaces(deps: SpacesDeps): Spaces {
     unusedVolumes: new UnusedVolumes(shared),
     start() {
       reconciler.start();
+      moves.start();
       drivers.start();
       if (deps.withSetup) provisioner.start();
       for (const takeover of takeovers) takeover.start();
@@ -136,7 +155,7 @@ export function createSpaces(deps: SpacesDeps): Spaces {
     async close() {
       drivers.close();
       for (const takeover of takeovers) takeover.close();
-      const closing = Promise.all([provisioner.close(), terminals.close(), reconciler.close()]);
+      const closing = Promise.all([provisioner.close(), terminals.close(), reconciler.close(), moves.close()]);
       guard.close();
       await closing;
       ssh.close();
@@ -148,9 +167,13 @@ export function createSpaces(deps: SpacesDeps): Spaces {
 }
 
 function createReconciler(
-  deps: SpacesDeps & { readonly claims: Claims } & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces"> & {
-    idle: IdleTimers;
-  },
+  deps:
+    & SpacesDeps
+    & { readonly claims: Claims; readonly copies: VolumeCopies }
+    & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces">
+    & {
+      idle: IdleTimers;
+    },
 ) {
   const { node, resources, accounts, server, localSpaces } = deps;
   const values = new TemplateValues({

@@ -13,6 +13,7 @@ export { bindingOf, parseBinding } from "./volumes/bindings.ts";
 export { type LedgerEntry, VolumeLedger } from "./volumes/ledger.ts";
 export { VolumeRetention } from "./volumes/retention.ts";
 export { type UnusedVolume, UnusedVolumes } from "./volumes/unused.ts";
+export { WorkQueue } from "./work_queue.ts";
 export { Workloads } from "./workloads.ts";
 export { IdleTimers } from "./idle_timers.ts";
 export type { PersistentDirectories } from "./workspace_volume.ts";

@@ -42,6 +42,8 @@ export interface ReconcilerDeps {
   readonly ledger: VolumeLedger;
   readonly claims: Claims;
   readonly retention: VolumeRetention;
+  /** Gives a space that has just moved here its volumes, before anything is planned for it. */
+  readonly copies: { bindArrived(space: Space): Promise<void> };
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -200,6 +202,7 @@ export class Reconciler {
       await executor.release(spaceId, instances);
       return "done";
     }
+    await this.#deps.copies.bindArrived(space);
     await ledger.track(space, instances);
     const snapshot = observer.snapshot(space, instances);
     const step = planStep(snapshot);

@@ -53,6 +53,7 @@ const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindD
   ["space", { number: 8, sets: ["shares"], uniqueNames: { name: { anyCase: true, within: "user_id" } } }],
   ["setup_log", { sets: [], uniqueNames: {} }],
   ["kept_volume", { sets: [], uniqueNames: {} }],
+  ["volume_copy", { sets: [], uniqueNames: {} }],
 ]);
 
 /** All record kinds that this version defines. */

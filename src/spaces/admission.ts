@@ -1,6 +1,7 @@
 import { OPERATOR, type Refusal } from "../accounts/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import type { Template } from "../resources/mod.ts";
+import { rejectWhileMoving } from "./move.ts";
 import type { RunPolicies } from "./policy.ts";
 import { fitsComputeQuota, type Quota, type QuotaDeps, quotaOf, usesCompute } from "./quota.ts";
 import { type Host, hostsFor } from "./placement.ts";
@@ -21,6 +22,8 @@ export function checkAction(deps: AdmissionDeps, space: Space, action: Lifecycle
   if (action === "stop") {
     return status === "stopped" ? { kind: "wrong_state", reason: "The space is not running" } : undefined;
   }
+  const moving = rejectWhileMoving(space);
+  if (moving !== undefined) return moving;
   if (action === "restart" && !isActive) {
     return { kind: "wrong_state", reason: "The space is not running. Start it instead" };
   }

@@ -10,7 +10,16 @@ export {
   type SpaceAction,
 } from "./authorize.ts";
 export { type DeletedSpace, type DeletedSpaces, RestorableFields, RETENTION_MS } from "./deleted_spaces.ts";
-export { type Host, type OtherServer, otherServers } from "./placement.ts";
+export {
+  isInProgress,
+  type MoveFields,
+  type MoveRequest,
+  type MoveState,
+  type MoveStatus,
+  moveStatusOf,
+  rejectWhileMoving,
+} from "./move.ts";
+export { type Host, hostsFor, type OtherServer, otherServers } from "./placement.ts";
 export { RunPolicies, type RunPolicy } from "./policy.ts";
 export { limitsOf } from "./quota.ts";
 export { minutesOf } from "./schedule.ts";

@@ -1,6 +1,7 @@
 import { OPERATOR } from "../accounts/mod.ts";
 import type { Clock } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
+import { isFrozenByMove } from "./move.ts";
 import { fitsComputeQuota, type QuotaDeps, quotaOf } from "./quota.ts";
 import { ALWAYS_OPEN, scheduleAt, type ScheduleWindow } from "./schedule.ts";
 import type { Space } from "./space.ts";
@@ -41,10 +42,13 @@ export class RunPolicies {
   }
 
   /** Returns the current policy. Time limits are suspended while this server's clock is in doubt. */
-  of({ template_id, user_id }: Space): RunPolicy {
+  of(space: Space): RunPolicy {
+    const { template_id, user_id } = space;
     const { resources, clock, timezone } = this.#deps;
     const template = resources.templates.get(OPERATOR, template_id);
-    const blocked = this.#blockedReason(user_id);
+    const blocked = isFrozenByMove(space)
+      ? "The space is being moved to another server."
+      : this.#blockedReason(user_id);
     const unlimited: RunPolicy = {
       blocked,
       schedule: ALWAYS_OPEN,

@@ -2,6 +2,7 @@ import { z } from "zod";
 import type { Node, Value } from "../node/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import { SetupRegister } from "./setup_state.ts";
+import { MoveFields } from "./move.ts";
 import { PortVisibilities, type PortVisibility, readShares, type Share } from "./shares.ts";
 
 /** The shells that a space can use, in order of preference. */
@@ -120,7 +121,7 @@ export const SpaceFields = z.object({
 });
 
 /** A stored space. Field names match the REST API. */
-export interface Space extends Readonly<z.output<typeof SpaceFields>> {
+export interface Space extends MoveFields, Readonly<z.output<typeof SpaceFields>> {
   readonly space_id: string;
   readonly state: ObservedState | undefined;
   /** May describe an earlier instance; see {@link detailsOf}. */
@@ -165,6 +166,7 @@ function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
   return {
     space_id: record.id,
     ...SpaceFields.parse(record.fields),
+    ...MoveFields.parse(record.fields),
     state: StateFields.safeParse(record.fields.state).data,
     details: DetailsFields.safeParse(record.fields.details).data,
     shares: readShares(record),

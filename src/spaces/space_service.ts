@@ -53,6 +53,7 @@ import {
   spaceOf,
   statusOf,
 } from "./space.ts";
+import { rejectWhileMoving } from "./move.ts";
 import { NewSpace, SpaceChange } from "./space_input.ts";
 import { isUpdateAvailable } from "./spec_hash.ts";
 
@@ -226,6 +227,8 @@ export class SpaceService {
       given.template_id ?? space.template_id,
     );
     const node_id = selected_node_id ?? space.node_id;
+    const moving = rejectWhileMoving(space);
+    if (moving && (node_id !== space.node_id || (template && template.id !== space.template_id))) return moving;
     if (given.template_id !== undefined && given.template_id !== space.template_id) {
       const rejection = checkTemplate(template, node.get("user", space.user_id)) ??
         checkTemplateChange(this.#deps, { ...space, node_id }, template!);

@@ -23,6 +23,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   reconciler: ["base", "records", "node", "accounts", "templates", "resources", "drivers", "spaces"],
   ssh: ["base", "node", "accounts", "channels", "drivers", "spaces", "connect"],
   provisioning: ["base", "records", "node", "resources", "drivers", "spaces", "reconciler", "connect"],
+  moves: ["base", "records", "channels", "node", "links", "accounts", "resources", "drivers", "spaces", "reconciler"],
   hosting: [
     "provisioning",
     "ssh",
@@ -34,6 +35,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     "spaces",
     "reconciler",
     "connect",
+    "moves",
   ],
   connect: ["base", "records", "node", "accounts", "resources", "channels", "agent", "drivers", "spaces", "links"],
   backup: ["base", "config", "records", "storage", "node", "accounts", "templates", "resources", "spaces"],
@@ -58,6 +60,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     "web",
     "links",
     "audit",
+    "moves",
   ],
   ui: [
     "connect",
@@ -73,8 +76,9 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     "web",
     "links",
     "audit",
+    "moves",
   ],
-  cli: ["base", "channels", "config", "resources", "admin", "backup", "app"],
+  cli: ["base", "channels", "config", "resources", "admin", "backup", "app", "moves"],
 };
 
 /** The modules that the simulator runs as they ship: no time, no chance, no waiting of their own. */

@@ -13,6 +13,7 @@ import { execCommand } from "./exec.ts";
 import { logsCommand } from "./logs.ts";
 import { undeleteCommand, volumesCommand } from "./left_behind.ts";
 import { followSetup, gitKeyCommand, setupCommand } from "./setup.ts";
+import { moveCommand } from "./move.ts";
 import { shellCommand } from "./shell.ts";
 import { addressOf, settled } from "./space.ts";
 
@@ -56,6 +57,7 @@ export function spacesCommand(io: Io): Command {
     .addCommand(actionCommand(io, "restart", "stop a space and start it again"))
     .addCommand(actionCommand(io, "update", "restart a space from its template as it is now; only volumes stay"))
     .addCommand(editCommand(io))
+    .addCommand(moveCommand(io))
     .addCommand(deleteCommand(io))
     .addCommand(undeleteCommand(io))
     .addCommand(volumesCommand(io))

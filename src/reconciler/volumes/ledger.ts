@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { OneAtATime } from "../../accounts/mod.ts";
 import { DRIVER_NAMES, type DriverInstance, type DriverName, type Instance } from "../../drivers/mod.ts";
-import type { Node } from "../../node/mod.ts";
+import type { Node, Write } from "../../node/mod.ts";
 import type { RecordView } from "../../records/mod.ts";
 import { type DeletedSpaces, RestorableFields, RETENTION_MS, shortHash, type Space } from "../../spaces/mod.ts";
 import type { JobVolume } from "../../templates/mod.ts";
@@ -28,6 +28,8 @@ const Fields = z.object({
   origins: z.record(z.string(), z.object({ user_id: z.string(), job_hash: z.string() })).catch(() => ({})),
   /** Running time of this server since the space was deleted. */
   deleted_ms: z.number().catch(0),
+  /** The space has moved to another server, so the volumes here are outdated and cannot undelete it. */
+  has_departed: z.boolean().catch(false),
 });
 
 /** What the host knows about a space's volumes. Outlives the space and is never replicated. */
@@ -98,7 +100,9 @@ export class VolumeLedger implements DeletedSpaces {
   }
 
   deleted(): LedgerEntry[] {
-    return this.list().filter((entry) => this.isDeleted(entry) && entry.deleted_ms < RETENTION_MS);
+    return this.list().filter((entry) =>
+      this.isDeleted(entry) && !entry.has_departed && entry.deleted_ms < RETENTION_MS
+    );
   }
 
   handOver(oldId: string, newId: string): ReturnType<DeletedSpaces["handOver"]> {
@@ -134,6 +138,23 @@ export class VolumeLedger implements DeletedSpaces {
     });
   }
 
+  /** Binds a space to the volumes that a move brought here. Those of an earlier stay become unused. */
+  async rebind(space: Space, engine: DriverName, names: Readonly<Record<string, string>>): Promise<void> {
+    await this.adopt(space, engine, []);
+    await this.update(space.space_id, (entry) => {
+      for (const [binding, name] of Object.entries(names)) {
+        if ((entry.bindings[binding] ?? name) !== name) entry.dropped.push(entry.bindings[binding]);
+        entry.bindings[binding] = name;
+        addVolume(entry, name, name);
+      }
+    });
+  }
+
+  /** Returns the write that records a space's move to another server. */
+  departure(spaceId: string): Write {
+    return { op: "update", kind: "kept_volume", id: spaceId, fields: { has_departed: true } };
+  }
+
   /** Records what a space's record and instances show, before any step can change them. */
   async track(space: Space, instances: readonly DriverInstance[]): Promise<void> {
     for (const instance of instances) {
@@ -151,6 +172,7 @@ export class VolumeLedger implements DeletedSpaces {
         entry.origins[requestId] ??= { user_id: entry.space.user_id, job_hash: "" };
       }
       entry.space = RestorableFields.parse(space);
+      entry.has_departed = false;
     });
   }
 

@@ -31,6 +31,8 @@ interface UnusedVolumesDeps {
   readonly drivers: DriverRegistry;
   readonly ledger: VolumeLedger;
   readonly claims: Claims;
+  /** The volumes that moves are writing or have left behind. */
+  readonly copies: { isIncoming(name: string): boolean; retentionLeftMs(name: string): number | undefined };
   readonly audit: AuditService;
   readonly clock: Clock;
 }
@@ -102,6 +104,7 @@ export class UnusedVolumes {
       return space !== undefined && (shared || space.node_id === nodeId);
     };
     return volumes.filter(({ name }) => !heldByPeers.has(name)).flatMap(({ name, spaceId: createdFor }) => {
+      if (this.#deps.copies.isIncoming(name)) return [];
       const holders = holdersByName.get(name) ?? [];
       const spaceId = createdFor ?? holders.find(({ adopted }) => adopted.includes(name))?.space_id;
       // A volume of a space that is unknown here, or not in the ledger yet, may be in use.
@@ -119,15 +122,16 @@ export class UnusedVolumes {
       name === volume.name
     );
     const expires = holders.length > 0 && holders.every((entry) => ledger.isDeleted(entry));
-    const leftMs = Math.max(0, ...holders.map(({ deleted_ms }) => RETENTION_MS - deleted_ms));
+    const leftMs = this.#deps.copies.retentionLeftMs(volume.name) ??
+      (expires ? Math.max(0, ...holders.map(({ deleted_ms }) => RETENTION_MS - deleted_ms)) : undefined);
     return {
       ...volume,
       size_bytes: undefined,
       space_name: space?.name ?? "",
       // A user's volume stays theirs when the space is transferred.
       user_id: (binding && parseBinding(binding[0]).userId) || (space?.user_id ?? ""),
-      is_deleted: holders.length > 0 && ledger.isDeleted(holders[0]),
-      seconds_left: expires ? Math.round(leftMs / 1_000) : undefined,
+      is_deleted: holders.length > 0 && ledger.isDeleted(holders[0]) && !holders[0].has_departed,
+      seconds_left: leftMs && Math.round(leftMs / 1_000),
     };
   }
 

@@ -1,0 +1,131 @@
+import { Command, Option } from "commander";
+import { printable } from "../../base/mod.ts";
+import type { MovePlan, MoveReport } from "../../moves/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { printJson } from "../print_json.ts";
+import { remoteOf } from "../records/remote.ts";
+import { addressOf, settled } from "./space.ts";
+
+const POLL_INTERVAL_MS = 500;
+/** How long polling continues while the connected server is unreachable. */
+const RECONNECT_TIMEOUT_MS = 60_000;
+const CLEAR_LINE = "\r\x1b[K";
+
+interface MoveOptions {
+  readonly zone?: string;
+  readonly node?: string;
+  readonly yes?: true;
+  readonly wait: boolean;
+  readonly status?: true;
+  readonly cancel?: true;
+  readonly json?: true;
+}
+
+/** Creates `knot spaces move`. */
+export function moveCommand(io: Io): Command {
+  return new Command("move")
+    .description("move a space and its volumes to another zone or server")
+    .argument("<NAME>", "name or ID")
+    .option("--zone <ZONE>", "the target zone")
+    .option("--node <SERVER>", "the target server, by hostname or ID")
+    .option("-y, --yes", "skip the confirmation")
+    .option("--no-wait", "return once the request is recorded")
+    .addOption(new Option("--status", "show the status of the latest move").conflicts(["zone", "node", "cancel"]))
+    .addOption(new Option("--cancel", "cancel the move in progress").conflicts(["zone", "node"]))
+    .option("--json", "print the move's status as JSON")
+    .addHelpText(
+      "after",
+      "\nInterrupting the command does not cancel the move.\n\n" +
+        "Examples:\n  knot spaces move web-shop --zone gb\n  knot spaces move web-shop --cancel",
+    )
+    .action(async (name: string, options: MoveOptions) => {
+      const action = options.status ? readReport : options.cancel ? cancel : move;
+      const report = await action(io, name, options);
+      if (options.json) printJson(io, report);
+      else io.stdout(`${printable(report.message)}\n`);
+    });
+}
+
+async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: MoveOptions): Promise<MoveReport> {
+  const tried = `Cannot move space "${name}"`;
+  if (!zone && !node) throw new CommandFailure(`${tried}: specify the target with --zone or --node`, "usage");
+  const remote = remoteOf(io);
+  const path = `${addressOf(name)}/move`;
+  const plan = await remote.read<MovePlan>({
+    path: `${path}/plan?${new URLSearchParams({ zone, node_id: node })}`,
+    tried,
+  });
+  io.stderr(`${describePlan(name, plan).map(printable).join("\n")}\n`);
+  if (!yes) await confirm(io, tried);
+  const { move_id } = await remote.read({ method: "POST", path, json: { node_id: plan.to.node_id }, tried });
+  if (!wait) return await readReport(io, name);
+  const report = await follow(io, name);
+  if (report.phase !== "done" || report.to.node_id !== plan.to.node_id) {
+    const cause = report.move_id === move_id ? report.reason || report.message : "another request replaced the move";
+    const { node_hostname } = await remote.read({ path: addressOf(name), tried });
+    throw new CommandFailure([`${tried}: ${cause}`, `The space and its files are on ${node_hostname}`].map(printable));
+  }
+  const { state } = await remote.read({ path: addressOf(name), tried });
+  if (state === "starting" || state === "failed") {
+    await settled(remote, io, { name, tried: `Space "${name}" was moved, but cannot start`, state: "running" });
+  }
+  return report;
+}
+
+async function cancel(io: Io, name: string, { wait }: MoveOptions): Promise<MoveReport> {
+  const tried = `Cannot cancel the move of space "${name}"`;
+  await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/move`, tried });
+  const report = await (wait ? follow : readReport)(io, name);
+  if (report.phase === "done") throw new CommandFailure(`${tried}: the move had already completed`);
+  return report;
+}
+
+function describePlan(name: string, { from, to, volumes }: MovePlan): string[] {
+  const list = (items: readonly { name: string; directory?: string }[]): string[] =>
+    items.map(({ name, directory }) => `  volume ${name}${directory ? ` (${directory})` : ""}`);
+  return [
+    `Space "${name}" will move from ${from.hostname} (zone ${from.zone}) to ${to.hostname} (zone ${to.zone}).`,
+    "It is stopped while its volumes are copied. The source keeps its copy of them for 7 days.",
+    "Will move:",
+    ...volumes ? list(volumes.moving) : [`  the space's own volumes (${from.hostname} cannot list them now)`],
+    ...volumes?.moving.length === 0 ? ["  no files, because the space has no volumes of its own"] : [],
+    "Will not move:",
+    "  files outside volumes, which are lost, and directories mounted from the host",
+    ...volumes
+      ? list(volumes.staying).map((line) => `${line}, which is shared or unused`)
+      : ["  volumes that other spaces can use"],
+  ];
+}
+
+async function confirm(io: Io, tried: string): Promise<void> {
+  if (!io.stdinIsTerminal) throw new CommandFailure(`${tried}: confirm with --yes`, "usage");
+  io.stderr("Move the space? [y/N] ");
+  if (!/^y(es)?$/i.test((await io.readLine() ?? "").trim())) throw new CommandFailure("The space was not moved");
+}
+
+/** Shows progress until the move ends: on one line in a terminal, otherwise with a line per step. */
+async function follow(io: Io, name: string): Promise<MoveReport> {
+  let shownStep = "";
+  for (let respondedMs = io.nowMs();; await io.pause(POLL_INTERVAL_MS)) {
+    const report = await readReport(io, name).catch((error: Error) => {
+      const isNetworkError = error.cause !== undefined;
+      if (!isNetworkError || io.nowMs() - respondedMs >= RECONNECT_TIMEOUT_MS) throw error;
+    });
+    if (!report) continue;
+    respondedMs = io.nowMs();
+    if (io.stdoutIsTerminal) io.stderr(CLEAR_LINE);
+    if (["done", "failed", "cancelled"].includes(report.phase)) return report;
+    const step = report.progress?.step ?? report.phase;
+    if (io.stdoutIsTerminal) io.stderr(printable(report.message));
+    else if (step !== shownStep) io.stderr(`${printable(report.message)}\n`);
+    shownStep = step;
+  }
+}
+
+function readReport(io: Io, name: string): Promise<MoveReport> {
+  return remoteOf(io).read<MoveReport>({
+    path: `${addressOf(name)}/move`,
+    tried: `Cannot get the move status of space "${name}"`,
+  });
+}

@@ -1,0 +1,213 @@
+/** Tracks the copies that moves create, and binds, retains or deletes them as `copy_plan.ts` decides. */
+
+import { OneAtATime } from "../accounts/mod.ts";
+import type { Clock, Entropy, Logger } from "../base/mod.ts";
+import type { DriverRegistry } from "../drivers/mod.ts";
+import type { Node, Write } from "../node/mod.ts";
+import { type VolumeLedger, WorkQueue } from "../reconciler/mod.ts";
+import { RECORD_ID_ENTROPY_BYTES, recordId } from "../records/mod.ts";
+import { findSpace, RETENTION_MS, type Space } from "../spaces/mod.ts";
+import { CopyFields, type CopyStep, planCopy, type VolumeCopy } from "./copy_plan.ts";
+import { commit } from "./records.ts";
+
+const KIND = "volume_copy";
+/** The interval at which elapsed retention time is saved. */
+const AGE_INTERVAL_MS = 3_600_000;
+const RETRY_MS = 10_000;
+const CONCURRENCY = 4;
+const CLOSE_TIMEOUT_MS = 1_000;
+
+/** The dependencies of {@link VolumeCopies}. */
+export interface VolumeCopiesDeps {
+  readonly node: Node;
+  readonly nodeId: string;
+  readonly ledger: VolumeLedger;
+  readonly drivers: DriverRegistry;
+  readonly clock: Clock;
+  readonly entropy: Entropy;
+  readonly log: Logger;
+}
+
+type NewCopy = Omit<VolumeCopy, "id" | "retained_ms">;
+
+/** This server's copies. Each is recorded before its volumes exist, so a crash cannot orphan them. */
+export class VolumeCopies {
+  readonly #deps: VolumeCopiesDeps;
+  readonly #queue: WorkQueue;
+  readonly #binding = new OneAtATime();
+  /** The copies that a transfer is writing. */
+  readonly #receiving = new Set<string>();
+  /** The monotonic time up to which each aging copy's retention has been saved. */
+  readonly #agedUntilMs = new Map<string, number>();
+  #unsubscribe = (): void => {};
+
+  constructor(deps: VolumeCopiesDeps) {
+    this.#deps = deps;
+    const onError = (error: unknown, id: string): void => {
+      deps.log.debug("Cannot clean up after a move", { copy: id, error: String(error) });
+      this.#queue.addAfter(id, RETRY_MS);
+    };
+    this.#queue = new WorkQueue({
+      clock: deps.clock,
+      concurrency: CONCURRENCY,
+      work: (id) => this.#advance(id),
+      onError,
+    });
+  }
+
+  start(): void {
+    for (const { id } of this.#list()) this.#queue.add(id);
+    this.#unsubscribe = this.#deps.node.onChange(({ kind, id }) => {
+      if (kind === KIND) this.#queue.add(id);
+      if (kind === "space") {
+        this.#list().filter(({ space_id }) => space_id === id).forEach((copy) => this.#queue.add(copy.id));
+      }
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#unsubscribe();
+    await this.#queue.close(CLOSE_TIMEOUT_MS);
+  }
+
+  /** Returns the write that records a copy. */
+  creation(copy: NewCopy): Write {
+    const { clock, entropy } = this.#deps;
+    return {
+      op: "create",
+      kind: KIND,
+      id: recordId(clock.wallMs(), entropy(RECORD_ID_ENTROPY_BYTES)),
+      fields: { ...copy },
+    };
+  }
+
+  /** Records a copy and lets `fill` write its volumes. They are deleted if it throws or the server crashes. */
+  async receive(copy: Omit<NewCopy, "stage">, fill: () => Promise<void>): Promise<void> {
+    const creation = this.creation({ ...copy, stage: "receiving" });
+    this.#receiving.add(creation.id);
+    try {
+      await commit(this.#deps.node, [creation]);
+      await fill();
+      await this.#update(creation.id, { stage: "stored" });
+    } finally {
+      this.#receiving.delete(creation.id);
+      this.#queue.add(creation.id);
+    }
+  }
+
+  /** Binds a space that has just moved here to its volumes. Must precede anything else that the host does with it. */
+  async bindArrived(space: Space): Promise<void> {
+    if (space.move_state?.phase !== "done") return;
+    await this.#binding.run(async () => {
+      const copy = this.#list().find((copy) => copy.space_id === space.space_id && this.#plan(copy) === "bind");
+      if (!copy) return;
+      await this.#deps.ledger.rebind(space, copy.driver, copy.volumes);
+      await this.#update(copy.id, { stage: "bound" });
+    });
+  }
+
+  /** Checks whether a volume belongs to a move whose outcome is still open. */
+  isIncoming(name: string): boolean {
+    const copy = this.#holding(name);
+    if (copy?.stage !== "stored") return copy?.stage === "receiving";
+    return findSpace(this.#deps.node, copy.space_id)?.move_state?.id === copy.move_id;
+  }
+
+  /** Returns the running time until a volume left by a move expires, or undefined if its retention has not begun. */
+  retentionLeftMs(name: string): number | undefined {
+    const copy = this.#holding(name);
+    return copy && this.#plan(copy) === "age" ? Math.max(0, RETENTION_MS - copy.retained_ms) : undefined;
+  }
+
+  async #advance(id: string): Promise<void> {
+    const copy = this.#list().find((copy) => copy.id === id);
+    if (!copy || this.#receiving.has(id)) return;
+    switch (this.#plan(copy)) {
+      case "bind":
+        return await this.bindArrived(findSpace(this.#deps.node, copy.space_id)!);
+      case "prove":
+        return await this.#forget(copy, {
+          op: "update",
+          kind: "space",
+          id: copy.space_id,
+          fields: { move_proven: copy.sequence },
+        });
+      case "age":
+        return await this.#age(copy);
+      case "delete":
+        return await this.#delete(copy);
+      case "forget":
+        return await this.#forget(copy);
+    }
+  }
+
+  #plan(copy: VolumeCopy): CopyStep {
+    const { node, nodeId, ledger } = this.#deps;
+    const names = Object.values(copy.volumes);
+    const isHosted = (spaceId: string): boolean => findSpace(node, spaceId)?.node_id === nodeId;
+    // After a move back to this server, the ledger briefly still names the old volumes.
+    const isRebinding = (spaceId: string): boolean => {
+      const move = findSpace(node, spaceId)?.move_state;
+      return move?.phase === "done" &&
+        this.#list().some((other) => other.move_id === move.id && other.stage === "stored");
+    };
+    const isInUse = ledger.list().some(({ space_id, engine, bindings }) =>
+      engine === copy.driver && Object.values(bindings).some((name) => names.includes(name)) && isHosted(space_id) &&
+      !isRebinding(space_id)
+    );
+    const space = findSpace(node, copy.space_id);
+    if (!space) {
+      return planCopy(copy, { isInUse, space: node.ids("space").includes(copy.space_id) ? "deleted" : undefined });
+    }
+    const isRunning = space.state?.phase === "running" && space.state.server === nodeId;
+    return planCopy(copy, { isInUse, space: { ...space, isHosted: isHosted(copy.space_id), isRunning } });
+  }
+
+  async #age(copy: VolumeCopy): Promise<void> {
+    if (copy.retained_ms >= RETENTION_MS) return await this.#delete(copy);
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (!this.#agedUntilMs.has(copy.id)) this.#agedUntilMs.set(copy.id, nowMs);
+    const elapsedMs = nowMs - this.#agedUntilMs.get(copy.id)!;
+    if (elapsedMs < AGE_INTERVAL_MS) return this.#queue.addAfter(copy.id, AGE_INTERVAL_MS - elapsedMs);
+    await this.#update(copy.id, { retained_ms: copy.retained_ms + elapsedMs });
+    this.#agedUntilMs.set(copy.id, nowMs);
+  }
+
+  async #delete(copy: VolumeCopy): Promise<void> {
+    const { drivers, ledger, log } = this.#deps;
+    const others = ledger.list().filter(({ space_id, engine }) => engine === copy.driver && space_id !== copy.space_id);
+    const names = Object.values(copy.volumes).filter((name) =>
+      !others.some(({ volumes }) => Object.values(volumes).includes(name))
+    );
+    for (const name of names) {
+      await drivers.require(copy.driver).volumes.remove(name);
+      await ledger.forgetVolume(copy.space_id, name);
+    }
+    await this.#forget(copy);
+    log.info("Removed the volumes left by a move", {
+      space: copy.space_id,
+      stage: copy.stage,
+      volumes: names.join(", "),
+    });
+  }
+
+  async #forget({ id }: VolumeCopy, ...others: Write[]): Promise<void> {
+    await commit(this.#deps.node, [...others, { op: "delete", kind: KIND, id }]);
+    this.#agedUntilMs.delete(id);
+  }
+
+  #update(id: string, fields: Pick<VolumeCopy, "stage"> | Pick<VolumeCopy, "retained_ms">): Promise<void> {
+    return commit(this.#deps.node, [{ op: "update", kind: KIND, id, fields }]);
+  }
+
+  #holding(name: string): VolumeCopy | undefined {
+    return this.#list().find(({ volumes }) => Object.values(volumes).includes(name));
+  }
+
+  #list(): VolumeCopy[] {
+    return this.#deps.node.list(KIND).flatMap(({ id, fields }) => {
+      const { data } = CopyFields.safeParse(fields);
+      return data ? [{ id, ...data }] : [];
+    });
+  }
+}

@@ -1,0 +1,168 @@
+import { type Context, Hono } from "hono";
+import type { FC } from "hono/jsx";
+import type { MoveInventory, MoveReport } from "../../moves/mod.ts";
+import { authorize, type Host, isInProgress, moveStatusOf, type Space } from "../../spaces/mod.ts";
+import { setFlash } from "../flash.ts";
+import { readForm } from "../form_body.ts";
+import { type Errors, ErrorSummary, SelectField } from "../parts/fields.tsx";
+import { page, PageTitle } from "../parts/layout.tsx";
+import { isPartWanted, LiveNews } from "../parts/live.tsx";
+import { movePath } from "../parts/move_notice.tsx";
+import { type Complaint, complaintOf, complaintText } from "../refusal.ts";
+import type { SignedIn, Site } from "../site.ts";
+import { forbiddenPage } from "./forbidden.tsx";
+import { notFoundPage } from "./not_found.tsx";
+
+const ACTIVE_REFRESH_MS = 1_000;
+const IDLE_REFRESH_MS = 60_000;
+
+type Handler = (c: Context<SignedIn>, site: Site, space: Space) => Promise<Response>;
+
+/** Creates the move form and its status page, under `/spaces`. */
+export function moveRoutes(site: Site): Hono<SignedIn> {
+  const guarded = (action: "view" | "manage", handler: Handler) => async (c: Context<SignedIn>): Promise<Response> => {
+    const space = site.spaces.service.get(c.var.principal, c.req.param("id") ?? "");
+    if (!space) return await notFoundPage(c, site);
+    const isAllowed = authorize(site.node, c.var.principal, space, action).kind === "allowed";
+    return await (isAllowed ? handler(c, site, space) : forbiddenPage(c, site));
+  };
+  return new Hono<SignedIn>()
+    .get("/:id/move", guarded("manage", formPage))
+    .post("/:id/move", guarded("manage", requestMove))
+    .get("/:id/move/status", guarded("view", statusPage))
+    .post("/:id/move/cancel", guarded("manage", cancelMove));
+}
+
+async function requestMove(c: Context<SignedIn>, site: Site, { space_id }: Space): Promise<Response> {
+  const selected = (await readForm(c)).line("node_id");
+  const space = site.spaces.service.get(c.var.principal, space_id);
+  if (!space) return await notFoundPage(c, site);
+  const outcome = await site.spaces.moves.request(c.var.principal, space, { node_id: selected });
+  if (outcome.kind === "requested") return c.redirect(`${movePath(space)}/status`, 303);
+  return await formPage(c, site, space, { selected, complaint: complaintOf(outcome, "space") });
+}
+
+async function cancelMove(c: Context<SignedIn>, site: Site, space: Space): Promise<Response> {
+  const outcome = await site.spaces.moves.cancel(c.var.principal, space);
+  // If the move has already ended, the status page says how.
+  if (outcome.kind !== "updated" && outcome.kind !== "wrong_state") {
+    setFlash(c, complaintText(outcome, "space"), { problem: true });
+  }
+  return c.redirect(`${movePath(space)}/status`, 303);
+}
+
+async function formPage(
+  c: Context<SignedIn>,
+  site: Site,
+  space: Space,
+  { selected = "", complaint }: { selected?: string; complaint?: Complaint } = {},
+): Promise<Response> {
+  if (isInProgress(moveStatusOf(space))) return c.redirect(`${movePath(space)}/status`, 303);
+  const targets = site.spaces.moves.targets(space);
+  const errors = complaint?.errors ?? {};
+  const title = `Move ${space.name}`;
+  const content = (
+    <>
+      <PageTitle title={title} up={{ label: space.name, path: `/spaces/${space.space_id}` }} />
+      <ErrorSummary message={complaint?.message} errors={errors} labels={{ node_id: "Target server" }} />
+      {targets.length === 0
+        ? (
+          <div class="card empty">
+            <h2>No other server can run this space</h2>
+            <p>A target must be online, be in one of the template's zones, and have a driver for its platform.</p>
+          </div>
+        )
+        : <MoveForm {...{ space, targets, selected, errors }} volumes={await site.spaces.moves.inventory(space)} />}
+    </>
+  );
+  return await page(c, site, { title, active: "/spaces", status: complaint?.status }, content);
+}
+
+const MoveForm: FC<
+  { space: Space; targets: readonly Host[]; selected: string; errors: Errors; volumes?: MoveInventory }
+> = (
+  { space, targets, selected, errors, volumes },
+) => (
+  <form method="post" class="card">
+    <SelectField
+      name="node_id"
+      label="Target server"
+      value={selected}
+      errors={errors}
+      options={targets.map(({ node_id, zone, hostname }) => ({ value: node_id, label: `${zone}, on ${hostname}` }))}
+      hint={`The space is now in zone ${space.zone}.`}
+    />
+    <div>
+      <h2>Will move</h2>
+      <ul>
+        {volumes?.moving.map(({ name, directory }) => (
+          <li>
+            <code>{directory ?? name}</code>
+          </li>
+        )) ?? <li>The space's own volumes. Its host cannot list them now.</li>}
+        {volumes?.moving.length === 0 ? <li>No files, because the space has no volumes of its own.</li> : null}
+      </ul>
+    </div>
+    <div>
+      <h2>Will not move</h2>
+      <ul>
+        <li>
+          Files outside volumes, such as installed packages. <strong>They are lost.</strong>
+        </li>
+        <li>Directories mounted from the host.</li>
+        {volumes?.staying.map(({ name, directory }) => (
+          <li>
+            <code>{directory ?? name}</code>, a volume that is shared or unused.
+          </li>
+        )) ?? <li>Volumes that other spaces can use.</li>}
+      </ul>
+    </div>
+    <p>
+      The space is stopped while its volumes are copied. If the move fails, the space stays where it is. Otherwise the
+      source keeps its copy for 7 days.
+    </p>
+    <div class="row">
+      <button class="button primary" type="submit">Move space</button>
+      <a class="button" href={`/spaces/${space.space_id}`}>Cancel</a>
+    </div>
+  </form>
+);
+
+async function statusPage(c: Context<SignedIn>, site: Site, space: Space): Promise<Response> {
+  const report = await site.spaces.moves.report(space);
+  if (!report) return c.redirect(movePath(space), 303);
+  const canManage = authorize(site.node, c.var.principal, space, "manage").kind === "allowed";
+  const status = <Status {...{ space, report, canManage }} />;
+  if (isPartWanted(c)) return await c.html(status);
+  const title = `Move ${space.name}`;
+  const content = (
+    <>
+      <PageTitle title={title} up={{ label: space.name, path: `/spaces/${space.space_id}` }} />
+      {status}
+      <LiveNews />
+    </>
+  );
+  return await page(c, site, { title, active: "/spaces", scripts: ["live.js"] }, content);
+}
+
+const Status: FC<{ space: Space; report: MoveReport; canManage: boolean }> = ({ space, report, canManage }) => {
+  const { phase, from, to, progress, message } = report;
+  const isActive = isInProgress(report);
+  return (
+    <div id="move" data-live={isActive ? ACTIVE_REFRESH_MS : IDLE_REFRESH_MS} data-said={`Move: ${phase}`}>
+      <form method="post" class="card" action={`${movePath(space)}/cancel`}>
+        <h2>{`From zone ${from.zone} to zone ${to.zone}`}</h2>
+        <p class={phase === "failed" ? "notice bad" : undefined}>{message}</p>
+        {progress?.total_bytes
+          ? <progress aria-label="Progress" max={progress.total_bytes} value={progress.done_bytes} />
+          : null}
+        {isActive ? <p class="quiet">The move continues if you leave this page.</p> : null}
+        <div class="row">
+          <a class="button" href={`/spaces/${space.space_id}`}>Back to the space</a>
+          {canManage && isActive ? <button class="button" id="cancel-move" type="submit">Cancel move</button> : null}
+          {canManage && phase === "failed" ? <a class="button" href={movePath(space)}>Try again</a> : null}
+        </div>
+      </form>
+    </div>
+  );
+};
