@@ -38,7 +38,7 @@ export function fromWebSocket(socket: WebSocket, { text = false }: { readonly te
       while (unread.length === 0 && !hasEnded) await new Promise<void>((resolve) => wakeReader = resolve);
       const chunk = unread.shift();
       if (chunk) unreadBytes -= chunk.length + MESSAGE_OVERHEAD_BYTES;
-      else setTimeout(() => stream.reset(new StreamError("closed", "The WebSocket was closed"))); // After the reader has seen the end.
+      else setTimeout(() => stream.reset(new StreamError("ended", "The WebSocket was closed"))); // After the reader has seen the end.
       return chunk;
     },
     async write(chunk) {
@@ -53,7 +53,7 @@ export function fromWebSocket(socket: WebSocket, { text = false }: { readonly te
     release(reason) {
       socket.onmessage = null;
       const close = () =>
-        reason === undefined || reason.code === "closed"
+        reason === undefined || reason.code === "ended"
           ? socket.close(CLOSE_NORMAL)
           : socket.close(CLOSE_ERROR, closeReason(reason));
       void Promise.resolve(opened).then(close);

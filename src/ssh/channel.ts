@@ -45,7 +45,7 @@ export class SshChannel {
     // Deferred so that a pending read reports the end of the data first.
     channel.once(
       "close",
-      () => setTimeout(() => this.stream.reset(new StreamError("closed", "The SSH channel was closed"))),
+      () => setTimeout(() => this.stream.reset(new StreamError("ended", "The SSH channel was closed"))),
     );
     this.#enforceLimits();
   }
@@ -57,7 +57,7 @@ export class SshChannel {
 
   async #write(target: "stdout" | "stderr", chunk: Uint8Array): Promise<void> {
     await this.#transport.whenWritable();
-    if (this.#isReleased) throw new StreamError("closed", "The SSH channel was closed");
+    if (this.#isReleased) throw new StreamError("ended", "The SSH channel was closed");
     // The client has closed the channel, but its remaining input must still be delivered.
     if (!this.#channel.writable) return;
     await new Promise((resolve, reject) => {

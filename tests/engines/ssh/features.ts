@@ -87,7 +87,8 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
         `-R ${socket}:127.0.0.1:${third} -L ${third}:localhost:7000 -R 0:127.0.0.1:${third} -N ${host}`,
     );
     await session.prints(/Allocated port [1-9]/);
-    await assertEchoes(await Deno.connect({ port: first }));
+    // Concurrent transfers make channels close while their last data is still on its way.
+    await Promise.all(Array.from({ length: 5 }, () => Deno.connect({ port: first }).then(assertEchoes)));
   },
 
   async "the ssh -T -D sequence of VS Code reaches a server that it started on 127.0.0.1"(machine, host) {

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { silentLogger, systemClock } from "../../src/base/mod.ts";
+import { closeStream } from "../../src/channels/mod.ts";
+import { Agents, type LocalSpace, runScript } from "../../src/connect/mod.ts";
+import { openEngine } from "../../src/drivers/docker/open_engine.ts";
+import type { ToolArchive } from "../../src/drivers/mod.ts";
+import { until } from "../e2e/mod.ts";
+import { startEngine, TEST_IMAGE } from "./real_engine.ts";
+import { DEADLINE_MS } from "./ssh/client.ts";
+import { engineRequest, importImage } from "./ssh/fixture.ts";
+
+const TOOLS = { Binds: ["knot-tools:/.knot:ro,nocopy"] };
+
+for (const name of ["docker", "podman"] as const) {
+  Deno.test(`the agent is injected into ${name} containers`, async (t) => {
+    await using real = await startEngine(name);
+    using engine = openEngine(real);
+    await using stack = new AsyncDisposableStack();
+    const createAgents = (runtimeDir = "") => {
+      const config = { runtimeDir, runtimeMirror: "", cacheDir: "" };
+      return stack.adopt(new Agents({ config, clock: systemClock, log: silentLogger }), (agents) => agents.close());
+    };
+    const agents = createAgents();
+    const startSpace = async (options: object, { viaExec = false } = {}): Promise<LocalSpace> => {
+      const body = JSON.stringify({ Image: TEST_IMAGE, Cmd: ["sleep", "1000"], StopSignal: "SIGKILL", ...options });
+      const { Id: id } = JSON.parse(await engineRequest(real, "/containers/create", body));
+      await engine.start(id);
+      return {
+        space: { name: "box" },
+        instance: { id, spaceId: id },
+        driver: viaExec ? {} : { installTool: (_: unknown, tool: ToolArchive) => engine.installTool(id, tool) },
+        exec: ({ command }) => engine.run(id, { command: [command].flat() }),
+      } as LocalSpace;
+    };
+
+    await t.step("musl and unprivileged read-only containers share one concurrent installation", async () => {
+      const spaces = [
+        await startSpace({ Image: await importImage(real, "musl"), HostConfig: TOOLS, Env: ["DENO_V8_FLAGS=--help"] }),
+        await startSpace({ User: "12345", HostConfig: { ...TOOLS, ReadonlyRootfs: true, CapDrop: ["ALL"] } }),
+      ];
+      await Promise.all(spaces.map((space) => assertAgentWorks(agents, space)));
+      assert.match((await runScript(spaces[0], "touch /.knot/file")).output, /Read-only/);
+      assert.equal((await engine.containers({})).length, spaces.length);
+    });
+
+    await t.step("a container without the volume gets a copy, and a killed agent restarts", async () => {
+      const space = await startSpace({ User: "12345" });
+      await assertAgentWorks(agents, space);
+      assert.equal((await runScript(space, "kill -9 $(pidof knot-agent)")).exitCode, 0);
+      await until("the agent restarts", DEADLINE_MS, () => assertAgentWorks(agents, space).then(() => true));
+    });
+
+    if (name === "podman") return; // The remaining steps do not depend on the engine.
+
+    await t.step("a driver without installTool installs through exec", async () => {
+      const HostConfig = { ReadonlyRootfs: true, Tmpfs: { "/.knot": "exec,mode=1777" } };
+      await assertAgentWorks(agents, await startSpace({ User: "12345", HostConfig }, { viaExec: true }));
+    });
+
+    await t.step("a configured runtime without libraries uses the image's glibc, or reports its absence", async () => {
+      const directory = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+      await Deno.mkdir(`${directory}/${Deno.build.arch}`);
+      await Deno.symlink(Deno.execPath(), `${directory}/${Deno.build.arch}/deno`);
+      const configured = createAgents(directory);
+      await assertAgentWorks(
+        configured,
+        await startSpace({ Image: await importImage(real, "glibc"), HostConfig: TOOLS }),
+      );
+      await assert.rejects(configured.of(await startSpace({ HostConfig: TOOLS })).ports(), /must provide glibc/);
+    });
+  });
+}
+
+async function assertAgentWorks(agents: Agents, space: LocalSpace): Promise<void> {
+  const agent = agents.of(space);
+  await assert.rejects(agent.dial({ port: 7000 }), { code: "connection_refused" });
+  const listener = await agent.listen({ port: 7000 });
+  assert.deepEqual(await agent.ports(), [7000]);
+  const outgoing = await agent.dial({ port: 7000 });
+  const { value: incoming } = await listener.connections[Symbol.asyncIterator]().next();
+  await outgoing.write(Uint8Array.of(1, 2));
+  assert.deepEqual([...await incoming.read()], [1, 2]);
+  await closeStream(outgoing);
+  listener.close();
+}
