@@ -104,6 +104,16 @@ const session = z.object({ session_id: text, ip: text, user_agent: text, expires
 /** Routes that do not follow from a kind of record, as the API's document tells of them. */
 export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
   "GET /health": { isOpen: true, about: "The process answers", media: "text/plain" },
+  "GET /agents/knot_agent_linux_amd64.zip": {
+    isOpen: true,
+    about: "The archive that upstream's images run at startup",
+    media: "application/zip",
+  },
+  "GET /agents/knot_agent_linux_arm64.zip": {
+    isOpen: true,
+    about: "The archive that upstream's images run at startup",
+    media: "application/zip",
+  },
   "GET /healthz": { isOpen: true, about: "The same", media: "text/plain" },
   "GET /readyz": { isOpen: true, about: "The server has data, and its disk takes writes", answer: done },
   "GET /metrics": { about: "For Prometheus", media: "text/plain" },

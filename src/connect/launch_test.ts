@@ -15,7 +15,7 @@ async function launchRecorded(script: string) {
 Deno.test("closing a process hangs it up even if its output was never read", async () => {
   const { process, commands } = await launchRecorded("sleep 100");
   await process.hangUp();
-  assert.match(commands[1].join(" "), /kill -HUP .* 42$/);
+  assert.match(commands[1].join(" "), /kill -HUP .* 42$/s);
 });
 
 Deno.test("a process that has exited is not signaled, and its output has no banner", async () => {
