@@ -34,7 +34,7 @@ function show({ wallMs, order, rows, picture, summary }) {
     const shown = document.getElementById(id);
     if (shown === null) {
       body.append(row);
-      changes.push(`${row.dataset.name} is new, ${row.dataset.state}`);
+      changes.push(`${row.dataset.name} joined and is ${row.dataset.state}`);
       continue;
     }
     if (shown.dataset.state !== row.dataset.state) changes.push(`${row.dataset.name} is ${row.dataset.state}`);
@@ -63,7 +63,7 @@ function connect() {
   // Signed out, or the permission is gone: the page says which.
   events.addEventListener("end", () => location.reload());
   events.addEventListener("error", () => {
-    live.textContent = "Connection lost, trying again…";
+    live.textContent = "Connection lost, reconnecting…";
     // A broken line is mended by the browser itself; after an answer that is no stream it gives up.
     if (events.readyState === EventSource.CLOSED) setTimeout(lookAgain, lookAgainMs);
   });

@@ -31,7 +31,7 @@ async function search() {
   if (turn !== latest) return;
   // The page below stays: somebody may be typing in it.
   if (results) found.replaceChildren(...results.childNodes);
-  else found.textContent = "The server did not answer, or you are not signed in any more.";
+  else found.textContent = "The server did not respond, or your session has expired.";
 }
 
 function open() {

@@ -147,7 +147,7 @@ export class AuditLog implements AuditService {
     this.#waiting.push({ id, text: JSON.stringify(item) });
     if (this.#waiting.length > WAITING_MAX) {
       this.#waiting.shift();
-      this.#warnings.warn("The audit log lost entries: the disk does not take them");
+      this.#warnings.warn("Dropped audit log entries because disk writes are failing");
     }
     this.#cancelFlush ??= clock.after(FLUSH_AFTER_MS, () => void this.#flush());
   }
@@ -216,7 +216,7 @@ export class AuditLog implements AuditService {
       await this.#turn.run(() => this.#removeOld());
     } catch (error) {
       this.#kept = undefined; // What failed may have been done.
-      this.#warnings.warn("Cannot tidy the audit log", { error: String(error) });
+      this.#warnings.warn("Cannot prune the audit log", { error: String(error) });
     }
   }
 

@@ -140,7 +140,7 @@ Deno.test("a disk that takes nothing fails nobody, and what waited is written wh
   assert.deepEqual(await found({}, ALL), []);
   assert.match(log.lines.at(-1)!.message, /Cannot write to the audit log/);
   for (let at = 0; at < 5_000; at++) note("more");
-  assert.ok(log.lines.some(({ message }) => /lost entries/.test(message)));
+  assert.ok(log.lines.some(({ message }) => /Dropped audit log entries/.test(message)));
   full = false;
   clock.advance(1_000);
   await audit.close();

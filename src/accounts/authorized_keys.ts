@@ -49,7 +49,7 @@ export interface SshKey {
 export function authorizedKeysProblem(text: string): string | undefined {
   const lines = text.split("\n").map(parseLine);
   const index = lines.findIndex((line) => typeof line === "string");
-  return index < 0 ? undefined : `${lines[index]} in line ${index + 1}`;
+  return index < 0 ? undefined : `${lines[index]} on line ${index + 1}`;
 }
 
 /** Parses the keys of an `authorized_keys` file, skipping comments and invalid lines. */
@@ -67,7 +67,7 @@ function parseLine(untrimmed: string): SshKey | string | undefined {
   const line = untrimmed.trim();
   if (line === "" || line.startsWith("#")) return undefined;
   if (/^-----BEGIN |PRIVATE KEY|^---- BEGIN |^PuTTY-/.test(line)) {
-    return "must hold public keys in OpenSSH's form, such as 'ssh-ed25519 AAAA… name', and has another kind of file";
+    return "must contain public keys in OpenSSH format, such as 'ssh-ed25519 AAAA… name'; found another file format";
   }
   const [, firstWord] = KEY.exec(line) ?? [];
   // As in sshd, a first word that is not a key type is a list of options.
@@ -75,12 +75,12 @@ function parseLine(untrimmed: string): SshKey | string | undefined {
   const [, type, base64, comment = ""] = KEY.exec(rest) ?? [];
   if (!TYPES.has(type)) {
     return firstWord === undefined
-      ? "must hold one public key a line, such as 'ssh-ed25519 AAAA… name', and has none"
-      : `has the unknown type of key "${firstWord.slice(0, 40)}"`;
+      ? "must contain one public key per line, such as 'ssh-ed25519 AAAA… name'; found no key"
+      : `has the unknown key type "${firstWord.slice(0, 40)}"`;
   }
   const bytes = Buffer.from(base64, "base64");
   const fields = keyFields(type, bytes);
-  if (!fields) return "has a damaged key, perhaps without its end,";
+  if (!fields) return "has a malformed or truncated key";
   return optionProblem(options) ??
     { type, fingerprint: sshFingerprint(bytes), comment: comment.trim(), problem: usageProblem(type, fields, options) };
 }
@@ -96,7 +96,7 @@ function optionProblem(options: string): string | undefined {
   OPTION.lastIndex = 0;
   while (OPTION.lastIndex < options.length) {
     const match = OPTION.exec(options);
-    if (match === null) return "has options that cannot be read";
+    if (match === null) return "has malformed options";
     const [, name, value] = match;
     if (!(value === undefined ? SWITCHES : WITH_VALUE).has(name.toLowerCase())) {
       return `has the unknown option "${name.slice(0, 40)}"`;

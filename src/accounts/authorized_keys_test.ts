@@ -32,17 +32,17 @@ Deno.test("authorizedKeysProblem() takes what sshd takes", () => {
 
 Deno.test("authorizedKeysProblem() names the line that sshd would pass over, and why", () => {
   const cases: ReadonlyArray<readonly [string, RegExp]> = [
-    ["hello world", /unknown type of key "hello" in line 1/],
-    [`${ED25519}\nssh-ed25519`, /none in line 2/],
+    ["hello world", /unknown key type "hello" on line 1/],
+    [`${ED25519}\nssh-ed25519`, /none on line 2/],
     [ED25519.slice(0, -8), /damaged/],
     [ED25519.replace("ssh-ed25519", "ssh-rsa"), /damaged/],
     [`form="10.0.0.0/8" ${ED25519}`, /unknown option "form"/],
     [`from=10.0.0.0/8 ${ED25519}`, /options|option/],
     [`from="10.0.0.0/8 ${ED25519}`, /none/],
     [`no-pty, no-user-rc ${ED25519}`, /must hold|unknown/],
-    ["-----BEGIN OPENSSH PRIVATE KEY-----", /another kind of file/],
-    ["---- BEGIN SSH2 PUBLIC KEY ----\nAAAA", /OpenSSH's form.* another kind of file in line 1/],
-    ["PuTTY-User-Key-File-3: ssh-ed25519\nAAAA", /OpenSSH's form.* another kind of file in line 1/],
+    ["-----BEGIN OPENSSH PRIVATE KEY-----", /another file format/],
+    ["---- BEGIN SSH2 PUBLIC KEY ----\nAAAA", /OpenSSH format.* another file format on line 1/],
+    ["PuTTY-User-Key-File-3: ssh-ed25519\nAAAA", /OpenSSH format.* another file format on line 1/],
     ["ssh-ed25519 AAAA ann", /damaged/],
   ];
   for (const [text, problem] of cases) assert.match(authorizedKeysProblem(text) ?? "", problem, text);

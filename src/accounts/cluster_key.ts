@@ -70,14 +70,17 @@ export class ClusterKey {
     const { sealer, log, configured, use } = this.#parts;
     const key = sealer.open(readFields(record, { key: "" }).key) ?? "";
     if (key === "") {
-      return log.error("Cannot read the present cluster key: set server.encrypt to what the other servers have", {});
+      return log.error(
+        "Cannot decrypt the current cluster key: set server.encrypt to the same value as on the other servers",
+        {},
+      );
     }
     const isNews = key !== this.#present;
     this.#present = key;
     use(key, new Set(record.sets.members));
     if (!isNews || key === configured) return;
-    log.warn("The cluster key was changed, and server.cluster.key names an old one: the present one is used", {
-      wayOut: 'write what "knot cluster key" prints into the configuration',
+    log.warn("The cluster key was rotated and server.cluster.key is outdated; using the current key", {
+      wayOut: 'set server.cluster.key to the output of "knot cluster key"',
     });
   }
 

@@ -34,7 +34,7 @@ Deno.test("the configured key counts until it is changed, then the new one does 
   assert.deepEqual([key.present, used], [OLD, []]);
   assert.equal((await key.change(NEW)).kind, "committed");
   assert.deepEqual([key.present, used], [NEW, [NEW]]);
-  assert.match(lines.join(), /names an old one.*knot cluster key/);
+  assert.match(lines.join(), /is outdated.*knot cluster key/);
   assert.ok(!lines.join().includes(NEW), "keys stay out of the log");
 
   const later = keyOn(node);

@@ -11,7 +11,7 @@ export const PASSWORD_CHARACTERS_MAX = 1_024;
 export const username = line
   .regex(/^[a-zA-Z][a-zA-Z0-9\-.]{1,63}$/, "must be 2 to 64 letters, digits, '-' or '.', and begin with a letter")
   .refine((text) => !text.includes("--") && !text.includes(".."), "must not contain '--' or '..'")
-  .refine((text) => text.toLowerCase() !== "whoami", "stands for whoever asks: choose another one");
+  .refine((text) => text.toLowerCase() !== "whoami", "is reserved: choose another name");
 
 /** What users sign in with. */
 export const email = line.max(EMAIL_CHARACTERS_MAX)

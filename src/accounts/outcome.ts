@@ -78,7 +78,7 @@ function refusalOf(outcome: Exclude<WriteOutcome, { kind: "committed" }>): Refus
     case "changed":
       return { kind: "changed" };
     case "id_used": // A fresh random id that was used before: trying again draws another.
-      return { kind: "unavailable", reason: "The new record's id was used before; please try again" };
+      return { kind: "unavailable", reason: "The generated record ID is already in use; try again" };
     case "storage_failed":
     case "unavailable":
       return outcome;

@@ -23,16 +23,22 @@ export class OwnPassword {
 
   /** Why `password` does not prove that the user is asking; undefined where it does. */
   async refusal(user: RecordView, password: string): Promise<Refusal | undefined> {
-    if (passwordHashOf(user) === "") return wrong("is not set for this account: ask an administrator for this change");
+    if (passwordHashOf(user) === "") {
+      return wrong("is not set for this account: ask an administrator to make this change");
+    }
     if (password === "") return wrong("is required for this change");
     const retryAfterSeconds = this.#tries.take(user.id);
     if (retryAfterSeconds > 0) {
-      return { kind: "rate_limited", reason: "The present password was wrong too often", retryAfterSeconds };
+      return {
+        kind: "rate_limited",
+        reason: "Too many attempts with an incorrect current password",
+        retryAfterSeconds,
+      };
     }
     const right = await this.#hasher.verify(password, passwordHashOf(user));
     if (right !== false) this.#tries.giveBack(user.id);
     if (right === "busy") return BUSY;
-    return right ? undefined : wrong("is wrong");
+    return right ? undefined : wrong("is incorrect");
   }
 }
 

@@ -24,7 +24,7 @@ const QUEUES = {
 /** What a caller is told for whom there is no place. */
 export const BUSY = {
   kind: "unavailable",
-  reason: "Too many passwords are being checked; please try again",
+  reason: "Too many password checks are in progress; try again",
 } as const;
 
 /** How passwords are stored and checked. */

@@ -10,8 +10,12 @@ export function warnOfForeignSeals({ node, sealer, log }: { node: Node; sealer: 
     return totp_secret !== "" && sealer.open(totp_secret) === undefined;
   }).length;
   if (users > 0) {
-    log.warn("Users cannot sign in here: their one-time-code secrets were sealed under another server.encrypt key", {
-      users,
-    });
+    log.warn(
+      "Some users cannot sign in on this server: their TOTP secrets were encrypted with a different " +
+        "server.encrypt key",
+      {
+        users,
+      },
+    );
   }
 }

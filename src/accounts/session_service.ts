@@ -33,7 +33,7 @@ export function createSessionService(
       const outcome = await store.end(id, { isOwn });
       if (outcome.kind !== "deleted") return outcome;
       const event = isOwn ? "Logout" : "Session End";
-      const details = isOwn ? `${principal.username} signed out` : "Ended a session";
+      const details = isOwn ? `${principal.username} signed out` : "Revoked a session";
       audit.record(eventOf(principal, { event, details, properties: { id } }));
       return outcome;
     },

@@ -102,9 +102,9 @@ export class Setup {
       new ClusterSecret({ node, entropy }).renewal(), // Made with the cluster, so that no two servers make one each.
     ]);
     if (outcome.kind === "committed") {
-      log.info("The first admin was made", { userId, ip: caller.ip });
+      log.info("Initial administrator created", { userId, ip: caller.ip });
       const properties = { id: userId, ip: caller.ip, user_agent: caller.userAgent };
-      const details = "Made the first admin";
+      const details = "Created the initial administrator";
       audit.record({ actor: names.username, actorType: "User", event: "Setup", details, properties });
       this.#follow();
       return { kind: "set_up", userId };
@@ -112,7 +112,7 @@ export class Setup {
     const late = this.#notNow(); // Another server, or another browser, was quicker.
     if (late) return late;
     if (outcome.kind === "storage_failed" || outcome.kind === "unavailable") return outcome;
-    return { kind: "unavailable", reason: "The first admin could not be made now; please try again" };
+    return { kind: "unavailable", reason: "Cannot create the initial administrator right now; try again" };
   }
 
   /** Removes an unused token's file; waits for what is being written. */
@@ -143,7 +143,7 @@ export class Setup {
     this.#token = token;
     this.#inTurn(() => file.write(token));
     const link = `${url.replace(/\/+$/, "")}/setup?token=${token}`;
-    log.info("Setup is needed: open the link to make the first admin", {
+    log.info("Setup required: open the link to create the initial administrator", {
       link,
       file: file.path,
       ...(readiness.tried.length === 0 ? {} : { tried: readiness.tried }),
@@ -158,7 +158,7 @@ export class Setup {
 
   #inTurn(work: () => Promise<void>): void {
     this.#files = this.#files.then(work).catch((error) => {
-      this.#parts.log.warn("Cannot keep the setup token's file: use the link in the log", {
+      this.#parts.log.warn("Cannot write the setup token file: use the link in the log", {
         file: this.#parts.file.path,
         error: String(error),
       });

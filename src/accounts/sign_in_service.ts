@@ -103,7 +103,7 @@ export class SignIn {
     if (node.status().readiness.kind !== "ready") {
       return {
         kind: "unavailable",
-        reason: "This server has no data yet: it is joining its cluster, or waits for its setup",
+        reason: "This server is not ready: it is joining its cluster or waiting for initial setup",
       };
     }
     const account = normaliseName("user", "email", email).slice(0, 320);
@@ -240,7 +240,7 @@ export class SignIn {
     }
     const secret = sealer.open(stored.totp_secret);
     if (secret === undefined) {
-      this.#parts.log.warn("Cannot read a one-time-code secret: it was sealed under another server.encrypt key", {
+      this.#parts.log.warn("Cannot decrypt a TOTP secret: it was encrypted with a different server.encrypt key", {
         userId: user.id,
       });
       return { kind: "wrong" };
@@ -278,7 +278,7 @@ export class SignIn {
     if (outcome.kind !== "committed") {
       // A secret that could not be stored would lock the user out at the next sign-in.
       if (code.enrolled !== undefined) {
-        return { kind: "unavailable", reason: "The one-time-code secret could not be stored; please try again" };
+        return { kind: "unavailable", reason: "Cannot store the TOTP secret; try again" };
       }
       sessions.keepLocal(prepared);
     } else await sessions.trim(user.id);

@@ -16,8 +16,8 @@ import type { SessionStore } from "./session_store.ts";
 import type { TokenStore } from "./token_store.ts";
 import { passwordHashOf } from "./imported_password.ts";
 
-const NO_PERMISSION = { kind: "forbidden", reason: "This needs the permission Manage Users" } as const;
-const OUTRANKED = { kind: "forbidden", reason: "This user holds a permission that you lack" } as const;
+const NO_PERMISSION = { kind: "forbidden", reason: "This action requires the Manage Users permission" } as const;
+const OUTRANKED = { kind: "forbidden", reason: "You cannot manage a user who has a permission that you lack" } as const;
 
 /** What only the owner may read. */
 export interface UserSecrets {
@@ -91,7 +91,7 @@ export class UserAccess {
     const unproved = await this.proofRefusal(user, currentPassword);
     if (unproved) return unproved;
     const { username } = readFields(user, { username: "" });
-    const details = `Showed the recovery codes of ${username}`;
+    const details = `Viewed the recovery codes of ${username}`;
     audit.record(eventOf(principal, { event: "User Recovery Codes", details, properties: { id: user.id } }));
     const secret = sealer.open(readFields(user, { totp_secret: "" }).totp_secret) ?? "";
     return { kind: "codes", codes: secret === "" ? [] : [...recoveryCodes(secret, user).values()] };
@@ -154,7 +154,7 @@ export class UserAccess {
     if (outcome.kind !== "updated") return outcome;
     if (!isOwn) await this.endAll(userId); // Void already, by their epoch; deleting them takes them off the lists.
     const { username } = readFields(user, { username: "" });
-    const details = `Reset the one-time codes of ${username}`;
+    const details = `Reset two-factor authentication for ${username}`;
     audit.record(
       eventOf(principal, { event: "User Update", details, properties: { id: userId, changed: "totp_secret" } }),
     );

@@ -101,7 +101,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       const found = users.get(OPERATOR, user);
       if (!found) return { kind: "not_found" };
       const outcome = updatedOutcome(await accounts.access.resetTotp(OPERATOR, found.id), found.username);
-      return outcome.kind === "invalid" ? failed("The user cannot be changed") : outcome;
+      return outcome.kind === "invalid" ? failed("Cannot update the user") : outcome;
     },
     createSignInLink(name) {
       const user = users.get(OPERATOR, name);
@@ -116,7 +116,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       const outcome = forgetMember(node, cluster, name);
       if (outcome.kind === "forgotten") {
         const { nodeId, address } = outcome;
-        note("Cluster Forget", `forgot the server ${nodeId}`, { node_id: nodeId, address });
+        note("Cluster Forget", `Removed server ${nodeId}`, { node_id: nodeId, address });
       }
       return Promise.resolve(outcome);
     },
@@ -126,14 +126,14 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       if (found.length > 1) return ambiguous(found);
       const [member] = found;
       if (member === undefined) return { kind: "not_found" };
-      if (member.self) return failed("This is the server itself: run the command on another one");
+      if (member.self) return failed("A server cannot remove itself: run the command on another server");
       cluster.forget(member.id, { isStolen: true }); // First: then it is not among those that get the new key.
       const outcome = await cluster.changeKey(key, { newSecret: true });
       if (outcome.kind !== "committed") {
-        return failed(`The server was removed, the cluster key was not: ${reasonOf(outcome)}`);
+        return failed(`The server was removed, but the cluster key was not rotated: ${reasonOf(outcome)}`);
       }
       const address = member.metadata?.address ?? "";
-      note("Cluster Forget Stolen", `removed the stolen server ${member.id}`, { node_id: member.id, address });
+      note("Cluster Forget Stolen", `Removed stolen server ${member.id}`, { node_id: member.id, address });
       const ended = endSessions && { endedSessions: await endAllSessions(node) };
       const stillTrusting = (await membersOnOldKey(node, systemClock))
         .map(({ id, label, state, metadata }) => ({ nodeId: id, label, state, address: metadata?.address ?? "" }));
@@ -143,7 +143,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       if (cluster === undefined) return NO_CLUSTER;
       const { nodeId, members } = node.status();
       const reached = [...(await node.peerViews()).keys()].filter((id) => id !== nodeId).length;
-      note("Cluster Leave", `took the server ${nodeId} out of its cluster`, { node_id: nodeId });
+      note("Cluster Leave", `Server ${nodeId} left the cluster`, { node_id: nodeId });
       cluster.leave();
       return { kind: "leaving", nodeId, reached, others: members.filter(({ self }) => !self).length };
     },
@@ -151,7 +151,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       if (cluster === undefined) return NO_CLUSTER;
       const outcome = await cluster.changeKey(key);
       if (outcome.kind !== "committed") return failed(reasonOf(outcome));
-      note("Cluster Key Change", "changed the cluster key", {});
+      note("Cluster Key Change", "Rotated the cluster key", {});
       return { kind: "changed", clusterKeyId: ownMetadata(node)?.clusterKeyId ?? "" };
     },
     clusterKey: () => Promise.resolve(cluster === undefined ? NO_CLUSTER : { kind: "key", key: cluster.key() }),
@@ -171,7 +171,7 @@ function ownMetadata(node: Node) {
 
 /** Why the cluster key was not changed. */
 function reasonOf(outcome: WriteOutcome): string {
-  return "reason" in outcome ? outcome.reason : "Somebody else changed it at the same moment; try again";
+  return "reason" in outcome ? outcome.reason : "The record was modified concurrently; try again";
 }
 
 /** Members with this name; those that are gone where there is one such. */
@@ -207,7 +207,7 @@ function forgetMember(node: Node, cluster: ClusterControls, name: string): Outco
     case "alive":
       return { kind: "alive" };
     case "self":
-      return { kind: "failed", reason: "This is the server itself: use knot cluster leave" };
+      return { kind: "failed", reason: "A server cannot remove itself: use knot cluster leave" };
   }
 }
 
@@ -219,9 +219,9 @@ function createdOutcome(outcome: CreateOutcome, { admin }: { admin: boolean }): 
     case "name_taken":
       return outcome;
     case "not_found":
-      return failed("A role that was named is gone");
+      return failed("One of the requested roles no longer exists");
     default:
-      return failed("reason" in outcome ? outcome.reason : "The user was changed meanwhile");
+      return failed("reason" in outcome ? outcome.reason : "The user was modified concurrently");
   }
 }
 
@@ -233,9 +233,9 @@ function updatedOutcome(outcome: UpdateOutcome, username: string): Outcome<"setP
     case "not_found":
       return outcome;
     case "name_taken": // Only where a partition made the name twice.
-      return failed(`The user "${username}" is in conflict with another one; rename one of them first`);
+      return failed(`User "${username}" has a name conflict with another user; rename one of them first`);
     default:
-      return failed("reason" in outcome ? outcome.reason : `The user "${username}" was changed meanwhile; try again`);
+      return failed("reason" in outcome ? outcome.reason : `User "${username}" was modified concurrently; try again`);
   }
 }
 
@@ -249,9 +249,9 @@ function setUpOutcome(outcome: SetupOutcome): Outcome<"createUser"> | "already_s
     case "joining":
       return outcome;
     case "wrong_token": // Another one was made in this very moment.
-      return failed("The server's setup has begun anew; try again");
+      return failed("The server's setup token has changed; try again");
     case "rate_limited":
-      return failed(`There were too many attempts to set this server up; try again in ${outcome.retryAfterSeconds} s`);
+      return failed(`Too many setup attempts; try again in ${outcome.retryAfterSeconds} s`);
     case "unavailable":
     case "storage_failed":
       return failed(outcome.reason);

@@ -42,11 +42,11 @@ export function adminRoutes({ stop, backup, log = silentLogger, ...parts }: Admi
       return c.json({ kind: "stopping" });
     });
   }
-  routes.notFound((c) => c.json({ error: `This server has no "${c.req.method} ${c.req.path}"` }, 404));
+  routes.notFound((c) => c.json({ error: `This server does not support "${c.req.method} ${c.req.path}"` }, 404));
   routes.onError((cause, c) => {
     if (cause instanceof HTTPException) return c.json({ error: cause.message }, cause.status);
     log.error("Admin request failed", { path: c.req.path, cause });
-    return c.json({ error: "The server failed; its log says why" }, 500);
+    return c.json({ error: "Internal server error; see the server log for details" }, 500);
   });
   return routes;
 }

@@ -96,8 +96,8 @@ async function checkOwner({ path, dataDir }: { path: string; dataDir: string }):
   if (Deno.build.os === "windows" || socket === undefined) return; // One that is gone cannot be connected to either.
   if (socket === 0 || socket === folder || socket === process.geteuid?.()) return;
   throw new AdminError(
-    `Cannot trust admin socket "${path}": it belongs to uid ${socket}, and data folder "${dataDir}" to uid ${folder}. ` +
-      "Nothing was sent. Remove it, and start the server again",
+    `Cannot trust admin socket "${path}": it is owned by uid ${socket}, but data directory "${dataDir}" by uid ` +
+      `${folder}. Nothing was sent. Remove the socket and restart the server`,
   );
 }
 
@@ -114,20 +114,25 @@ async function ask<T>({ client, path, request, answer, withinMs }: {
     content = await response.json();
   } catch (cause) {
     const late = cause instanceof DOMException && cause.name === "TimeoutError";
-    const what = late ? `it gave no answer within ${withinMs / 1000} s` : "it ended, or broke its answer off";
-    throw new AdminError(`Cannot ask the server at "${path}": ${what}. Its log says why`, { cause });
+    const what = late
+      ? `no response within ${withinMs / 1000} s`
+      : "the connection closed before the response was complete";
+    throw new AdminError(`Request to the server at "${path}" failed: ${what}. See the server log for details`, {
+      cause,
+    });
   }
-  if (!response.ok) throw new AdminError(`Cannot ask the server at "${path}": ${errorOf(content)}`);
+  if (!response.ok) throw new AdminError(`Request to the server at "${path}" failed: ${errorOf(content)}`);
   const checked = answer.safeParse(content);
   if (checked.success) return checked.data;
   throw new AdminError(
-    `Cannot read the answer of the server at "${path}": it is of another version. Use the knot that the server runs`,
+    `Cannot parse the response from the server at "${path}": version mismatch. Use the same knot version as the ` +
+      "server",
   );
 }
 
 function errorOf(content: unknown): string {
   const checked = z.object({ error: z.string() }).safeParse(content);
-  return checked.success ? checked.data.error : "it refused";
+  return checked.success ? checked.data.error : "the request was rejected";
 }
 
 /** All goes to the socket; but a name would be looked up all the same, and that fails where the network does. */

@@ -30,7 +30,7 @@ export async function serveAdminSocket({ path, app, log = silentLogger }: {
     await removeStale(path);
     socket = await chooseSocketPath(path);
     const server = listen({ socket, app, log });
-    log.debug("Admin socket listens", { path: socket });
+    log.debug("Admin socket listening", { path: socket });
     return {
       path: socket,
       async [Symbol.asyncDispose]() {
@@ -43,7 +43,8 @@ export async function serveAdminSocket({ path, app, log = silentLogger }: {
     if (cause instanceof AdminError) throw cause;
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new AdminError(
-      `Cannot listen on admin socket "${socket}": ${reason}. Let the user that runs knot own "${dirname(socket)}"`,
+      `Cannot listen on admin socket "${socket}": ${reason}. Make sure the user that runs knot owns ` +
+        `"${dirname(socket)}"`,
       { cause },
     );
   }
@@ -58,7 +59,7 @@ function listen({ socket, app, log }: { socket: string; app: Hono; log: Logger }
       onListen: () => {},
       onError(cause) {
         log.error("Admin request failed", { cause });
-        return Response.json({ error: "The server failed; its log says why" }, { status: 500 });
+        return Response.json({ error: "Internal server error; see the server log for details" }, { status: 500 });
       },
     }, (request) => app.fetch(request));
   } finally {
@@ -70,9 +71,11 @@ function listen({ socket, app, log }: { socket: string; app: Hono; log: Logger }
 async function removeStale(path: string): Promise<void> {
   for (const socket of await findSocketPaths(path)) {
     const found = await Deno.lstat(socket).catch(() => undefined);
-    if (found && !found.isSocket) throw new Error("there is a file of that name which is no socket");
+    if (found && !found.isSocket) throw new Error("the path exists and is not a socket");
     if (found && await answers(socket)) {
-      throw new AdminError(`Cannot listen on admin socket "${socket}": another knot server does. Stop it first`);
+      throw new AdminError(
+        `Cannot listen on admin socket "${socket}": it is in use by another knot server. Stop that server first`,
+      );
     }
     if (found) await removeSocket(socket);
     await forgetSocketPath({ path, socket });

@@ -71,7 +71,7 @@ Deno.test("serveAdminSocket() does not remove a file of that name that is no soc
   inFolder(async (dataDir) => {
     const path = join(dataDir, SOCKET_FILE);
     await Deno.writeTextFile(path, "mine");
-    await rejects(serveAdminSocket({ path, app: new Hono() }), namesPath(path, /no socket/));
+    await rejects(serveAdminSocket({ path, app: new Hono() }), namesPath(path, /not a socket/));
     strictEqual(await Deno.readTextFile(path), "mine");
   }));
 
@@ -112,7 +112,7 @@ Deno.test({
         await Deno.chown(socket.path, stranger, stranger);
         await rejects(
           connectAdmin(dataDir),
-          namesPath(socket.path, /belongs to uid 1002, .* to uid 1001\. Nothing was sent/),
+          namesPath(socket.path, /owned by uid 1002, .* by uid 1001\. Nothing was sent/),
         );
         deepStrictEqual(heard, []);
         await Deno.chown(socket.path, server, server);
@@ -133,11 +133,11 @@ Deno.test("a command gets a readable error from a server that fails, is of anoth
     const app = pingOnly();
     app.post("/members", (c) => c.json({ nodeId: 7 }));
     app.post("/createUser", (c) => c.text("<html>"));
-    app.post("/setPassword", (c) => c.json({ error: "The server failed; its log says why" }, 500));
+    app.post("/setPassword", (c) => c.json({ error: "Internal server error; see the server log for details" }, 500));
     await using _socket = await serveAdminSocket({ path, app });
     await using admin = await connected(dataDir);
-    await rejects(admin.admin.members(), namesPath(path, /another version/));
-    await rejects(admin.admin.createUser(anna), namesPath(path, /broke its answer off/));
+    await rejects(admin.admin.members(), namesPath(path, /version mismatch/));
+    await rejects(admin.admin.createUser(anna), namesPath(path, /closed before the response was complete/));
     await rejects(admin.admin.setPassword({ user: "anna", password: "x" }), namesPath(path, /its log says why/));
     await rejects(admin.stop(), AdminError);
   }));

@@ -68,8 +68,8 @@ function time(c: Context, name: "from" | "to"): number | undefined {
   const isLastDay = name === "to" && /^\d{4}-\d\d-\d\d$/.test(text); // The end date is inclusive.
   const ms = momentIn(isLastDay ? `${text}T23:59:59.999Z` : text);
   if (ms !== undefined) return ms;
-  throw new ApiError(400, `Cannot read the audit log: ${name} must be a time`, {
-    fields: { [name]: "must be a time like 2026-01-31T12:00:00Z" },
+  throw new ApiError(400, `Cannot read the audit log: ${name} must be a timestamp`, {
+    fields: { [name]: "must be a timestamp such as 2026-01-31T12:00:00Z" },
   });
 }
 

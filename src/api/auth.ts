@@ -19,7 +19,7 @@ export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
 
   const signIn = async (c: Context) => {
     const body = SignInRequest.safeParse(await readBody(c));
-    if (!body.success) throw new ApiError(400, "Cannot sign in: send email and password");
+    if (!body.success) throw new ApiError(400, "Cannot sign in: email and password are required");
     const { email, password, totp_code: totpCode } = body.data;
     const outcome = await accounts.signIn.signIn({ email, password, totpCode }, callerOf(c));
     switch (outcome.kind) {
@@ -33,7 +33,7 @@ export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
           'Password sign-in is disabled. Use single sign-on ("knot connect --browser") or an API token',
         );
       case "rate_limited":
-        throw new ApiError(429, "Too many failed attempts: wait a little, then try again", outcome);
+        throw new ApiError(429, "Too many failed sign-in attempts; try again later", outcome);
       case "unavailable":
         throw new ApiError(503, outcome.reason, { retryAfterSeconds: 1 });
     }
@@ -45,7 +45,7 @@ export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
     return answer(c, { status: true, token: sessionToken, totp_secret: totpSecret });
   });
   routes.post("/web", gate.open, async (c) => {
-    if (isCrossSite(c.req.raw, publicUrl)) throw new ApiError(403, "This request was sent by a page of another site");
+    if (isCrossSite(c.req.raw, publicUrl)) throw new ApiError(403, "Cross-site request rejected");
     const { sessionToken: token, maxAgeSeconds, browser, totpSecret = "" } = await signIn(c);
     setSessionCookie(c, { token, maxAgeSeconds, publicUrl });
     if (browser !== undefined) setBrowserCookie(c, { value: browser, publicUrl });

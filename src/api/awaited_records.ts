@@ -39,7 +39,7 @@ export class AwaitedRecords {
     if (found !== undefined || waitMs <= 0 || signal.aborted) return found;
     if (this.#closed) throw stopping();
     if (this.#waiting.size >= WAITING_MAX) {
-      throw new ApiError(503, "Too many readers wait", { retryAfterSeconds: 1 });
+      throw new ApiError(503, "Too many requests are waiting for replication", { retryAfterSeconds: 1 });
     }
     const { promise, resolve, reject } = Promise.withResolvers<T | undefined>();
     const waiting: Waiting = {

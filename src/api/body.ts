@@ -34,10 +34,10 @@ export async function readBody(
   const type = mediaType(c);
   if (type === "" && await isEmpty(c)) return {}; // `curl -X POST` sends neither.
   if (type !== "application/json" && type !== MESSAGE_PACK) {
-    throw new ApiError(415, "Cannot read the request: send application/json or application/msgpack");
+    throw new ApiError(415, "Unsupported content type: use application/json or application/msgpack");
   }
   const body = type === MESSAGE_PACK ? await messagePackOf(c, bytesMax, binaryField) : await jsonOf(c, bytesMax);
-  if (isTooDeep(body)) throw new ApiError(400, "Cannot read the request: its body is nested too deeply");
+  if (isTooDeep(body)) throw new ApiError(400, "Request body is nested too deeply");
   return withJsonNames(body);
 }
 
@@ -61,19 +61,19 @@ async function messagePackOf(c: Context, bytesMax: number, binaryField: string |
   const value = parsed("MessagePack", () => unpackMessage(bytes, binaryField));
   // The parser puts U+FFFD for what is no UTF-8, and says nothing.
   if (!isTooDeep(value) && !bytes.includes("\ufffd") && hasLostText(value)) {
-    throw new ApiError(400, "Cannot read the request: a text in its body is not UTF-8");
+    throw new ApiError(400, "Request body contains invalid UTF-8");
   }
   return value;
 }
 
-const TOO_MANY_VALUES = new ApiError(413, `Cannot read the request: its body has more than ${BODY_VALUES_MAX} values`);
+const TOO_MANY_VALUES = new ApiError(413, `Request body has more than ${BODY_VALUES_MAX} values`);
 
 function parsed<T>(format: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) { // Parsers quote what they were given; the caller knows what it sent.
     if (error instanceof NotTextError) throw notText(error);
-    throw new ApiError(400, `Cannot read the request: its body is no ${format}`);
+    throw new ApiError(400, `Request body is not valid ${format}`);
   }
 }
 
@@ -86,7 +86,7 @@ function hasLostText(value: unknown): boolean {
 function notText({ message }: NotTextError): ApiError {
   return new ApiError(
     400,
-    `Cannot read the request: ${message.replace(/^it is/, "its body is").replace("save", "send")}`,
+    `Cannot read the request: ${message.replace(/^it is/, "the body is").replace("save", "send")}`,
   );
 }
 
@@ -98,9 +98,9 @@ function notText({ message }: NotTextError): ApiError {
 export async function readText(c: Context, charactersMax: number): Promise<string> {
   const isPlain = /^(application|text)\/(x-)?yaml$|^text\/plain$/.test(mediaType(c));
   const body = isPlain ? await plainTextOf(c) : await readBody(c, LONG_BODY_BYTES_MAX);
-  if (typeof body !== "string") throw new ApiError(400, "Cannot read the request: its body must be one text");
+  if (typeof body !== "string") throw new ApiError(400, "Request body must be a string");
   if (body.length <= charactersMax) return body;
-  throw new ApiError(413, `Cannot read the request: its text has more than ${charactersMax} characters`);
+  throw new ApiError(413, `Request body has more than ${charactersMax} characters`);
 }
 
 async function plainTextOf(c: Context): Promise<string> {
@@ -130,11 +130,11 @@ async function* partsOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Array
   for await (const part of parts) {
     switch (part) {
       case "too_long":
-        throw new ApiError(413, `Cannot read the request: its body has more than ${bytesMax} bytes`);
+        throw new ApiError(413, `Request body has more than ${bytesMax} bytes`);
       case "late":
-        throw new ApiError(408, `Cannot read the request: its body did not come within ${withinMs / 1000} s`);
+        throw new ApiError(408, `Request body was not received within ${withinMs / 1000} s`);
       case "broken_off": // Nobody is left to read this.
-        throw new ApiError(400, "Cannot read the request: its body broke off");
+        throw new ApiError(400, "Request body is incomplete");
       default:
         yield part;
         bytesOfTurn += part.length;

@@ -57,7 +57,9 @@ export function collectionRoutes<T extends Common>(
       moreOf ? { ...fieldsOf(item, where), ...moreOf(item, principal, where) } : fieldsOf(item, where);
   };
   const missing = () =>
-    parts.node.isStale(kind.records[0]) ? staleAccessError() : new ApiError(404, `No ${one} has this id or name`);
+    parts.node.isStale(kind.records[0])
+      ? staleAccessError()
+      : new ApiError(404, `No ${one} found with this ID or name`);
   const warn = async (c: Context, id: string, ignored: readonly string[]) => {
     const item = warnings && collection.get(OPERATOR, id);
     sendWarnings(c, [...ignored, ...(item && await warnings?.(item) || [])]);
@@ -160,7 +162,7 @@ export function limitOf(c: Context): number | undefined {
   const text = c.req.query("limit") ?? "";
   if (text === "") return undefined;
   if (/^[1-9]\d{0,8}$/.test(text)) return Math.min(Number(text), LIMIT_MAX);
-  throw new ApiError(400, `Cannot list: limit must be a number from 1`, {
-    fields: { limit: "must be a number from 1" },
+  throw new ApiError(400, "Invalid request: limit must be a positive integer", {
+    fields: { limit: "must be a positive integer" },
   });
 }

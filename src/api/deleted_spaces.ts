@@ -37,7 +37,7 @@ export function deletedSpaceRoutes(
   routes.post("/:id/undelete", use, async (c) => {
     const outcome = await service.undelete(c.var.principal, c.req.param("id"), writeOptions(c));
     if (outcome.kind === "not_found") {
-      throw new ApiError(404, "This server has no deleted space with this id: ask the one where it ran");
+      throw new ApiError(404, "Deleted space not found on this server: send the request to the server that hosted it");
     }
     if (outcome.kind !== "created") throw refusalError(outcome, "space");
     return answerCreated(c, "space_id", outcome);
@@ -67,7 +67,7 @@ export function unusedVolumeRoutes(
 
   routes.delete("/unused/:name", use, async (c) => {
     const outcome = await unusedVolumes.remove(c.var.principal, c.req.param("name"));
-    if (outcome.kind === "not_found") throw new ApiError(404, "This server has no unused volume with this name");
+    if (outcome.kind === "not_found") throw new ApiError(404, "Unused volume not found on this server");
     if (outcome.kind !== "removed") throw refusalError(outcome, "volume");
     return c.body(null, 200);
   });

@@ -156,7 +156,7 @@ class Feed {
     try {
       work();
     } catch (error) {
-      this.#parts.log.error("An event stream failed", { error: String(error) });
+      this.#parts.log.error("Event stream failed", { error: String(error) });
       this.stream.close();
     }
   }

@@ -155,7 +155,7 @@ Deno.test("a stream that fails ends, and nothing else does", async () => {
   };
   bench.clock.advance(50);
   assert.equal(await listener.next(), undefined);
-  assert.ok(bench.log.lines.some(({ message }) => message === "An event stream failed"));
+  assert.ok(bench.log.lines.some(({ message }) => message === "Event stream failed"));
 });
 
 Deno.test("a listener who does not read is let go", async () => {

@@ -75,7 +75,9 @@ export function createGate(parts: ApiParts, used?: PermissionNumber) {
     return handler;
   };
   const demand = (principal: Principal, permission: PermissionNumber) => {
-    if (!principal.can(permission)) throw new ApiError(403, `This needs the permission ${permissionName(permission)}`);
+    if (!principal.can(permission)) {
+      throw new ApiError(403, `This action requires the ${permissionName(permission)} permission`);
+    }
   };
   /** For everybody. */
   const open: MiddlewareHandler = (_c, next) => next();
@@ -120,7 +122,7 @@ function authenticate(c: Context, parts: ApiParts): Principal {
   if (!principal && parts.accounts.signIn.isUnverifiable(credentials)) throw staleAccessError();
   if (!principal) throw strangerError(parts);
   if (credentials.sessionToken !== undefined && isCrossSite(c.req.raw, parts.url)) {
-    throw new ApiError(403, "This request was sent by a page of another site");
+    throw new ApiError(403, "Cross-site request rejected");
   }
   return principal;
 }
@@ -133,7 +135,9 @@ export function staleAccessError(): ApiError {
 /** A server without data knows nobody: its clients are told to come back, not that they are signed out. */
 function strangerError({ node }: ApiParts): ApiError {
   const { readiness } = node.status();
-  if (readiness.kind === "ready") return new ApiError(401, "Sign in first: send a session cookie or a bearer token");
+  if (readiness.kind === "ready") {
+    return new ApiError(401, "Authentication required: send a session cookie or a bearer token");
+  }
   const why = readiness.kind === "joining" ? "is still joining its cluster" : "has not been set up yet";
   return new ApiError(503, `This server ${why}`, { retryAfterSeconds: 2 });
 }

@@ -18,7 +18,7 @@ export function healthRoutes({ node }: ApiParts, gate: Gate): Hono<SignedIn> {
     switch (readiness.kind) {
       case "ready":
         if (store.kind === "refusing") {
-          const problem = store.isStalled ? "is not responding" : "refuses writes";
+          const problem = store.isStalled ? "is not responding" : "is not writable";
           throw new ApiError(503, `This server's disk ${problem}. Reads continue; see the server log for the cause`, {
             retryAfterSeconds: 5,
           });
@@ -29,7 +29,7 @@ export function healthRoutes({ node }: ApiParts, gate: Gate): Hono<SignedIn> {
       case "setup_needed":
         throw new ApiError(
           503,
-          withTried("This server waits for its first setup: its log shows the link", readiness.tried),
+          withTried("This server is waiting for initial setup; the setup link is in its log", readiness.tried),
           { retryAfterSeconds: 5 },
         );
     }

@@ -40,7 +40,7 @@ function jsonName(name: string): string {
  * @throws {Error} unless the bytes are exactly one MessagePack value
  */
 export function unpackMessage(bytes: Uint8Array, binaryField?: string): unknown {
-  if (bytes[0] === 0xc1) throw new Error("Cannot read MessagePack: byte 0xc1 is never used"); // The library has a value for it.
+  if (bytes[0] === 0xc1) throw new Error("Invalid MessagePack: byte 0xc1 is reserved"); // The library has a value for it.
   const message = unpackr.unpack(bytes);
   const mapHeaderBytes = bytes[0] >> 4 === 0x8 ? 1 : MAP_HEADER_BYTES[bytes[0]];
   if (binaryField === undefined || mapHeaderBytes === undefined || bytes.length === mapHeaderBytes) return message;

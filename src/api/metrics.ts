@@ -27,7 +27,7 @@ export function createMetrics(parts: ApiParts): Metrics {
   const registry = new Registry();
   const requests = new Counter({
     name: "knot_http_requests_total",
-    help: "Requests answered, by method and status.",
+    help: "HTTP requests handled, by method and status.",
     labelNames: ["method", "status"],
     registers: [registry],
   });
@@ -62,13 +62,13 @@ function addProcessGauges(registry: Registry, { node, version, zone, clock }: Ap
   const startedMs = clock.monotonicMs();
   new Gauge({
     name: "knot_build_info",
-    help: "Always 1; the labels say what runs.",
+    help: "Build information in labels. Always 1.",
     labelNames: ["version", "zone", "node"],
     registers,
   }).set({ version, zone, node: node.status().nodeId }, 1);
   new Gauge({
     name: "knot_uptime_seconds",
-    help: "Since this process began to serve.",
+    help: "Time since the server started, in seconds.",
     registers,
     collect() {
       this.set((clock.monotonicMs() - startedMs) / 1000);
@@ -76,7 +76,7 @@ function addProcessGauges(registry: Registry, { node, version, zone, clock }: Ap
   });
   new Gauge({
     name: "process_resident_memory_bytes",
-    help: "Resident memory.",
+    help: "Resident memory size in bytes.",
     registers,
     collect() {
       this.set(Deno.memoryUsage().rss);
@@ -84,7 +84,7 @@ function addProcessGauges(registry: Registry, { node, version, zone, clock }: Ap
   });
   new Gauge({
     name: "knot_ready",
-    help: "1 when this server has data and serves; see knot_store_writable for its disk.",
+    help: "1 if the server has data and is serving requests. See also knot_store_writable.",
     registers,
     collect() {
       this.set(node.status().readiness.kind === "ready" ? 1 : 0);
@@ -95,7 +95,7 @@ function addProcessGauges(registry: Registry, { node, version, zone, clock }: Ap
 function addStoreGauges(registry: Registry, { node }: ApiParts): void {
   new Gauge({
     name: "knot_store_writable",
-    help: "0 while the disk refuses writes: reads go on.",
+    help: "1 if the database is writable, 0 if the server is read-only.",
     registers: [registry],
     collect() {
       this.set(node.status().store.kind === "writable" ? 1 : 0);
@@ -103,7 +103,7 @@ function addStoreGauges(registry: Registry, { node }: ApiParts): void {
   });
   new Gauge({
     name: "knot_store_damaged_rows",
-    help: "Rows of the database that could not be read at the start, and were set aside.",
+    help: "Corrupt database rows quarantined at startup.",
     registers: [registry],
     collect() {
       this.set(node.status().damagedRows);
@@ -114,7 +114,7 @@ function addStoreGauges(registry: Registry, { node }: ApiParts): void {
 function addRecordGauges(registry: Registry, { node }: ApiParts): void {
   new Gauge({
     name: "knot_records",
-    help: "Existing records on this server, by kind.",
+    help: "Live records on this server, by kind.",
     labelNames: ["kind"],
     registers: [registry],
     collect() {
@@ -139,7 +139,7 @@ function addRecordGauges(registry: Registry, { node }: ApiParts): void {
 function addMemberGauges(registry: Registry, { node }: ApiParts): void {
   new Gauge({
     name: "knot_members",
-    help: "Servers of the cluster as this one sees them, itself included, by state.",
+    help: "Cluster members known to this server, including itself, by state.",
     labelNames: ["state"],
     registers: [registry],
     collect() {
@@ -149,8 +149,7 @@ function addMemberGauges(registry: Registry, { node }: ApiParts): void {
   });
   new Gauge({
     name: "knot_members_by_path",
-    help:
-      "Other live servers by how this one reaches them: by datagrams, only by those, only over a stream, through others.",
+    help: "Live peers by network path: UDP and TCP, UDP only, stream only, or indirect.",
     labelNames: ["path"],
     registers: [registry],
     collect() {
@@ -174,24 +173,28 @@ function addMemberGauges(registry: Registry, { node }: ApiParts): void {
         }
       },
     });
-  add("knot_member_up", "1 while the server is alive or suspected.", (member) => isGone(member) ? 0 : 1);
-  add("knot_member_round_trip_seconds", "Smoothed round trip.", ({ roundTripMs }) => inSeconds(roundTripMs));
+  add("knot_member_up", "1 if the peer is alive or suspect.", (member) => isGone(member) ? 0 : 1);
+  add(
+    "knot_member_round_trip_seconds",
+    "Smoothed round-trip time to the peer.",
+    ({ roundTripMs }) => inSeconds(roundTripMs),
+  );
   add(
     "knot_member_last_contact_timestamp_seconds",
-    "Wall clock of the last message.",
+    "Unix time of the last message from the peer.",
     ({ lastContactMs }) => inSeconds(lastContactMs),
   );
   add(
     "knot_member_in_sync",
-    "1 when it holds what this server holds.",
+    "1 if the peer's records match this server's.",
     ({ inSync }) => inSync === undefined ? undefined : Number(inSync),
   );
   add(
     "knot_member_clock_offset_seconds",
-    "Its clock minus this server's.",
+    "The peer's clock offset relative to this server.",
     ({ clockOffsetMs }) => inSeconds(clockOffsetMs),
   );
-  add("knot_member_records", "Records it holds, tombstones included.", ({ records }) => records);
+  add("knot_member_records", "Records on the peer, tombstones included.", ({ records }) => records);
 }
 
 function pathOf({ relayed, packetsBlocked, streamsBlocked }: MemberStatus): typeof PATHS[number] {

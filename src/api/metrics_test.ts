@@ -57,7 +57,7 @@ Deno.test("a disk that refuses writes is told of by /readyz and the metrics, wit
   });
   const { status, text } = await bench.send("GET", "/readyz");
   assert.equal(status, 503);
-  assert.match(text, /disk refuses writes/);
+  assert.match(text, /disk is not writable/);
   assert.ok(!text.includes("/secret"), "strangers may ask");
   const metrics = (await bench.send("GET", "/metrics", { as })).text.split("\n");
   for (

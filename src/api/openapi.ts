@@ -10,7 +10,7 @@ import { moreOfUserSchema } from "./users.ts";
 
 const error = z.object({
   error: z.string(),
-  fields: z.record(z.string(), z.string()).optional().meta({ description: "What is wrong with each field" }),
+  fields: z.record(z.string(), z.string()).optional().meta({ description: "Validation errors by field" }),
 });
 
 /** `GET /api/openapi.json`: what the API takes and answers, as OpenAPI 3.1 says it. */
@@ -60,12 +60,12 @@ function routesOf(kind: Kind): Readonly<Record<string, Described>> {
   const page = { count: z.number(), [many]: list, next_cursor: z.string().optional() };
   return {
     [`GET ${path}`]: {
-      about: `Lists ${many}`,
+      about: `List ${many}`,
       query: isOwned ? ["user_id"] : ["limit", "cursor", ...(kind === KINDS.users ? ["state"] : [])],
       answer: isOwned ? list : z.object(page),
     },
     [`POST ${path}`]: {
-      about: `Makes a ${one}`,
+      about: `Create a ${one}`,
       query: write,
       body,
       statuses: [201],
@@ -73,13 +73,13 @@ function routesOf(kind: Kind): Readonly<Record<string, Described>> {
     },
     ...(isOwned ? {} : {
       [`GET ${path}/{id}`]: {
-        about: `Reads a ${one}, by id or name`,
+        about: `Get a ${one} by ID or name`,
         query: ["wait"],
         answer: shown({ isListed: false }),
       },
     }),
-    [`PUT ${path}/{id}`]: { about: `Changes a ${one}`, query: write, body: inputSchema(kind, "edit") },
-    [`DELETE ${path}/{id}`]: { about: `Deletes a ${one}`, query: write },
+    [`PUT ${path}/{id}`]: { about: `Update a ${one}`, query: write, body: inputSchema(kind, "edit") },
+    [`DELETE ${path}/{id}`]: { about: `Delete a ${one}`, query: write },
   };
 }
 
@@ -96,8 +96,10 @@ function operation(path: string, { about, isOpen, body, query = [], answer, medi
     ...(isOpen && { security: [] }),
     ...(body && { requestBody: { required: true, content: { "application/json": { schema: body } } } }),
     responses: {
-      ...Object.fromEntries(statuses.map((status) => [status, { description: "Done", ...(content && { content }) }])),
-      default: { description: "Refused", content: { "application/json": { schema: error } } },
+      ...Object.fromEntries(
+        statuses.map((status) => [status, { description: "Success", ...(content && { content }) }]),
+      ),
+      default: { description: "Error", content: { "application/json": { schema: error } } },
     },
   };
 }

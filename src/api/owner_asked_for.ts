@@ -15,9 +15,11 @@ export function ownerAskedFor(c: Context<SignedIn>, { resources, accounts }: Api
   const id = resources.users.get(principal, asked)?.id;
   if (id === principal.userId) return undefined;
   if (!principal.can(Permission.ManageUsers)) {
-    throw new ApiError(403, `This needs the permission ${permissionName(Permission.ManageUsers)}`);
+    throw new ApiError(403, `This action requires the ${permissionName(Permission.ManageUsers)} permission`);
   }
-  if (id === undefined) throw new ApiError(404, "No user has this id or name");
-  if (!accounts.access.mayChange(principal, id)) throw new ApiError(403, "This user holds a permission that you lack");
+  if (id === undefined) throw new ApiError(404, "No user found with this ID or name");
+  if (!accounts.access.mayChange(principal, id)) {
+    throw new ApiError(403, "You cannot manage a user who has a permission that you lack");
+  }
   return id;
 }

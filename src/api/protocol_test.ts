@@ -87,7 +87,7 @@ Deno.test("If-Match refuses to write over what somebody else changed meanwhile",
   await bench.send("PUT", "/api/groups/devs", { as, body: { max_spaces: 7 } });
   const late = await bench.send("PUT", "/api/groups/devs", { as, body: { max_spaces: 8 }, headers: ifMatch });
   assert.equal(late.status, 412);
-  assert.deepEqual(late.body.fields, { max_spaces: "was changed by somebody else" });
+  assert.deepEqual(late.body.fields, { max_spaces: "was modified by another user" });
   assert.equal(bench.resources.groups.get(OPERATOR, "devs")!.max_spaces, 7);
   for (const body of [{ max_spaces: 7 }, { max_spaces: 0 }, { compute_units: 3 }]) {
     const { status } = await bench.send("PUT", "/api/groups/devs", { as, body, headers: ifMatch });
@@ -337,5 +337,5 @@ Deno.test("a list comes in parts where a limit is given, each behind the last, w
   const last = await part(`limit=2&cursor=${second.next_cursor}`);
   assert.deepEqual([last.groups[0].name, "next_cursor" in last], ["d", false]);
   assert.deepEqual(Object.keys(await part("")), ["count", "groups"]);
-  assert.deepEqual((await part("limit=none")).fields, { limit: "must be a number from 1" });
+  assert.deepEqual((await part("limit=none")).fields, { limit: "must be a positive integer" });
 });

@@ -12,19 +12,22 @@ export function refusalError(refusal: Refusal, what: string): ApiError {
     case "name_taken":
       return new ApiError(400, sentence(what, refusal.fields), { fields: refusal.fields });
     case "not_found":
-      return new ApiError(404, `No ${what} has this id or name`);
+      return new ApiError(404, `No ${what} found with this ID or name`);
     case "contested": // A client that sent `If-Match` asked not to write over what it has not seen (RFC 9110 §13.1.1).
       return new ApiError(
         412,
-        `Somebody else changed this ${what} since you read it: read it again, and repeat the change`,
+        `The ${what} has been modified since you read it: fetch it again and retry`,
         {
-          fields: Object.fromEntries(refusal.names.map((name) => [name, "was changed by somebody else"])),
+          fields: Object.fromEntries(refusal.names.map((name) => [name, "was modified by another user"])),
         },
       );
     case "key_reused":
-      return new ApiError(422, "This Idempotency-Key has made something else: take a new key for each record");
+      return new ApiError(
+        422,
+        "This Idempotency-Key was already used for a different request: use a new key for each record",
+      );
     case "changed":
-      return new ApiError(503, `This ${what} is being changed all the time: read it again, and repeat the change`, {
+      return new ApiError(503, `Too many concurrent updates to this ${what}: fetch it again and retry`, {
         retryAfterSeconds: RETRY_AFTER_SECONDS,
       });
     case "forbidden":
@@ -40,8 +43,8 @@ export function refusalError(refusal: Refusal, what: string): ApiError {
     case "storage_failed":
       return new ApiError(
         507,
-        "The server's disk did not take the change: nothing was saved. Use another server; the log of this one says what " +
-          "is wrong with its disk",
+        "Cannot write to the server's disk; nothing was saved. Use another server, and see this server's log for " +
+          "the cause",
       );
   }
 }

@@ -17,22 +17,24 @@ export function setupRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.post("/", gate.open, async (c) => {
     const body = SetupRequest.safeParse(await readBody(c));
-    if (!body.success) throw new ApiError(400, "Cannot set up: send token, username, email and password");
+    if (!body.success) {
+      throw new ApiError(400, "Cannot set up the server: token, username, email and password are required");
+    }
     const outcome = await parts.accounts.setup.setUp(body.data, callerOf(c));
     switch (outcome.kind) {
       case "set_up":
         return answer(c, { status: true, user_id: outcome.userId }, 201);
       case "already_set_up":
-        throw new ApiError(409, "This server is set up already");
+        throw new ApiError(409, "This server is already set up");
       case "wrong_token":
         throw new ApiError(
           403,
-          "The setup token is wrong: the server's log and the file setup-token in its data folder hold it",
+          "Invalid setup token: find it in the server log or in the setup-token file in the data directory",
         );
       case "joining":
         throw new ApiError(503, "This server is still joining its cluster", { retryAfterSeconds: 2 });
       case "rate_limited":
-        throw new ApiError(429, "Too many failed attempts: wait a little, then try again", outcome);
+        throw new ApiError(429, "Too many failed sign-in attempts; try again later", outcome);
       default:
         throw refusalError(outcome, "setup");
     }

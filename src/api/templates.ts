@@ -42,7 +42,7 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
   });
   routes.get("/:id/export", gate.permit(Permission.ManageTemplates, { secret: true }), (c) => {
     const yaml = files.export(c.var.principal, c.req.param("id"));
-    if (yaml === undefined) throw new ApiError(404, "No template has this id or name");
+    if (yaml === undefined) throw new ApiError(404, "No template found with this ID or name");
     // The original's client takes the text as a JSON or MessagePack string; a browser or curl rather as it is.
     if (!/\byaml\b/i.test(c.req.header("Accept") ?? "")) return answer(c, yaml);
     return c.body(yaml, 200, { "Content-Type": "application/yaml" });
@@ -51,7 +51,7 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
   routes.get("/:id/nodes", gate.signedIn(), (c) => {
     const { principal } = c.var;
     const template = templates.get(principal, c.req.param("id"));
-    if (!template) throw new ApiError(404, "No template has this id or name");
+    if (!template) throw new ApiError(404, "No template found with this ID or name");
     const hosts = spaces.service.hostsFor(principal, template.id);
     return answer(
       c,

@@ -69,7 +69,7 @@ function upgraded(c: Context): Deno.WebSocketUpgrade {
   try {
     return Deno.upgradeWebSocket(c.req.raw, { idleTimeout: IDLE_TIMEOUT_S });
   } catch (error) {
-    throw new ApiError(400, `This is not a valid websocket upgrade: ${(error as Error).message}`);
+    throw new ApiError(400, `Invalid WebSocket upgrade: ${(error as Error).message}`);
   }
 }
 

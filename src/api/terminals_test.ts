@@ -200,7 +200,7 @@ Deno.test("who may not open a terminal is told why, before the upgrade", async (
   const { sessionToken } = await b.signIn("max");
   assert.deepEqual(await ask(`${b.spaceId}/terminal/bash`, sessionToken), [
     403,
-    "This needs the permission Use Web Terminal",
+    "This action requires the Use Web Terminal permission",
   ]);
   await b.resources.users.update(OPERATOR, id, { roles: [role, await b.role("typist", [Permission.UseWebTerminal])] });
   assert.match((await ask(`${b.spaceId}/terminal/bash`, sessionToken))[1], /is limited to the space/);

@@ -56,14 +56,14 @@ export function userRoutes(shared: Shared): Hono<SignedIn> {
   const routes = collectionRoutes(users, shared, { more: () => moreOfUser(parts), where: stateWanted });
   const named = (c: Context<SignedIn>): User => {
     const user = users.get(c.var.principal, c.req.param("id") ?? "");
-    if (!user) throw new ApiError(404, "No user has this id or name");
+    if (!user) throw new ApiError(404, "No user found with this ID or name");
     return user;
   };
   routes.get("/:id/permissions", own, (c) => answer(c, { permissions: access.permissions(named(c).id) }));
   routes.get("/:id/has-permission", own, (c) => {
     const number = c.req.query("permission") ?? "";
     if (!/^\d{1,5}$/.test(number)) {
-      throw new ApiError(400, "Give the permission's number: ?permission=0", {
+      throw new ApiError(400, "A permission number is required, such as ?permission=0", {
         fields: { permission: "must be a number" },
       });
     }

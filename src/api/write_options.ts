@@ -40,7 +40,7 @@ export function readWaitMs(c: Context): number {
 export function idempotencyKey(c: Context): string {
   const key = (c.req.header("Idempotency-Key") ?? "").replace(/^"(.*)"$/, "$1"); // Many clients leave the quotes out.
   if (key.length <= KEY_CHARACTERS_MAX) return key;
-  throw new ApiError(400, `Cannot use the Idempotency-Key: it has more than ${KEY_CHARACTERS_MAX} characters`);
+  throw new ApiError(400, `Idempotency-Key has more than ${KEY_CHARACTERS_MAX} characters`);
 }
 
 function waitMs(text: string | undefined): number {
@@ -49,9 +49,9 @@ function waitMs(text: string | undefined): number {
   if (!match) {
     throw new ApiError(
       400,
-      `Cannot wait "${text}": give a time in ms or s, such as 500ms or 1s; at most ${WAIT_MS_MAX / 1_000}s counts`,
+      `Invalid wait time "${text}": use a duration such as 500ms or 1s (capped at ${WAIT_MS_MAX / 1_000}s)`,
       {
-        fields: { wait: "must be a time such as 500ms or 1s" },
+        fields: { wait: "must be a duration such as 500ms or 1s" },
       },
     );
   }
@@ -63,7 +63,7 @@ function copiesWanted(text: string | undefined): WriteOptions["copies"] {
   if (text === "majority") return "majority";
   const count = Number(text);
   if (/^\d+$/.test(text) && count >= 1 && count <= COPIES_MAX) return count;
-  throw new ApiError(400, `Cannot wait for "${text}" copies: give all, majority or a number from 1`, {
-    fields: { copies: "must be all, majority or a number from 1" },
+  throw new ApiError(400, `Invalid number of copies "${text}": use all, majority or a positive integer`, {
+    fields: { copies: "must be all, majority or a positive integer" },
   });
 }

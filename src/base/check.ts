@@ -43,7 +43,7 @@ function explain(issue: z.core.$ZodRawIssue): string | undefined {
     case "too_small":
       if (issue.minimum === 1 && issue.origin !== "number") return "is required"; // It is an empty text or list.
       return issue.origin === "string"
-        ? `needs at least ${issue.minimum} characters`
+        ? `must have at least ${issue.minimum} characters`
         : `must be ${issue.minimum} or more`;
     case "too_big":
       if (issue.origin === "string") return `can have at most ${issue.maximum} characters`;
@@ -63,7 +63,7 @@ const TYPE_WORDS: Readonly<Record<string, string>> = {
   int: "a whole number",
   boolean: "true or false",
   array: "a list",
-  object: "an object with fields",
+  object: "an object",
 };
 
 /** A list that Go clients send as `null` when it is empty; left out it stays left out. */

@@ -38,13 +38,13 @@ export function trimLine(text: string): string {
  */
 export function deceptionIn(line: string): string | undefined {
   if (line.length > LINE_LENGTH_MAX || (isAscii(line) && !HIDDEN.test(line))) return undefined;
-  if (line.includes("\ufffd")) return "the character U+FFFD, which stands for text that was lost on its way";
+  if (line.includes("\ufffd")) return "the replacement character U+FFFD, which indicates an encoding error";
   const hidden = HIDDEN.exec(line.replace(EMOJI, "").replace(JOINER, ""));
   if (hidden !== null) {
     return `the invisible character U+${hidden[0].codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0")}`;
   }
   if (line.match(WORD)?.some((word) => TWIN.test(word) && /\p{Script=Latin}/u.test(word))) {
-    return "Cyrillic or Greek letters that look like Latin ones beside Latin ones";
+    return "Latin letters mixed with Cyrillic or Greek lookalikes";
   }
 }
 
@@ -73,7 +73,7 @@ export function searchKey(text: string): string {
  */
 export const line = z.string().overwrite(trimLine)
   .refine((text) => deceptionIn(text) === undefined, {
-    error: ({ input }) => `must not have ${deceptionIn(String(input))}`,
+    error: ({ input }) => `must not contain ${deceptionIn(String(input))}`,
   });
 
 function isAscii(text: string): boolean {

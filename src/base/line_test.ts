@@ -15,8 +15,8 @@ Deno.test("deceptionIn() names what hides inside a line, and lets scripts have t
   for (const hidden of ["\u202e", "\u200d", "\u00ad", "\n", "\u2028", "\u0000", "\ufe0f", "\u{e0041}"]) {
     assert.match(deceptionIn(`Ad${hidden}mins`) ?? "", /invisible/, hidden.codePointAt(0)!.toString(16));
   }
-  assert.match(deceptionIn("\u0410dmins") ?? "", /look like Latin/);
-  assert.match(deceptionIn("r\u03bf\u03bft") ?? "", /look like Latin/);
+  assert.match(deceptionIn("\u0410dmins") ?? "", /lookalikes/);
+  assert.match(deceptionIn("r\u03bf\u03bft") ?? "", /lookalikes/);
   for (
     const name of ["می‌خواهم", "ශ්‍රී", "Team ❤️ 👩‍💻", "Команда A", "Яndex", "βeta", "Zürich\u00a0West", "Διαχειριστές"]
   ) {

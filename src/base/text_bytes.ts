@@ -56,7 +56,9 @@ function decoderFor(first: Uint8Array): TextDecoder {
   const encoding = MARKS.find(([mark]) => mark.every((byte, at) => first[at] === byte))?.[1] ?? "utf-8";
   if (encoding === "utf-32") throw new NotTextError("it is UTF-32 text: save it as UTF-8");
   const zeroAt = encoding === "utf-8" ? first.subarray(0, LOOKED_AT_BYTES).indexOf(0) : -1;
-  if (zeroAt === 0 || zeroAt === 1) throw new NotTextError("it is UTF-16 text without a mark: save it as UTF-8");
-  if (zeroAt > 0) throw new NotTextError("it is no text: it has zero bytes");
+  if (zeroAt === 0 || zeroAt === 1) {
+    throw new NotTextError("it is UTF-16 text without a byte order mark: save it as UTF-8");
+  }
+  if (zeroAt > 0) throw new NotTextError("it is binary data (contains NUL bytes)");
   return new TextDecoder(encoding, { fatal: true });
 }

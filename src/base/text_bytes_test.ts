@@ -28,12 +28,12 @@ Deno.test("decodeText() reads UTF-8, and UTF-16 that says so, without the mark",
 
 Deno.test("decodeText() names the encoding and the way out", () => {
   const cases: ReadonlyArray<readonly [Uint8Array, RegExp]> = [
-    [utf16("zone"), /^it is UTF-16 text without a mark: save it as UTF-8$/],
-    [utf16("zone", { bigEndian: true }), /UTF-16 text without a mark/],
+    [utf16("zone"), /^it is UTF-16 text without a byte order mark: save it as UTF-8$/],
+    [utf16("zone", { bigEndian: true }), /UTF-16 text without a byte order mark/],
     [Uint8Array.of(0x61, 0x0a, 0x5a, 0xfc, 0x72), /^it is not UTF-8 text.*: save it as UTF-8$/],
     [Uint8Array.of(0xff, 0xfe, 0x61), /not UTF-16LE text/],
     [Uint8Array.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), /UTF-32/],
-    [Uint8Array.of(0x7f, 0x45, 0x4c, 0x46, 1, 1, 0, 0), /no text/],
+    [Uint8Array.of(0x7f, 0x45, 0x4c, 0x46, 1, 1, 0, 0), /binary data/],
     [utf8("é").subarray(0, 1), /not UTF-8/],
   ];
   for (const [bytes, message] of cases) {

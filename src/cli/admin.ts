@@ -27,7 +27,7 @@ export function adminCommand(io: Io, seats: AdminSeats): Command {
     io.stdout(`${await task(seat.admin)}\n`);
   };
   const command = new Command("admin")
-    .description("manage the server of this machine, running or not, without signing in")
+    .description("administer the local server, running or stopped, without signing in")
     .addHelpText("after", NOTES)
     .addCommand(addConfigOptions(adminCreateUserCommand(io, atSeat), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminSetPasswordCommand(io, atSeat), ["server.data_dir"]))
@@ -38,7 +38,7 @@ export function adminCommand(io: Io, seats: AdminSeats): Command {
     .addCommand(addConfigOptions(adminCheckCommand(io, seats), ["server.data_dir"]));
   for (const [name, instead] of Object.entries(IN_PLACE_OF)) {
     const refuse = () => {
-      throw new CommandFailure(`There is no "knot admin ${name}": ${instead}`, "usage");
+      throw new CommandFailure(`"knot admin ${name}" is not supported: ${instead}`, "usage");
     };
     const unserved = new Command(name).description(instead).argument("[ARGUMENT...]").allowUnknownOption().action(
       refuse,
@@ -50,14 +50,13 @@ export function adminCommand(io: Io, seats: AdminSeats): Command {
 
 /** What to do here in place of commands that only the original has. */
 const IN_PLACE_OF = {
-  "rename-zone": "change server.zone, and start the server again",
+  "rename-zone": "change server.zone and restart the server",
 };
 
-const NOTES = `
-Rename a zone: change server.zone, and start the server again.
-
-Example:
-  knot admin create-user ann ann@example.com --admin`;
+const NOTES = "\n" +
+  "To rename a zone, change server.zone and restart the server.\n\n" +
+  "Example:\n" +
+  "  knot admin create-user ann ann@example.com --admin";
 
 /** Where there is no database, the folder is more likely mistyped than new: a command does not make one unasked. */
 async function openOffline(seats: AdminSeats, config: KnotConfig, { mayBegin }: { mayBegin: boolean }) {

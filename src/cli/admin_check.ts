@@ -13,12 +13,15 @@ type DatabaseCheck = NonNullable<OfflineCheck["check"]>;
 /** `knot admin check`: reads the whole database, changes nothing; exit code 1 where something is wrong with it. */
 export function adminCheckCommand(io: Io, seats: AdminSeats): Command {
   const command = new Command("check")
-    .description("read the whole database and say what is wrong with it; changes nothing")
+    .description("check the database for corruption without modifying it")
     .addHelpText(
       "after",
-      "\nEvery row is read and compared with its key. With the server stopped, the file itself is checked as well." +
-        "\nExit code 0 where all is well, else 1." +
-        "\n\nExamples:\n  knot admin check\n  knot admin check --data-dir /var/lib/knot",
+      "\n" +
+        "Verifies every row. If the server is stopped, also checks the integrity of the database file.\n" +
+        "Exits with 0 if no problems are found, otherwise 1.\n\n" +
+        "Examples:\n" +
+        "  knot admin check\n" +
+        "  knot admin check --data-dir /var/lib/knot",
     );
   return command.action(async () => {
     const { config } = readServerConfig(command, io);
@@ -42,7 +45,7 @@ function report(
 ): void {
   if (check !== undefined) io.stdout(countsOf(check));
   const lines = [
-    ...faults.map((fault) => `The file is damaged: ${fault}`),
+    ...faults.map((fault) => `The database file is corrupt: ${fault}`),
     ...check?.problems.map(({ row, reason }) => `Cannot read row "${row}": ${reason}`) ?? [],
   ];
   const unlisted = (check?.problemCount ?? 0) - (check?.problems.length ?? 0);
@@ -50,23 +53,26 @@ function report(
   if (lines.length > 0) throw new CommandFailure([...lines, wayOut(faults, check, dataDir)]);
   const aside = check?.setAsideCount ?? 0;
   if (aside > 0) {
-    io.stdout(`${aside} damaged rows were set aside: in a cluster the others sent what they held, alone it is lost.\n`);
+    io.stdout(
+      `${aside} corrupt rows were quarantined. A cluster restores their data from peers; on a standalone ` +
+        "server it is lost.\n",
+    );
   }
-  const scope = running ? "The server runs: stop it to have the file itself checked, too.\n" : "";
-  io.stdout(`The database in "${dataDir}" is sound.\n${scope}`);
+  const scope = running ? "The server is running. Stop it to also check the database file.\n" : "";
+  io.stdout(`No problems found in the database in "${dataDir}".\n${scope}`);
 }
 
 function countsOf({ rows, counts }: DatabaseCheck): string {
   const lines = Object.entries(counts).map(([what, count]) => [what, String(count)]);
-  return tableOf([["WHAT", "ROWS"], ...lines, ["all", String(rows)]]);
+  return tableOf([["KIND", "ROWS"], ...lines, ["all", String(rows)]]);
 }
 
 /** A server sets single rows aside by itself, but for those that say which server it is; a file that is damaged as a whole gets worse. */
 function wayOut(faults: readonly string[], check: DatabaseCheck | undefined, dataDir: string): string {
   if (faults.length === 0 && !check?.problems.some(({ row }) => row.startsWith(OWN_ROWS))) {
-    return "The server starts all the same: it sets damaged records aside, and has them sent by the other servers of its " +
-      "cluster, where there are any; damaged entries of the audit log are left out";
+    return "The server can still start: it quarantines corrupt records and restores them from its peers, if any. " +
+      "Corrupt audit log entries are skipped";
   }
-  return `Put a backup of "${dataDir}" in its place, or start once with "knot server --reseed": it moves the file ` +
-    "aside, and the cluster fills this server again";
+  return `Restore "${dataDir}" from a backup, or start once with "knot server --reseed" to move the file aside and ` +
+    "resync from the cluster";
 }

@@ -14,12 +14,12 @@ const ADMIN_ROLE = "00000000-0000-0000-0000-000000000000";
 /** `knot admin create-user`: also the way back in where no admin is left. */
 export function adminCreateUserCommand(io: Io, atSeat: AtSeat): Command {
   const command = new Command("create-user")
-    .description("create a user; the password is asked for, piped in, or in KNOT_PASSWORD")
+    .description("create a user; reads the password from a prompt, standard input or KNOT_PASSWORD")
     .argument("<USERNAME>")
-    .argument("<EMAIL>", "what the user signs in with")
-    .option("--admin", "give the admin role, which may do everything; the first user has it anyway")
-    .option("--role <ROLE>", "give a role, by name or id; repeat for more", collect)
-    .option("--new", "begin the data folder where there is none, before the server's first start")
+    .argument("<EMAIL>", "email address used to sign in")
+    .option("--admin", "grant the Admin role (always granted to the first user)")
+    .option("--role <ROLE>", "grant a role by name or ID (repeatable)", collect)
+    .option("--new", "create the data directory if the server has never been started")
     .addHelpText("after", EXAMPLES);
   return command.action(
     async (username: string, email: string, options: { admin?: true; role?: string[]; new?: true }) => {
@@ -47,7 +47,7 @@ async function create(admin: Admin, user: NewUser): Promise<string> {
     case "name_taken":
       throw new CommandFailure(refusedFields(tried, outcome.fields));
     case "joining":
-      throw new CommandFailure(`${tried}: the server is empty and still looks for its cluster, where users come from`);
+      throw new CommandFailure(`${tried}: the server has no data yet and is still joining its cluster`);
     case "failed":
       throw new CommandFailure(`${tried}: ${outcome.reason}`);
   }

@@ -6,18 +6,18 @@ import { CommandFailure } from "./failure.ts";
 /** `knot admin reset-totp`: for whoever has lost their authenticator. */
 export function adminResetTotpCommand(atSeat: AtSeat): Command {
   const command = new Command("reset-totp")
-    .description("take a user's one-time-code secret away: the next sign-in shows a new one")
+    .description("reset a user's two-factor authentication; they enroll again at the next sign-in")
     .argument("<USER>", "email or username")
     .addHelpText("after", "\nExample:\n  knot admin reset-totp ann@example.com");
   return command.action((user: string) => atSeat(command, (admin) => resetTotp(admin, user)));
 }
 
 async function resetTotp(admin: Admin, user: string): Promise<string> {
-  const tried = `Cannot reset the one-time codes of "${user}"`;
+  const tried = `Cannot reset two-factor authentication for "${user}"`;
   const outcome = await admin.resetTotp(user);
   switch (outcome.kind) {
     case "updated":
-      return `Reset the one-time codes of ${outcome.username}: the next sign-in shows a new secret.`;
+      return `Reset two-factor authentication for ${outcome.username}. The next sign-in shows a new secret.`;
     case "not_found":
       throw new CommandFailure(`${tried}: no user has this email or username`);
     case "failed":

@@ -53,7 +53,7 @@ export function refusedFields(tried: string, fields: Readonly<Record<string, str
 /** What to say where no server has ever kept data in a folder. */
 export function noData(dataDir: string): CommandFailure {
   return new CommandFailure(
-    `There is no data in "${dataDir}": name the server's folder with --data-dir, or its file with --config; ` +
-      `"knot admin create-user --new" begins a folder`,
+    `No data found in "${dataDir}": specify the server's data directory with --data-dir or its configuration with ` +
+      '--config, or create one with "knot admin create-user --new"',
   );
 }

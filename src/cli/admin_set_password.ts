@@ -8,9 +8,12 @@ import { readNewPassword } from "./password.ts";
 /** `knot admin set-password`: for whoever has lost theirs. */
 export function adminSetPasswordCommand(io: Io, atSeat: AtSeat): Command {
   const command = new Command("set-password")
-    .description("give a user a new password; it is asked for, piped in, or in KNOT_PASSWORD")
+    .description("set a user's password; reads it from a prompt, standard input or KNOT_PASSWORD")
     .argument("<USER>", "email or username")
-    .addHelpText("after", "\nAll sessions of the user end.\n\nExample:\n  knot admin set-password ann@example.com");
+    .addHelpText(
+      "after",
+      "\nRevokes all of the user's sessions.\n\nExample:\n  knot admin set-password ann@example.com",
+    );
   return command.action(async (user: string) => {
     const password = await readNewPassword(io);
     await atSeat(command, (admin) => setPassword(admin, { user, password }));
@@ -22,7 +25,7 @@ async function setPassword(admin: Admin, change: { user: string; password: strin
   const outcome = await admin.setPassword(change);
   switch (outcome.kind) {
     case "updated":
-      return `Set the password of ${outcome.username}; sessions from before are over.`;
+      return `Set the password of ${outcome.username} and revoked existing sessions.`;
     case "not_found":
       throw new CommandFailure(`${tried}: no user has this email or username`);
     case "invalid":

@@ -84,7 +84,7 @@ Deno.test("knot admin and knot cluster refuse a data folder of another user that
     assert.equal(code, 2, args.join(" "));
     assert.match(
       stderr,
-      /^knot: Cannot use data folder "\.\/knot-data": .* \(uid 1001\).*--data-dir "\.\/knot-data"\n$/,
+      /^knot: Cannot use data directory "\.\/knot-data": .* \(uid 1001\).*--data-dir "\.\/knot-data"\n$/,
     );
     assert.deepEqual(log, []);
   }
@@ -104,8 +104,8 @@ Deno.test("knot admin makes no database in a folder that has none, unless it is 
     const world = { admin: admins, io: piped("correct horse") };
     const { code, stdout, stderr } = await runIn(world, "admin", ...args, "--data-dir", "/empty");
     assert.deepEqual([code, stdout], [1, ""]);
-    assert.match(stderr, /^knot: There is no data in "\/empty": name the server's folder with --data-dir/);
-    assert.match(stderr, /"knot admin create-user --new" begins a folder/);
+    assert.match(stderr, /^knot: No data found in "\/empty": specify the server's data directory with --data-dir/);
+    assert.match(stderr, /create one with "knot admin create-user --new"/);
   }
   assert.ok(!log.includes("open /empty"));
   const args = ["create-user", "ann", "ann@example.com", "--new", "--data-dir", "/empty"];
@@ -123,7 +123,7 @@ Deno.test("knot admin says what to do in place of commands that only the origina
   ) {
     const ran = await runIn({ admin: seats({}).admins }, "admin", ...args);
     assert.deepEqual([ran.code, ran.stdout], [2, ""]);
-    assert.match(ran.stderr, new RegExp(`^knot: There is no "knot admin ${args[0]}": .*\n$`));
+    assert.match(ran.stderr, new RegExp(`^knot: "knot admin ${args[0]}" is not supported: .*\n$`));
     assert.match(ran.stderr, instead);
     const script = await runIn({}, "completion", "bash");
     assert.ok(!script.stdout.includes(args[0]));
@@ -136,7 +136,7 @@ Deno.test("knot admin reset-totp says whose codes it reset, or that there is nob
   });
   const ann = await runIn({ admin: admins }, "admin", "reset-totp", "ann");
   assert.deepEqual([ann.code, ann.stderr], [0, ""]);
-  assert.match(ann.stdout, /^Reset the one-time codes of ann/);
+  assert.match(ann.stdout, /^Reset two-factor authentication for ann/);
   const bob = await runIn({ admin: admins }, "admin", "reset-totp", "bob");
   assert.deepEqual([bob.code, bob.stdout], [1, ""]);
   assert.match(bob.stderr, /no user has this email or username/);
@@ -184,7 +184,7 @@ Deno.test("knot admin takes the password from KNOT_PASSWORD, else the pipe, else
   assert.deepEqual(await set(terminal("typed", "tpyed")), {
     code: 1,
     stdout: "",
-    stderr: "knot: Nothing changed: the two passwords differ\n",
+    stderr: "knot: The passwords do not match; nothing was changed\n",
   });
   assert.equal((await set(terminal(undefined))).code, 1);
   assert.equal((await set({})).code, 2);
@@ -320,7 +320,7 @@ Deno.test("knot cluster members --opinions shows a link that works in one direct
   const { stdout } = await runIn({ admin: admins }, "cluster", "members", "--opinions");
   assert.deepEqual(stdout.split("\n"), [
     "SEEN BY  au         gb            us",
-    "au       -          alive 1.3 ms  alive, through others",
+    "au       -          alive 1.3 ms  alive, indirect",
     "gb       suspect    -             alive 1.3 ms, TCP only",
     "us       no answer  no answer     no answer",
     "",
@@ -351,7 +351,7 @@ Deno.test("knot cluster members needs a running server, and says which one it lo
   const { admins } = seats({}, { running: false });
   const { code, stderr } = await runIn({ admin: admins }, "cluster", "members", "--data-dir", "/d");
   assert.equal(code, 1);
-  assert.match(stderr, /^knot: Cannot list the members: no server is running with data folder "\/d"/);
+  assert.match(stderr, /^knot: Cannot list the members: no server is running with data directory "\/d"/);
   // A relative folder counts from where the command runs, not from the file that names it.
   const relative = await runIn(
     { admin: admins, files: { "/etc/a.toml": "" } },
@@ -360,7 +360,7 @@ Deno.test("knot cluster members needs a running server, and says which one it lo
     "-c",
     "/etc/a.toml",
   );
-  assert.match(relative.stderr, /no server is running with data folder "\/work\/knot-data"/);
+  assert.match(relative.stderr, /no server is running with data directory "\/work\/knot-data"/);
 });
 
 Deno.test("knot admin check asks the running server, and reports counts on standard output", async () => {
@@ -368,7 +368,10 @@ Deno.test("knot admin check asks the running server, and reports counts on stand
   const { log, admins } = seats({ checkDatabase: () => Promise.resolve({ kind: "checked", check }) });
   const { code, stdout, stderr } = await runIn({ admin: admins }, "admin", "check", "--data-dir", "/d");
   assert.deepEqual([code, stderr], [0, ""]);
-  assert.match(stdout, /^group +1\nsetting +2\nall +3\nThe database in "\/d" is sound\.\nThe server runs: stop it/m);
+  assert.match(
+    stdout,
+    /^group +1\nsetting +2\nall +3\nNo problems found in the database in "\/d"\.\nThe server is running\. Stop it/m,
+  );
   assert.deepEqual(log, ["connect /d", "given back"]);
 });
 
@@ -388,8 +391,8 @@ Deno.test("knot admin check opens the file where no server runs, and fails with 
     { faults: ["Tree 5 page 7: btreeInitPage() returns error code 11"] },
   ];
   const lines = [
-    /^knot: Cannot read row "member\/x": it is torn\nknot: 1 more rows cannot be read\nknot: The server starts all the same: .*audit log are left out/,
-    /^knot: The file is damaged: Tree 5 .*\nknot: .*--reseed/,
+    /^knot: Cannot read row "member\/x": it is torn\nknot: 1 more rows cannot be read\nknot: The server can still start: .*audit log entries are skipped/,
+    /^knot: The database file is corrupt: Tree 5 .*\nknot: .*--reseed/,
   ];
   for (const [index, check] of found.entries()) {
     const checkOffline = () => Promise.resolve(check);
@@ -398,6 +401,6 @@ Deno.test("knot admin check opens the file where no server runs, and fails with 
     assert.match(stderr, lines[index]);
   }
   const empty = await runIn({ admin: admins }, "admin", "check", "--data-dir", "/empty");
-  assert.match(empty.stderr, /^knot: There is no data in "\/empty"/);
+  assert.match(empty.stderr, /^knot: No data found in "\/empty"/);
   assert.ok(!log.includes("check /empty"));
 });

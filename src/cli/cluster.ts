@@ -16,13 +16,13 @@ export function clusterCommand(io: Io, seats: AdminSeats): Command {
     await using seat = await seats.connect(config.server.dataDir);
     if (seat === undefined) {
       throw new CommandFailure(
-        `Cannot reach the server: none is running with data folder "${config.server.dataDir}" (see --data-dir)`,
+        `Cannot reach the server: none is running with data directory "${config.server.dataDir}" (see --data-dir)`,
       );
     }
     io.stdout(`${await task(seat.admin)}\n`);
   };
   return new Command("cluster")
-    .description("look at the cluster as the running server of this machine sees it, and change who belongs to it")
+    .description("inspect and manage cluster membership through the local server")
     .addHelpText("after", "\nExample:\n  knot cluster members")
     .addCommand(addConfigOptions(clusterMembersCommand(io, seats), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterKeyCommand(atServer), ["server.data_dir"]))

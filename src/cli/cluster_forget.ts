@@ -10,19 +10,23 @@ type Removed = Extract<Awaited<ReturnType<Admin["removeStolen"]>>, { kind: "remo
 /** `knot cluster forget NODE`: removes a server that will not come back. */
 export function clusterForgetCommand(atServer: AtServer): Command {
   const command = new Command("forget")
-    .description("remove a server that is gone for good, on every server")
-    .addArgument(new Argument("<node>", "its id, address, hostname or zone, as knot cluster members shows them"))
+    .description("permanently remove a dead server from the cluster")
+    .addArgument(new Argument("<node>", "server ID, address, hostname or zone, as listed by knot cluster members"))
     .addHelpText(
       "after",
-      "\nIf it comes back all the same, it stops, and joins as a new server when it is started again." +
-        "\n\nWith --stolen the cluster key is changed as well, so that neither the server nor a copy of its disk gets in." +
-        "\nAPI tokens and sessions are hashes on its disk. Somebody who was inside while it ran may have seen them: then add --end-sessions." +
-        "\n\nExamples:\n  knot cluster forget knot3.internal:3100\n  knot cluster forget 7f03c2 --stolen",
+      "\n" +
+        "A removed server that reconnects shuts down, and joins as a new member when restarted.\n\n" +
+        "--stolen also rotates the cluster key, which locks out the server and any copy of its disk.\n" +
+        "API tokens and sessions are stored as hashes. Add --end-sessions if the server was compromised while " +
+        "running.\n\n" +
+        "Examples:\n" +
+        "  knot cluster forget knot3.internal:3100\n" +
+        "  knot cluster forget 7f03c2 --stolen",
     )
-    .option("--stolen", "somebody else has the server, or its disk")
-    .option("--end-sessions", "with --stolen: sign everybody out, and delete all API tokens");
+    .option("--stolen", "the server or its disk is compromised")
+    .option("--end-sessions", "with --stolen: revoke all sessions and API tokens");
   return command.action((node: string, { stolen, endSessions = false }: { stolen?: true; endSessions?: boolean }) => {
-    if (endSessions && !stolen) throw new CommandFailure("Cannot end sessions: --end-sessions goes with --stolen");
+    if (endSessions && !stolen) throw new CommandFailure("--end-sessions requires --stolen");
     return atServer(command, (admin) => stolen ? removeStolen(admin, { node, endSessions }) : forget(admin, node));
   });
 }
@@ -34,13 +38,13 @@ async function removeStolen(
   const outcome = await admin.removeStolen({ member: node, key: generateKey(), endSessions });
   if (outcome.kind !== "removed") throw refusal(`Cannot remove "${node}"`, outcome);
   return [
-    `Removed ${forgotten(outcome)}, and changed the cluster key`,
+    `Removed ${forgotten(outcome)} and rotated the cluster key`,
     ...describeRollout(outcome.stillTrusting),
     ...exposed(outcome.exposure),
     outcome.endedSessions === undefined
-      ? "Sessions and API tokens are hashes there, which open nothing"
-      : `Ended ${outcome.endedSessions} sessions and API tokens`,
-    'Write what "knot cluster key" prints into the configuration of each server',
+      ? "Sessions and API tokens are stored as hashes and cannot be recovered from the disk"
+      : `Revoked ${outcome.endedSessions} sessions and API tokens`,
+    'Set server.cluster.key on each server to the output of "knot cluster key"',
   ].join("\n");
 }
 
@@ -51,22 +55,22 @@ function describeRollout(stillTrusting: Removed["stillTrusting"]): string[] {
   return [
     "Warning: these servers have not confirmed the change and still trust the stolen server:",
     ...stillTrusting.map(({ label, address, state, nodeId }) => `  ${label}  ${address}  ${state}  ${nodeId}`),
-    "The thief can read and change records through them. For each one:",
+    "An attacker can read and change records through them. For each one:",
     "  Allow only your other servers to exchange cluster traffic with it, then start or reconnect it.",
     '  Keep that firewall rule until "knot cluster members" shows it alive and in sync.',
-    '  If the thief may have reached it, or it will not return, run "knot cluster forget ID --stolen" for it too.',
+    '  If an attacker may have reached it, or it will not return, run "knot cluster forget ID --stolen" for it too.',
   ];
 }
 
 /** A line for each secret that is on the disk, with what to do. */
 function exposed({ passwords, oneTimeCodes, servicePasswords, variables }: Removed["exposure"]): string[] {
   return [
-    "Its disk can be read by a thief:",
-    `  ${passwords} password hashes: weak passwords can be guessed, have them changed`,
-    ...(oneTimeCodes > 0 ? [`  ${oneTimeCodes} one-time-code secrets: knot admin reset-totp USER`] : []),
-    ...(servicePasswords > 0 ? [`  ${servicePasswords} service passwords: change them on the users' pages`] : []),
+    "The stolen disk exposes:",
+    `  ${passwords} password hashes: ask users to change weak passwords`,
+    ...(oneTimeCodes > 0 ? [`  ${oneTimeCodes} TOTP secrets: run knot admin reset-totp USER`] : []),
+    ...(servicePasswords > 0 ? [`  ${servicePasswords} service passwords: change them on each user's page`] : []),
     ...(variables.length > 0 ? [`  ${variables.length} template variables: ${variables.join(", ")}`] : []),
-    "  its configuration: server.encrypt, and the key of its TLS certificate",
+    "  the configuration, including server.encrypt and the TLS private key",
   ];
 }
 
@@ -80,13 +84,14 @@ function refusal(tried: string, outcome: Exclude<Forgetting, { kind: "forgotten"
   switch (outcome.kind) {
     case "not_found":
       return new CommandFailure(
-        `${tried}: no server has this id, address, hostname or zone (see knot cluster members)`,
+        `${tried}: no server has this ID, address, hostname or zone (see knot cluster members)`,
       );
     case "ambiguous":
-      return new CommandFailure(`${tried}: several servers match, name one by its id: ${outcome.nodeIds.join(", ")}`);
+      return new CommandFailure(`${tried}: multiple servers match; specify one by ID: ${outcome.nodeIds.join(", ")}`);
     case "alive":
       return new CommandFailure(
-        `${tried}: it is alive, or was a moment ago. Run knot cluster leave there; or stop it, and try again when it is shown as dead`,
+        `${tried}: the server is alive or was seen recently. Run knot cluster leave on it, or stop it and retry ` +
+          "once it is marked dead",
       );
     case "failed":
       return new CommandFailure(`${tried}: ${outcome.reason}`);
@@ -100,6 +105,6 @@ function forgotten({ nodeId, address }: { nodeId: string; address: string }): st
 function sparedNote({ spared }: { spared: number }): string {
   if (spared === 0) return "";
   return spared === 1
-    ? "; one other server has that name and is not gone"
-    : `; ${spared} other servers have that name and are not gone`;
+    ? "; kept one live server with the same name"
+    : `; kept ${spared} live servers with the same name`;
 }

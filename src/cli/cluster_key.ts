@@ -12,7 +12,7 @@ const PROGRESS_LOOK_MS = 200;
 /** `knot cluster key`: what a new server needs. */
 export function clusterKeyCommand(atServer: AtServer): Command {
   const command = new Command("key")
-    .description("show the present cluster key, for new servers and for configuration files")
+    .description("print the current cluster key")
     .addHelpText("after", "\nExample:\n  KNOT_CLUSTER_KEY=$(knot cluster key)");
   return command.action(() =>
     atServer(command, async (admin) => {
@@ -26,23 +26,27 @@ export function clusterKeyCommand(atServer: AtServer): Command {
 /** `knot cluster rotate-key`: the old key lets nobody in from then on. */
 export function clusterRotateKeyCommand(io: Io, atServer: AtServer): Command {
   const command = new Command("rotate-key")
-    .description("change the cluster key on every server, without a pause")
+    .description("rotate the cluster key on all servers without downtime")
     .addHelpText(
       "after",
-      "\nServers of the cluster know each other by key pairs of their own: they stay together, and those that are away" +
-        "\nget the new key when they are back. New servers need the new key.\n\nExample:\n  knot cluster rotate-key",
+      "\n" +
+        "Members authenticate with their own key pairs, so they stay connected. Offline members receive the new " +
+        "key\n" +
+        "when they reconnect. New servers need the new key to join.\n\n" +
+        "Example:\n" +
+        "  knot cluster rotate-key",
     );
   return command.action(() => atServer(command, (admin) => rotate(io, admin)));
 }
 
 async function rotate(io: Io, admin: Admin): Promise<string> {
   const outcome = await admin.changeClusterKey(generateKey());
-  if (outcome.kind === "failed") throw new CommandFailure(`Cannot change the cluster key: ${outcome.reason}`);
+  if (outcome.kind === "failed") throw new CommandFailure(`Cannot rotate the cluster key: ${outcome.reason}`);
   const waiting = await showProgress(io, admin, outcome.clusterKeyId);
   for (const member of waiting) {
-    io.stdout(`${nameOf(member)} is ${member.state}: it gets the new key when it is back\n`);
+    io.stdout(`${nameOf(member)} is ${member.state} and will receive the new key when it reconnects\n`);
   }
-  return 'The cluster key was changed. Write what "knot cluster key" prints into the configuration of each server';
+  return 'Rotated the cluster key. Set server.cluster.key on each server to the output of "knot cluster key"';
 }
 
 /** Names each server that has the key, as it gets it. Returns those that have not. */

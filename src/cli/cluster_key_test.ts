@@ -30,8 +30,8 @@ Deno.test("knot cluster rotate-key names each server as it gets the key, and who
   assert.deepEqual(stdout.trim().split("\n"), [
     "au has the new key",
     "gb has the new key",
-    "us is dead: it gets the new key when it is back",
-    'The cluster key was changed. Write what "knot cluster key" prints into the configuration of each server',
+    "us is dead and will receive the new key when it reconnects",
+    'Rotated the cluster key. Set server.cluster.key on each server to the output of "knot cluster key"',
   ]);
   assert.ok(!stdout.includes(keys[0]), "it is shown only to who asks for it");
 });

@@ -6,11 +6,14 @@ import { CommandFailure } from "./failure.ts";
 /** `knot cluster leave`: takes the server of this machine out of its cluster, and stops it. */
 export function clusterLeaveCommand(atServer: AtServer): Command {
   const command = new Command("leave")
-    .description("take this server out of its cluster for good, and stop it")
+    .description("permanently remove this server from the cluster and stop it")
     .addHelpText(
       "after",
-      "\nThe others forget it. Its data stays in its folder; started again, it joins as a new server." +
-        "\nTo stop a server that comes back, use SIGTERM (Ctrl-C) instead.\n\nExample:\n  knot cluster leave",
+      "\n" +
+        "The data directory is kept. If restarted, the server joins as a new member.\n" +
+        "To stop a server temporarily, send SIGTERM or press Ctrl-C instead.\n\n" +
+        "Example:\n" +
+        "  knot cluster leave",
     );
   return command.action(() =>
     atServer(command, async (admin) => {
@@ -25,11 +28,13 @@ type Leaving = Extract<Awaited<ReturnType<Admin["leaveCluster"]>>, { kind: "leav
 
 /** Who was not told goes on counting on this server, and keeps what was deleted until it has seen it. */
 function leavingText({ nodeId, reached, others }: Leaving): string {
-  const leaves = "The server leaves its cluster and stops";
-  if (others === 0) return `${leaves}; it was the only one`;
+  const leaves = "The server is leaving the cluster and stopping";
+  if (others === 0) return `${leaves}; it was the only member`;
   if (reached === 0) {
-    return `${leaves}, but no other server could be told: forget it there with knot cluster forget ${nodeId}`;
+    return `${leaves}, but no peer was reachable: run knot cluster forget ${nodeId} on another server`;
   }
-  const told = reached === 1 ? "one other server was told" : `${reached} other servers were told`;
-  return reached === others ? `${leaves}; ${told}` : `${leaves}; ${told}, which tell the ${others - reached} others`;
+  const told = reached === 1 ? "notified 1 peer" : `notified ${reached} peers`;
+  return reached === others
+    ? `${leaves}; ${told}`
+    : `${leaves}; ${told}, which will inform the remaining ${others - reached}`;
 }

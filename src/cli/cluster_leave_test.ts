@@ -17,15 +17,15 @@ async function leave(reached: number, others: number): Promise<string> {
 }
 
 Deno.test("knot cluster leave says how many servers heard it, and what to do where none did", async () => {
-  assert.match(await leave(2, 2), /stops; 2 other servers were told$/m);
-  assert.match(await leave(1, 3), /one other server was told, which tell the 2 others/);
-  assert.match(await leave(0, 2), /no other server could be told: forget it there with knot cluster forget n1/);
-  assert.match(await leave(0, 0), /it was the only one/);
+  assert.match(await leave(2, 2), /notified stops; 2 peers$/m);
+  assert.match(await leave(1, 3), /notified 1 peer, which will inform the remaining 2/);
+  assert.match(await leave(0, 2), /no peer was reachable: run knot cluster forget n1/);
+  assert.match(await leave(0, 0), /it was the only member/);
 });
 
 Deno.test("knot cluster forget says which of several of that name it took", async () => {
   const forgotten = { kind: "forgotten", nodeId: "n1", address: "a:3100", spared: 1 } as const;
   const { admins } = seats({ forgetMember: () => Promise.resolve(forgotten) });
   const { stdout } = await runIn({ admin: admins }, "cluster", "forget", "gb");
-  assert.equal(stdout, "Forgot a:3100, id n1; one other server has that name and is not gone\n");
+  assert.equal(stdout, "Forgot a:3100, id n1; kept one live server with the same name\n");
 });

@@ -11,9 +11,9 @@ import { tableOf } from "./table.ts";
 /** `knot cluster members`: all servers with zone, hostname, end of the id, state, address, version, last contact, records, whether in sync, and keys. */
 export function clusterMembersCommand(io: Io, seats: AdminSeats): Command {
   const command = new Command("members")
-    .description("list the servers of the cluster")
-    .option("--opinions", "what each server thinks of each other: shows a link that works in one direction only")
-    .option("--json", "as a JSON array")
+    .description("list cluster members")
+    .option("--opinions", "show each server's view of its peers, to find one-way links")
+    .option("--json", "print as a JSON array")
     .addHelpText(
       "after",
       "\nExamples:\n  knot cluster members\n  knot cluster members --opinions\n  knot cluster members --json | jq '.[] | select(.in_sync | not)'",
@@ -23,7 +23,8 @@ export function clusterMembersCommand(io: Io, seats: AdminSeats): Command {
     await using seat = await seats.connect(config.server.dataDir);
     if (seat === undefined) {
       throw new CommandFailure(
-        `Cannot list the members: no server is running with data folder "${config.server.dataDir}" (see --data-dir)`,
+        `Cannot list the members: no server is running with data directory "${config.server.dataDir}" (see ` +
+          "--data-dir)",
       );
     }
     const { members } = await seat.admin.members();

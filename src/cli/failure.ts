@@ -15,7 +15,7 @@ export class ProgramEnded extends Error {
   override readonly name = "ProgramEnded";
 
   constructor(readonly exitCode: number) {
-    super(`The program ended with code ${exitCode}`);
+    super(`The command exited with code ${exitCode}`);
   }
 }
 
@@ -25,5 +25,5 @@ export const EXIT = { done: 0, failed: 1, usage: 2 } as const;
 /** What a person can read of any thrown thing: the first line of its message. */
 export function readable(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
-  return message.split("\n")[0] || "unknown failure";
+  return message.split("\n")[0] || "unknown error";
 }

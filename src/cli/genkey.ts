@@ -8,7 +8,7 @@ const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789
 /** `knot genkey`: a fresh key for `server.cluster.key` or `server.encrypt`. */
 export function genkeyCommand(io: Io): Command {
   return new Command("genkey")
-    .description("make a key for server.cluster.key or server.encrypt")
+    .description("generate a key for server.cluster.key or server.encrypt")
     .addHelpText("after", "\nExamples:\n  knot genkey\n  KNOT_CLUSTER_KEY=$(knot genkey) knot server")
     .action(() => {
       const key = generateKey();

@@ -18,5 +18,5 @@ function helpOf(program: Command, path: readonly string[]): Command {
 }
 
 function suggestion(command: Command): string {
-  return `: there is ${command.commands.map((below) => below.name()).join(", ") || "nothing below"}`;
+  return `; available commands: ${command.commands.map((below) => below.name()).join(", ") || "none"}`;
 }

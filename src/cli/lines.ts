@@ -10,6 +10,8 @@ export async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator
       yield* lines;
     }
   } catch (cause) {
-    throw new CommandFailure("The connection to the server was cut in the middle of its answer", "failed", { cause });
+    throw new CommandFailure("The connection to the server closed before the response was complete", "failed", {
+      cause,
+    });
   }
 }

@@ -14,6 +14,6 @@ Deno.test("an answer that is cut gives its whole lines, and then says what happe
   const read = async () => {
     for await (const line of linesOf(body)) lines.push(line);
   };
-  await assert.rejects(read(), { message: "The connection to the server was cut in the middle of its answer" });
+  await assert.rejects(read(), { message: "The connection to the server closed before the response was complete" });
   assert.deepEqual(lines, ["one", "two"]);
 });

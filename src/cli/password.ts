@@ -15,8 +15,8 @@ export async function readNewPassword(io: Io): Promise<string> {
     return line;
   }
   const password = await io.readSecret("New password: ");
-  if (!password) throw new CommandFailure("Nothing changed: no password was given");
-  const again = await io.readSecret("The same again: ");
-  if (again !== password) throw new CommandFailure("Nothing changed: the two passwords differ");
+  if (!password) throw new CommandFailure("Canceled: no password entered");
+  const again = await io.readSecret("Confirm password: ");
+  if (again !== password) throw new CommandFailure("The passwords do not match; nothing was changed");
   return password;
 }

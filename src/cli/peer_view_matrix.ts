@@ -9,7 +9,7 @@ export function peerViewMatrix(members: readonly Member[], views: PeerViews): st
   const header = ["SEEN BY", ...names];
   const rows = members.map((observer, at) => {
     const held = views.get(observer.id);
-    if (held === undefined) return [names[at], ...members.map(() => "no answer")];
+    if (held === undefined) return [names[at], ...members.map(() => "no response")];
     return [names[at], ...members.map((member) => member.id === observer.id ? "-" : cellOf(held, member))];
   });
   return tableOf([header, ...rows]);
@@ -19,7 +19,7 @@ function cellOf(held: readonly PeerView[], { id, metadata }: Member): string {
   const view = held.find((candidate) => candidate.id === id);
   if (view === undefined) return "unknown";
   if (view.state !== "alive") return view.state;
-  if (view.path === "relayed") return "alive, through others";
+  if (view.path === "relayed") return "alive, indirect";
   const how = view.path === "stream" && !isWebsocket(metadata?.address) ? ", TCP only" : "";
   return view.roundTripMs === undefined ? `alive${how}` : `alive ${view.roundTripMs.toFixed(1)} ms${how}`;
 }

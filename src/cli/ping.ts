@@ -13,8 +13,8 @@ interface PingOptions {
 /** `knot ping`: whether a server is healthy, and with a token its version and zone. */
 export function pingCommand(io: Io): Command {
   const command = new Command("ping")
-    .description("ask a running server whether it is healthy")
-    .option("-s, --server <URL>", "server to ask (default: server.url of the configuration) [KNOT_SERVER]")
+    .description("check whether a server is healthy")
+    .option("-s, --server <URL>", "server URL (default: server.url from the configuration) [KNOT_SERVER]")
     .option("-t, --token <TOKEN>", "API token, to also show version and zone [KNOT_TOKEN]")
     .addHelpText("after", "\nExamples:\n  knot ping\n  knot ping --server https://knot1.example.com");
   addConfigOptions(command, ["server.tls.ca_file"]);
@@ -51,9 +51,9 @@ function asker(io: Io, server: string, caCerts: readonly string[]) {
       server,
       () => io.fetch(`${server}${path}`, { headers, caCerts, timeoutMs: ANSWER_TIMEOUT_MS }),
     );
-    if (response.status === 401) throw new CommandFailure(`${server} does not accept the token`);
+    if (response.status === 401) throw new CommandFailure(`${server} rejected the token`);
     if (!response.ok) {
-      throw new CommandFailure(`${server} is not healthy: ${path} answered ${response.status}${byProxy(io, server)}`);
+      throw new CommandFailure(`${server} is unhealthy: ${path} returned ${response.status}${byProxy(io, server)}`);
     }
     return await response.text();
   };
@@ -64,7 +64,7 @@ function aboutOf(body: string): string {
     const { version, zone } = JSON.parse(body) as Record<string, unknown>;
     return `Version: ${oneLine(version)}\nZone: ${oneLine(zone)}\n`;
   } catch {
-    throw new CommandFailure("The server's answer to /api/ping is not JSON: is it a knot server?");
+    throw new CommandFailure("The response from /api/ping is not JSON. Is this a knot server?");
   }
 }
 

@@ -63,17 +63,17 @@ Deno.test("knot ping fails with one line that says why", async () => {
   const wrapped = new TypeError("fetch failed", { cause: new Error(refused.message) });
   assert.equal(await ping(() => Promise.reject(wrapped)), "knot: Cannot reach http://h: refused\n");
   const tls = new TypeError("error sending request for url (http://h/): client error: invalid HTTP version parsed");
-  assert.match(await ping(() => Promise.reject(tls)), /invalid HTTP version parsed \(does it want https:\/\/\?\)\n$/);
+  assert.match(await ping(() => Promise.reject(tls)), /invalid HTTP version parsed \(did you mean https:\/\/\?\)\n$/);
   const selfSigned = new TypeError(
     "client error (Connect): invalid peer certificate: Other(OtherError(CaUsedAsEndEntity))",
   );
-  assert.match(await ping(() => Promise.reject(selfSigned)), /make one for the server, signed by that authority\n$/);
+  assert.match(await ping(() => Promise.reject(selfSigned)), /issue a server certificate signed by that CA\n$/);
   const late = new DOMException("Signal timed out.", "TimeoutError");
-  assert.equal(await ping(() => Promise.reject(late)), "knot: Cannot reach http://h: no answer within 10 s\n");
+  assert.equal(await ping(() => Promise.reject(late)), "knot: Cannot reach http://h: no response within 10 s\n");
   const { fetch: ill } = network({ "/healthz": () => new Response(null, { status: 503 }) });
-  assert.equal(await ping(ill), "knot: http://h is not healthy: /healthz answered 503\n");
+  assert.equal(await ping(ill), "knot: http://h is unhealthy: /healthz returned 503\n");
   const { fetch: strange } = network({ ...healthy, "/api/ping": () => new Response(null, { status: 401 }) });
-  assert.equal(await ping(strange, "--token", "t"), "knot: http://h does not accept the token\n");
+  assert.equal(await ping(strange, "--token", "t"), "knot: http://h rejected the token\n");
   const { fetch: other } = network({ ...healthy, "/api/ping": () => new Response("<html>") });
   assert.match(await ping(other, "--token", "t"), /is not JSON/);
 });

@@ -31,7 +31,7 @@ Deno.test("knot ping says when a proxy stands between", async () => {
   const ping = async (env: Record<string, string>, answer: () => Promise<Response>) =>
     (await runIn({ io: { env, fetch: answer } }, "ping", "--server", "https://knot1.internal")).stderr;
   const refused = () => Promise.resolve(new Response(null, { status: 502 }));
-  const through = /through the proxy proxy:3128 of HTTPS_PROXY; to go past it, set NO_PROXY=knot1\.internal/;
+  const through = /via proxy proxy:3128 from HTTPS_PROXY; to bypass it, set NO_PROXY=knot1\.internal/;
   assert.match(await ping({ HTTPS_PROXY: "http://ann:secret@proxy:3128" }, refused), through);
   assert.match(await ping({ HTTPS_PROXY: "proxy:3128" }, () => Promise.reject(new TypeError("x: refused"))), through);
   assert.doesNotMatch(await ping({ HTTPS_PROXY: "http://proxy", NO_PROXY: ".internal" }, refused), /proxy/);

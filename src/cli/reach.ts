@@ -7,9 +7,9 @@ export const ANSWER_TIMEOUT_MS = 10_000;
 
 /** What the runtime says of a certificate, and what that means. */
 const CERTIFICATE_PROBLEMS = [
-  ["UnknownIssuer", "its certificate comes from an unknown authority (add it with --ca-file)"],
-  ["CaUsedAsEndEntity", "its certificate is an authority's own: make one for the server, signed by that authority"],
-  ["NotValidForName", "its certificate is for another name"],
+  ["UnknownIssuer", "its certificate is signed by an unknown CA (trust it with --ca-file)"],
+  ["CaUsedAsEndEntity", "it presents a CA certificate: issue a server certificate signed by that CA"],
+  ["NotValidForName", "its certificate does not match the hostname"],
   ["Expired", "its certificate has expired"],
   ["NotValidYet", "its certificate is not valid yet, or this machine's clock is wrong"],
 ] as const;
@@ -20,7 +20,7 @@ const UNREAD_FILE = /^E[A-Z]+: ([^,]+), \w+ '(.+)'$/;
 /** The header for a token. @throws {CommandFailure} for what is none: the runtime's own error would show it */
 export function bearer(token: string): string {
   if (/^[!-~]+$/.test(token.trim())) return `Bearer ${token.trim()}`;
-  throw new CommandFailure("Cannot use the token: it is not whole, or not one. Copy it anew", "usage");
+  throw new CommandFailure("The token is malformed or incomplete. Copy it again", "usage");
 }
 
 /**
@@ -30,13 +30,13 @@ export function bearer(token: string): string {
  */
 export async function reached(io: Io, server: string, request: () => Promise<Response>): Promise<Response> {
   if (!/^https?:\/\//i.test(server) || !URL.canParse(server)) {
-    throw new CommandFailure(`Cannot ask "${server}": must be a URL that starts with http:// or https://`, "usage");
+    throw new CommandFailure(`Invalid server "${server}": must be a URL that starts with http:// or https://`, "usage");
   }
   const response = await answerTo(io, server, request);
   const next = URL.parse(response.headers.get("Location") ?? "", server);
   if (response.status < 300 || response.status >= 400 || next === null) return response;
   throw new CommandFailure(
-    `Cannot ask ${server}: it leads on to ${next.origin}. Use that address, if it is the server's`,
+    `${server} redirects to ${next.origin}. Use that URL if you trust it`,
   );
 }
 
@@ -52,7 +52,7 @@ async function answerTo(io: Io, server: string, request: () => Promise<Response>
       : /^https:/i.test(server) && /InvalidContentType/.test(cause)
       ? "http://"
       : undefined;
-    const hint = meant === undefined ? "" : ` (does it want ${meant}?)`;
+    const hint = meant === undefined ? "" : ` (did you mean ${meant}?)`;
     const place = byProxy(io, server) || await resolvedPlace(io, server);
     throw new CommandFailure(`Cannot reach ${server}: ${cause}${hint}${place}`, "failed", { cause: error });
   }
@@ -64,7 +64,7 @@ async function resolvedPlace(io: Io, server: string): Promise<string> {
   const addresses = await io.addressesOf(hostname);
   return addresses.length === 0 || addresses.includes(hostname)
     ? ""
-    : ` (${hostname} leads to ${addresses.join(", ")})`;
+    : ` (${hostname} resolves to ${addresses.join(", ")})`;
 }
 
 /** A proxy of the environment answers in place of the server, or cannot find it. */
@@ -72,7 +72,7 @@ export function byProxy(io: Io, server: string): string {
   const proxy = proxyFor(server, io.env);
   if (proxy === undefined) return "";
   const { hostname } = new URL(server);
-  return ` (through the proxy ${proxy.host} of ${proxy.variable}; to go past it, set NO_PROXY=${hostname})`;
+  return ` (via proxy ${proxy.host} from ${proxy.variable}; to bypass it, set NO_PROXY=${hostname})`;
 }
 
 function innermost(error: unknown): unknown {
@@ -83,7 +83,7 @@ function innermost(error: unknown): unknown {
 function causeOf(outer: unknown): string {
   const error = innermost(outer);
   if (error instanceof DOMException && error.name === "TimeoutError") {
-    return `no answer within ${ANSWER_TIMEOUT_MS / 1000} s`;
+    return `no response within ${ANSWER_TIMEOUT_MS / 1000} s`;
   }
   const message = readable(error);
   const [, problem] = CERTIFICATE_PROBLEMS.find(([name]) => message.includes(name)) ?? [];

@@ -20,23 +20,23 @@ export async function reload({ command, io, started, life }: Reloaded): Promise<
   try {
     const { config, warnings } = readConfig(command, io);
     await configureLog({ level: config.log.level, format: config.log.format });
-    for (const warning of warnings) log.warn("Configuration has a warning", { warning });
+    for (const warning of warnings) log.warn("Configuration warning", { warning });
     const needRestart = changedKeys(started.server, config.server, "server");
-    if (needRestart.length > 0) log.warn("Some changes of the configuration need a restart", { keys: needRestart });
+    if (needRestart.length > 0) log.warn("Some configuration changes require a restart", { keys: needRestart });
     renewCertificates(life);
     log.info("Reloaded the configuration", { logLevel: config.log.level, logFormat: config.log.format });
   } catch (error) {
     const problems = error instanceof CommandFailure ? error.message.split("\n") : [readable(error)];
-    log.error("Cannot reload the configuration: the server runs on with the one that it has", { problems });
+    log.error("Cannot reload the configuration; keeping the previous one", { problems });
   }
 }
 
 function renewCertificates({ running }: ServerLife): void {
   const log = logger("config");
   try {
-    if (running?.renewCertificates()) log.info("Took up the renewed certificate");
+    if (running?.renewCertificates()) log.info("Loaded the renewed certificate");
   } catch (error) {
-    log.error("Cannot take up the renewed certificate: the old one stays", { reason: readable(error) });
+    log.error("Cannot load the renewed certificate; keeping the previous one", { reason: readable(error) });
   }
 }
 

@@ -21,7 +21,7 @@ export async function run(args: readonly string[], io: Io, backend: Backend): Pr
   const program = createProgram(io);
   const strayErrors = rateLimited(logger("server"), STRAY_ERRORS_LIMIT);
   const unsubscribe = io.onStrayError((error) => {
-    if (life.running) strayErrors.error("Error that nobody caught", { error }, readable(error));
+    if (life.running) strayErrors.error("Uncaught error", { error }, readable(error));
     else io.exitNow(reported(error, io));
   });
   try {
@@ -39,7 +39,7 @@ export async function run(args: readonly string[], io: Io, backend: Backend): Pr
 
 function createProgram(io: Io): Command {
   const program: Command = new Command("knot")
-    .description("Servers that act as one, without a leader: people and templates are managed from any of them.")
+    .description("Self-hosted, container-based development environments.")
     .version(VERSION, "-v, --version", "print the version")
     .helpOption("-h, --help", "show help")
     .helpCommand(false) // Ours goes deeper than one level.
@@ -61,21 +61,20 @@ function createProgram(io: Io): Command {
   return program;
 }
 
-const PROGRAM_EXAMPLES = `
-Examples:
-  knot server                                  a server on port 3000, data in ./knot-data
-  knot scaffold --server > knot.toml           every setting, commented
-  knot help server                             every flag and variable
-  knot connect https://knot1.example.com       sign in, for knot spaces, users, templates and the like
-
-Exit codes: 0 done, 1 failed, 2 wrong usage or configuration. KNOT_DEBUG=1 shows where a failure came from.`;
+const PROGRAM_EXAMPLES = "\n" +
+  "Examples:\n" +
+  "  knot server                                  run a server on port 3000 with data in ./knot-data\n" +
+  "  knot scaffold --server > knot.toml           write an example configuration\n" +
+  "  knot help server                             list server flags and environment variables\n" +
+  "  knot connect https://knot1.example.com       sign in to a server\n\n" +
+  "Exit codes: 0 success, 1 failure, 2 invalid usage or configuration. Set KNOT_DEBUG=1 for stack traces.";
 
 /** Commander begins with "error: " and puts its suggestion, if it has one, on a line of its own. `command`: how it is called. */
 function oneLine(text: string, command: string): string {
   const line = text.trimEnd().replace(/^error: /, "knot: ").replace(/\n\(Did you mean (.*)\?\)/, ": did you mean $1?");
   if (/: (?:did you mean|there is) /.test(line)) return `${line}\n`;
   const [, option] = /[ ,][–—]([a-z][a-z-]*)/.exec(line) ?? []; // Programs for texts make one long dash of two hyphens.
-  const way = option === undefined ? `see ${command} --help` : `options begin with two hyphens: --${option}`;
+  const way = option === undefined ? `see ${command} --help` : `long options start with two hyphens: --${option}`;
   return `${line.replace(/\.$/, "")}: ${way}\n`;
 }
 

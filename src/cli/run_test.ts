@@ -60,9 +60,9 @@ Deno.test("wrong usage is one line that helps, and exit code 2", async () => {
     [["server", "--liste", ":1"], /^knot: unknown option '--liste': did you mean --listen\?\n$/],
     [["server", "--listen"], /^knot: option '-l, --listen <ADDRESS>' argument missing: see knot server --help\n$/],
     [["users", "rm", "ann"], /^knot: unknown command 'rm': see knot users --help\n$/],
-    [["users", "list", "—json"], /^knot: .*: options begin with two hyphens: --json\n$/],
+    [["users", "list", "—json"], /^knot: .*: long options start with two hyphens: --json\n$/],
     [["genkey", "x"], /^knot: too many arguments.*\n$/],
-    [["scaffold"], /^knot: Cannot print a scaffold: say which one, --server\n$/],
+    [["scaffold"], /^knot: Specify which configuration to print: --server\n$/],
     [["admin", "create-user", "ann"], /^knot: missing required argument 'EMAIL': see knot admin create-user --help\n$/],
     [["completion", "tcsh"], /^knot: .*'tcsh'.*bash, zsh, fish.*\n$/],
   ];
@@ -107,7 +107,7 @@ Deno.test("knot validate says what a server would make of the file", async () =>
     code: 2,
     stdout: "",
     stderr: 'knot: bad.toml:2: unknown key "server.zones": did you mean "zone"?\n' +
-      "knot: bad.toml:3: server.listen must be text in quotes, not 1\n",
+      "knot: bad.toml:3: server.listen must be a quoted string, not 1\n",
   });
   assert.equal((await runIn({ files }, "validate", "none.toml")).code, 2);
   assert.match((await runIn({}, "validate")).stdout, /^No configuration file/);

@@ -6,11 +6,11 @@ import type { Io } from "./io.ts";
 /** `knot scaffold --server`: the commented configuration file. */
 export function scaffoldCommand(io: Io): Command {
   return new Command("scaffold")
-    .description("print a commented knot.toml")
-    .option("--server", "the configuration of a server")
+    .description("print an example knot.toml")
+    .option("--server", "print the server configuration")
     .addHelpText("after", "\nExample:\n  knot scaffold --server > knot.toml")
     .action(({ server }: { server?: boolean }) => {
-      if (!server) throw new CommandFailure("Cannot print a scaffold: say which one, --server", "usage");
+      if (!server) throw new CommandFailure("Specify which configuration to print: --server", "usage");
       io.stdout(scaffold());
     });
 }

@@ -59,7 +59,7 @@ export function serverCommand(io: Io, startServer: StartServer, life: ServerLife
       life.exitCode = await serve({ config, fresh, io, startServer, life });
     } catch (error) {
       if (config.log.format === "text") throw error;
-      logger("server").error("The server did not start", { reason: readable(error) });
+      logger("server").error("Server failed to start", { reason: readable(error) });
       life.exitCode = EXIT.failed;
     } finally {
       unsubscribe();
@@ -67,9 +67,8 @@ export function serverCommand(io: Io, startServer: StartServer, life: ServerLife
   });
 }
 
-const ADOPT_HELP = "once: set the local data aside (moved, not deleted) and take over the cluster's other data set";
-const RESEED_HELP =
-  "once: set the local database aside (moved, not deleted), damaged or not, and be filled by the cluster";
+const ADOPT_HELP = "move the local data aside and join the peers' cluster, which has a different ID (use once)";
+const RESEED_HELP = "move the local database aside and resync from the cluster (use once)";
 
 /** Nobody could fill a server on its own. */
 function checkPeers({ server: { cluster } }: KnotConfig, fresh: "adopt" | "reseed"): void {
@@ -80,27 +79,26 @@ function checkPeers({ server: { cluster } }: KnotConfig, fresh: "adopt" | "resee
     : undefined;
   if (reason === undefined) return;
   throw new CommandFailure(
-    `Cannot start with --${fresh}: ${reason}, so nobody could fill this server; nothing was moved`,
+    `Cannot start with --${fresh}: ${reason}, so there is no peer to sync from; no data was moved`,
     "usage",
   );
 }
 
-const EXAMPLES = `
-Every flag is also a key of knot.toml (see knot scaffold --server) and the variable in [brackets].
-A flag beats the variable, the variable beats the file.
-SIGHUP reads them anew: changes of the log and renewed certificates count at once; the log says what needs a restart.
-
-Examples:
-  knot server
-  knot server --listen 127.0.0.1:8080 --data-dir /var/lib/knot
-  knot server --cluster-advertise-addr knot1.internal:3100 --cluster-peer knot2.internal:3100
-  knot server --config /etc/knot/knot.toml --reseed     after the database was damaged`;
+const EXAMPLES = "\n" +
+  "Settings can also come from knot.toml (see knot scaffold --server) or the environment variable in [brackets].\n" +
+  "Flags override environment variables, which override the file.\n" +
+  "SIGHUP reloads log settings and certificates, and logs any changes that require a restart.\n\n" +
+  "Examples:\n" +
+  "  knot server\n" +
+  "  knot server --listen 127.0.0.1:8080 --data-dir /var/lib/knot\n" +
+  "  knot server --cluster-advertise-addr knot1.internal:3100 --cluster-peer knot2.internal:3100\n" +
+  "  knot server --config /etc/knot/knot.toml --reseed     recover from a corrupt database";
 
 /** Whoever reads the log as JSON reads it line by line: there, warnings are log lines. */
 async function announce(warnings: readonly string[], config: KnotConfig, io: Io): Promise<void> {
   if (config.log.format === "text") return printWarnings(warnings, io);
   await configureLog({ ...config.log, write: (line) => io.stderr(`${line}\n`) });
-  for (const warning of warnings) logger("config").warn("Configuration has a warning", { warning });
+  for (const warning of warnings) logger("config").warn("Configuration warning", { warning });
 }
 
 /** The first signal stops gracefully, also in the middle of the start; the second ends the process at once. */
@@ -121,7 +119,7 @@ async function serve({ config, fresh, io, startServer, life }: {
     if (running === undefined) return EXIT.done;
     life.running = running;
     const stop = () =>
-      void running.stop().catch((error) => io.stderr(`knot: Cannot stop cleanly: ${readable(error)}\n`));
+      void running.stop().catch((error) => io.stderr(`knot: Graceful shutdown failed: ${readable(error)}\n`));
     if (stopping.signal.aborted) stop();
     else stopping.signal.addEventListener("abort", stop, { once: true });
     return await running.finished;

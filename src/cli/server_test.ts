@@ -57,9 +57,9 @@ Deno.test("knot server starts with unused flags of the original, and says so", a
   const { code, stderr } = await runIn({ startServer: server.startServer }, "server", ...flags);
   assert.deepEqual([code, server.state.config?.server.zone], [0, "au"]);
   assert.deepEqual(stderr.match(/(?<=warning: ).*/g), [
-    '--badgerdb-enabled is not used by this server and ignored: records are kept in "server.data_dir"',
-    '--badgerdb-path is not used by this server and ignored: records are kept in "server.data_dir"',
-    "--mcp-enabled is not used by this server and ignored",
+    '--badgerdb-enabled is unsupported and ignored: records are stored in "server.data_dir"',
+    '--badgerdb-path is unsupported and ignored: records are stored in "server.data_dir"',
+    "--mcp-enabled is unsupported and ignored",
   ]);
 });
 
@@ -93,7 +93,7 @@ Deno.test("knot server logs warnings as JSON where the log is JSON", async () =>
   server.finish(0);
   const ran = await runIn({ startServer: server.startServer }, "server", "--tls-skip-verify", "--log-format", "json");
   const { level, message, warning } = JSON.parse(ran.stderr);
-  assert.deepEqual([level, message], ["warn", "Configuration has a warning"]);
+  assert.deepEqual([level, message], ["warn", "Configuration warning"]);
   assert.match(warning, /^--tls-skip-verify: /);
 });
 
@@ -101,7 +101,7 @@ Deno.test("knot server tells why it did not start as JSON where the log is JSON"
   const startServer = () => Promise.reject(new Error('Cannot listen on ":3000": another program uses this port'));
   const ran = await runIn({ startServer }, "server", "--log-format", "json");
   const { level, message, reason } = JSON.parse(ran.stderr);
-  assert.deepEqual([ran.code, level, message], [1, "error", "The server did not start"]);
+  assert.deepEqual([ran.code, level, message], [1, "error", "Server failed to start"]);
   assert.equal(reason, 'Cannot listen on ":3000": another program uses this port');
 });
 
@@ -186,7 +186,7 @@ Deno.test("knot server gives --adopt and --reseed to the server, and refuses the
     assert.equal(alone.code, 2);
     assert.match(
       alone.stderr,
-      new RegExp(`^knot: Cannot start with --${fresh}: cluster mode is off .*nothing was moved`),
+      new RegExp(`^knot: Cannot start with --${fresh}: cluster mode is off .*no data was moved`),
     );
     const lonely = await runIn({ startServer }, "server", `--${fresh}`, ...cluster);
     assert.equal(lonely.code, 2);

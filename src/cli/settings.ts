@@ -7,7 +7,7 @@ import type { Io } from "./io.ts";
 
 /** Adds `--config` and the flags of `keys`; default: of all keys. */
 export function addConfigOptions(command: Command, keys: readonly Key[] = KEY_NAMES): Command {
-  command.option("-c, --config <FILE>", "configuration file (environment KNOT_CONFIG)");
+  command.option("-c, --config <FILE>", "configuration file [KNOT_CONFIG]");
   for (const key of keys) for (const option of optionsOf(key)) command.addOption(option);
   return command;
 }
@@ -43,8 +43,8 @@ export function readServerConfig(command: Command, io: Io): { config: KnotConfig
   const isPlacedByUs = around !== undefined && around.isOurs && (around.mode & OTHERS_WRITE) === 0;
   if (folder === undefined || folder.isOurs || isPlacedByUs) return found;
   throw new CommandFailure(
-    `Cannot use data folder "${dataDir}": it belongs to another user (uid ${folder.uid}). ` +
-      `If you mean to use it, name it: --data-dir "${dataDir}"`,
+    `Cannot use data directory "${dataDir}": it is owned by another user (uid ${folder.uid}). To use it anyway, ` +
+      `pass --data-dir "${dataDir}"`,
     "usage",
   );
 }

@@ -23,7 +23,7 @@ export async function readFirstLine(input: Input): Promise<string | undefined> {
     }
     if (count === null) return bytes.length === 0 ? undefined : decoded(bytes);
     if (bytes.length > INPUT_BYTES_MAX) {
-      throw new Error(`Cannot read standard input: line past ${INPUT_BYTES_MAX} bytes`);
+      throw new Error(`Cannot read standard input: line exceeds ${INPUT_BYTES_MAX} bytes`);
     }
   }
 }

@@ -26,7 +26,7 @@ Deno.test("readFirstLine() takes the first line, however it is cut and ended", a
 });
 
 Deno.test("readFirstLine() gives up on a line without end", async () => {
-  await assert.rejects(readFirstLine(inputOf(...Array(9).fill("x".repeat(1000)))), /past 4096 bytes/);
+  await assert.rejects(readFirstLine(inputOf(...Array(9).fill("x".repeat(1000)))), /exceeds 4096 bytes/);
 });
 
 Deno.test("readSecret() shows the prompt and a line end, never what was typed", async () => {

@@ -23,7 +23,7 @@ Deno.test("a configuration is read as PowerShell writes it; other encodings are 
     assert.equal(unmarked.code, 2);
     assert.match(
       unmarked.stderr,
-      /Cannot read config "knot\.toml": it is UTF-16 text without a mark: save it as UTF-8/,
+      /Cannot read config "knot\.toml": it is UTF-16 text without a byte order mark: save it as UTF-8/,
     );
     assert.match(
       (await validate(latin1('[server]\nzone = "Zürich"\n'))).stderr,

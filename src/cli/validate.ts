@@ -7,12 +7,15 @@ import { flagsOf, printWarnings } from "./settings.ts";
 /** `knot validate [FILE]`: says what a server would make of a configuration file. Exit code 2 where it has problems. */
 export function validateCommand(io: Io): Command {
   const command = new Command("validate")
-    .description("check a configuration file: exit code 0, or 2 and what is wrong")
-    .argument("[FILE]", "default: the file that knot server would read")
-    .option("-c, --config <FILE>", "the same as FILE")
+    .description("validate a configuration file; exits with 2 if it has errors")
+    .argument("[FILE]", "configuration file (default: the one knot server would read)")
+    .option("-c, --config <FILE>", "alternative to the FILE argument")
     .addHelpText(
       "after",
-      "\nKNOT_* variables count, as they would for the server.\n\nExample:\n  knot validate /etc/knot/knot.toml",
+      "\n" +
+        "KNOT_* environment variables are applied as they are for knot server.\n\n" +
+        "Example:\n" +
+        "  knot validate /etc/knot/knot.toml",
     );
   return command.action((file: string | undefined) => {
     const { env, cwd, home, readFile } = io;

@@ -75,11 +75,11 @@ export function urlProblem(address: string, protocols: readonly string[]): strin
   const forms = protocols.map((protocol) => `${protocol}//`);
   const known = forms.some((form) => address.toLowerCase().startsWith(form));
   if (!known) return `start with ${forms.join(" or ")}`;
-  if (url === null) return "be a whole URL: host, and where needed a port up to 65535";
-  if (url.username !== "" || url.password !== "") return "have no user and no password in it";
-  if (url.search !== "" || url.hash !== "") return "end with the path, without ? and #";
+  if (url === null) return "be a valid URL with a host and an optional port up to 65535";
+  if (url.username !== "" || url.password !== "") return "not contain a username or password";
+  if (url.search !== "" || url.hash !== "") return "not contain a query or fragment";
   if (url.port === "0") return "have a port from 1 to 65535";
-  if (isUnspecified(url.hostname.replace(/^\[|\]$/g, ""))) return "name a host that others can reach";
+  if (isUnspecified(url.hostname.replace(/^\[|\]$/g, ""))) return "name a host that clients can reach";
 }
 
 /** Why `address` is none of a container engine, as the end of "… must"; undefined where it is, or where there is none. */
@@ -97,7 +97,7 @@ export function networkProblem(text: string): string | undefined {
   const bitsMax = isIPv4(address) ? 32 : isIPv6(address) && !address.includes("%") ? 128 : undefined;
   if (bitsMax === undefined || rest.length > 0) return 'be an IP address or a network, such as "10.0.0.0/8"';
   if (bits === undefined) return undefined;
-  if (!/^\d{1,3}$/.test(bits) || Number(bits) > bitsMax) return `have 0 to ${bitsMax} after the "/"`;
+  if (!/^\d{1,3}$/.test(bits) || Number(bits) > bitsMax) return `have a prefix length from 0 to ${bitsMax}`;
 }
 
 function formHint(address: string): string {

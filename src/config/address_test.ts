@@ -79,7 +79,7 @@ Deno.test("urlProblem() refuses other protocols and what a link must not carry",
   assert.equal(problem("https://knot.example.com"), undefined);
   assert.match(problem("wss://knot.example.com")!, /^start with http:\/\/ or https:\/\//);
   assert.match(problem("https://ann:x@knot.example.com")!, /user/);
-  assert.match(problem("https://knot.example.com/#x")!, /end with the path/);
+  assert.match(problem("https://knot.example.com/#x")!, /query or fragment/);
 });
 
 Deno.test("hosts are what name servers and sockets take", () => {

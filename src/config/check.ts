@@ -67,8 +67,8 @@ function checkWildcardDomain({ values, name }: Checked): Findings {
 function checkUrl({ values, name }: Checked): Findings {
   const path = URL.parse(values["server.url"])?.pathname ?? "/";
   if (path === "/") return { problems: [], warnings: [] };
-  const warning = `${name("server.url")} has the path "${path}", but pages and API are at "/" only: ` +
-    "give the server a host name of its own";
+  const warning = `${name("server.url")} has the path "${path}", but the web UI and API can only be served at "/": ` +
+    "use a dedicated hostname";
   return { problems: [], warnings: [warning] };
 }
 
@@ -118,24 +118,22 @@ function leadsToItself({ values, name }: Checked): string[] {
   const isHere = (one: string) => isLoopback(parseHostPort(one)?.host ?? URL.parse(one)?.hostname ?? "");
   if (!isHere(address) || values["server.cluster.peers"].every(isHere)) return [];
   return [
-    `${
-      name("server.cluster.advertise_addr")
-    }: "${address}" leads each server to itself: name an address of this machine ` +
-    "that the others can reach",
+    `${name("server.cluster.advertise_addr")}: "${address}" is a loopback address: use an address that the other ` +
+    "servers can reach",
   ];
 }
 
 function websocketWarnings({ values, name }: Checked): string[] {
   const warnings: string[] = [];
   if (values["server.cluster.bind_addr"] !== "") {
-    warnings.push(`${name("server.cluster.bind_addr")} has no effect: websockets come in at server.listen`);
+    warnings.push(`${name("server.cluster.bind_addr")} has no effect: the WebSocket transport uses server.listen`);
   }
   if (values["server.cluster.tcp_only"]) {
-    warnings.push(`${name("server.cluster.tcp_only")} has no effect: websockets never use UDP`);
+    warnings.push(`${name("server.cluster.tcp_only")} has no effect: the WebSocket transport does not use UDP`);
   }
   for (const key of ["server.cluster.advertise_addr", "server.cluster.peers"] as const) {
     const open = [values[key]].flat().filter((address) => /^(ws|http):/i.test(address));
-    for (const address of open) warnings.push(`${name(key)}: "${address}" is without TLS: use wss://`);
+    for (const address of open) warnings.push(`${name(key)}: "${address}" does not use TLS: use wss://`);
   }
   return warnings;
 }
@@ -152,13 +150,13 @@ function leadsElsewhere({ values, invalid, name }: Checked): string[] {
   const key = name("server.cluster.advertise_addr");
   if (port !== listen.port) {
     return [
-      `${key}: "${address}" leads to port ${port}, and this server listens on "${values["server.listen"]}": ` +
-      `set server.listen = ":${port}", unless a proxy forwards port ${port} to it`,
+      `${key}: "${address}" uses port ${port}, but this server listens on "${values["server.listen"]}": set ` +
+      `server.listen = ":${port}", unless a proxy forwards port ${port} to it`,
     ];
   }
   if (values["server.acme.enabled"]) return [];
   if (!wantsTls || values["server.tls.cert_file"] !== "" || invalid.has("server.tls.cert_file")) return [];
-  return [`${key}: "${address}" needs TLS: set server.tls.cert_file and key_file, unless a proxy terminates it`];
+  return [`${key}: "${address}" requires TLS: set server.tls.cert_file and key_file, unless a proxy terminates it`];
 }
 
 /** SRV records tell others the port; this server has to know it before. */
@@ -166,7 +164,7 @@ function withoutPort({ values, invalid, name }: Checked): string[] {
   const isKnown = !values["server.cluster.advertise_addr"].startsWith("srv+") ||
     values["server.cluster.bind_addr"] !== "" || invalid.has("server.cluster.bind_addr");
   const key = name("server.cluster.advertise_addr");
-  return isKnown ? [] : [`${key} names no port to listen on: set server.cluster.bind_addr, such as ":3100"`];
+  return isKnown ? [] : [`${key} has no port to listen on: set server.cluster.bind_addr, such as ":3100"`];
 }
 
 /** Pages and cluster both listen on TCP: one port on overlapping addresses would stop the second at start. */
@@ -181,7 +179,7 @@ function portClash({ values, invalid, name }: Checked): string[] {
     return [];
   }
   const key = bind === undefined ? "server.cluster.advertise_addr" : "server.cluster.bind_addr";
-  return [`${name(key)} has the port ${cluster.port} of server.listen: choose another, such as 3100`];
+  return [`${name(key)} uses the same port (${cluster.port}) as server.listen: choose another, such as 3100`];
 }
 
 /** Whether a socket on `all` has the port of `host` as well: "" and "::" stand for both families, "0.0.0.0" for IPv4. */

@@ -16,12 +16,12 @@ export function checkTls(checked: Checked): Findings {
   const { values, name } = checked;
   const problems: string[] = [];
   const warnings = values["tls.skip_verify"]
-    ? [`${name("tls.skip_verify")}: certificates of other servers are not verified: anyone between can pose as one`]
+    ? [`${name("tls.skip_verify")}: peer certificates are not verified, which allows man-in-the-middle attacks on TLS`]
     : [];
   const hasCert = values["server.tls.cert_file"] !== "";
   const hasKey = values["server.tls.key_file"] !== "";
-  if (hasCert && !hasKey) problems.push(`${name("server.tls.cert_file")} needs server.tls.key_file beside it`);
-  if (hasKey && !hasCert) problems.push(`${name("server.tls.key_file")} needs server.tls.cert_file beside it`);
+  if (hasCert && !hasKey) problems.push(`${name("server.tls.cert_file")} requires server.tls.key_file`);
+  if (hasKey && !hasCert) problems.push(`${name("server.tls.key_file")} requires server.tls.cert_file`);
 
   const read = (key: FileKey, content: "CERTIFICATE" | "PRIVATE KEY") => {
     const file = readPem(checked, key, content);
@@ -59,11 +59,13 @@ function readPem(
   try {
     const pem = readFile(resolve(cwd, path), (file) => facts = file);
     if (/^(?:-----BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED)/m.test(pem)) {
-      return `${name(key)}: "${path}" is locked with a passphrase: store it without one, readable by this user only`;
+      return `${
+        name(key)
+      }: "${path}" is encrypted with a passphrase: store it unencrypted and readable only by this user`;
     }
     // "EC PRIVATE KEY", "RSA PRIVATE KEY", "TRUSTED CERTIFICATE": what stands before the name does not matter here.
     const found = pem.includes("-----BEGIN ") && pem.includes(`${content}-----`);
-    return found ? { pem, facts } : `${name(key)}: "${path}" holds no ${content} in PEM`;
+    return found ? { pem, facts } : `${name(key)}: "${path}" contains no PEM ${content}`;
   } catch (error) {
     return `${name(key)}: cannot read "${path}": ${reasonOf(error)}`;
   }
@@ -78,8 +80,8 @@ function refusal(pem: { readonly cert: string; readonly key: string } | { readon
     if (error instanceof Error && "code" in error) return undefined; // Of the network: the start will tell.
     const reason = reasonOf(error);
     return reason.includes("KeyMismatch")
-      ? "server.tls.key_file is not the key of the first certificate in the file"
-      : `it is damaged: ${reason}`;
+      ? "server.tls.key_file does not match the first certificate in the file"
+      : `the file is malformed: ${reason}`;
   }
 }
 
@@ -94,9 +96,8 @@ function otherNames({ values, name }: Checked, pem: string | undefined): string[
       checkServerIdentity(host, { subjectaltname: names } as PeerCertificate) !== undefined;
   };
   return (["server.url", "server.cluster.advertise_addr"] as const).filter((key) => isOther(values[key])).map((key) =>
-    `${name(key)}: the certificate in "${
-      values["server.tls.cert_file"]
-    }" is not for this name: clients refuse it, unless a proxy terminates TLS`
+    `${name(key)}: the certificate in "${values["server.tls.cert_file"]}" does not match this hostname: clients ` +
+    "will reject it unless a proxy terminates TLS"
   );
 }
 
@@ -106,8 +107,8 @@ function validity({ values, name, nowMs }: Checked, key: FileKey, pem: string | 
   if (dates === undefined) return [];
   const file = `${name(key)}: the certificate in "${values[key]}"`;
   const day = (ms: number) => new Date(ms).toISOString().slice(0, 10);
-  if (nowMs < dates.fromMs) return [`${file} is not valid before ${day(dates.fromMs)}: is this machine's clock right?`];
-  if (nowMs > dates.toMs) return [`${file} expired on ${day(dates.toMs)}: clients refuse it. Renew it`];
+  if (nowMs < dates.fromMs) return [`${file} is not valid before ${day(dates.fromMs)}: check the system clock`];
+  if (nowMs > dates.toMs) return [`${file} expired on ${day(dates.toMs)}: clients will reject it until it is renewed`];
   const days = Math.floor((dates.toMs - nowMs) / DAY_MS);
   if (days >= EXPIRES_SOON_DAYS) return [];
   return [`${file} expires on ${day(dates.toMs)}, in ${days === 1 ? "1 day" : `${days} days`}: renew it`];

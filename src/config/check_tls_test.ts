@@ -37,11 +37,11 @@ Deno.test("loadConfig() refuses certificates that the server could not start wit
   assert.deepEqual(load(one), { problems: [], warnings: [] });
   assert.deepEqual(load({ ...one, cert: one.cert + one.ca, ca: one.ca + other.ca }).problems, []);
   const mismatch =
-    /^knot\.toml:2: server\.tls\.cert_file: cannot use "cert\.pem": server\.tls\.key_file is not the key of/;
+    /^knot\.toml:2: server\.tls\.cert_file: cannot use "cert\.pem": server\.tls\.key_file does not match/;
   assert.match(only({ ...one, key: other.key }), mismatch);
   assert.match(only({ ...one, cert: one.ca + one.cert }), mismatch);
-  assert.match(only({ ...one, cert: DAMAGED }), /^knot\.toml:2: server\.tls\.cert_file: .* it is damaged: /);
-  assert.match(only({ ...one, ca: DAMAGED }), /^knot\.toml:4: server\.tls\.ca_file: .* it is damaged: /);
+  assert.match(only({ ...one, cert: DAMAGED }), /^knot\.toml:2: server\.tls\.cert_file: .* the file is malformed: /);
+  assert.match(only({ ...one, ca: DAMAGED }), /^knot\.toml:4: server\.tls\.ca_file: .* the file is malformed: /);
 });
 
 Deno.test("loadConfig() warns of certificates that are not valid now, or not for long", async () => {
@@ -53,7 +53,7 @@ Deno.test("loadConfig() warns of certificates that are not valid now, or not for
       [10, undefined],
       [20, /expires on \d{4}-\d\d-\d\d, in 9 days: renew it$/],
       [28.5, /, in 1 day: renew it$/],
-      [31, /expired on \d{4}-\d\d-\d\d: clients refuse it/],
+      [31, /expired on \d{4}-\d\d-\d\d: clients will reject it/],
       [-1, /is not valid before .*clock right\?$/],
     ] as const
   ) {
@@ -82,7 +82,8 @@ Deno.test("loadConfig() warns of a certificate for other names than people and s
     const tls = "[server.tls]\ncert_file = 'cert.pem'\nkey_file = 'key.pem'\n";
     return loadWith({ files: { ...files, "/work/knot.toml": `[server]\n${server}\n${tls}${cluster}` } }).warnings;
   };
-  const wrong = 'the certificate in "cert.pem" is not for this name: clients refuse it, unless a proxy terminates TLS';
+  const wrong = 'the certificate in "cert.pem" does not match this hostname: clients will reject it unless a ' +
+    "proxy terminates TLS";
   assert.deepEqual(warnings("url = 'https://knot2.internal'"), [`knot.toml:2: server.url: ${wrong}`]);
   for (const host of ["localhost", "127.0.0.1:3000", "[::1]:3000"]) {
     assert.deepEqual(warnings(`url = 'https://${host}'`), [], host);
@@ -97,6 +98,6 @@ Deno.test("loadConfig() knows locked keys of both forms", () => {
   const problems = (key: string) => load({ cert, key, ca }).problems.find((line) => line.includes("key_file:"));
   const old = "-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n";
   for (const key of [old, "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n"]) {
-    assert.match(problems(key) ?? "", /locked with a passphrase/);
+    assert.match(problems(key) ?? "", /encrypted with a passphrase/);
   }
 });

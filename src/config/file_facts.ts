@@ -26,10 +26,10 @@ export function tooOpen(
   const mode = file?.mode ?? 0;
   const warnings: string[] = [];
   if ((mode & GROUP_OR_OTHERS_WRITE) !== 0) {
-    warnings.push(`${path}: other users of this machine can change this file: run chmod go-w "${path}"`);
+    warnings.push(`${path}: the file is writable by other users: run chmod go-w "${path}"`);
   }
   if (isSecret && (mode & OTHERS_READ) !== 0) {
-    warnings.push(`${path}: every user of this machine can read the key in this file: run chmod o-r "${path}"`);
+    warnings.push(`${path}: the file contains a key and is world-readable: run chmod o-r "${path}"`);
   }
   return warnings;
 }

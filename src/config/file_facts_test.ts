@@ -13,8 +13,8 @@ Deno.test("loadConfig() refuses a file of another user that it found, and says h
   const loaded = loadWith({ files, facts: { [path]: [THEIRS, THEIRS] } });
   assert.ok(loaded.kind === "invalid");
   assert.deepEqual(loaded.problems, [
-    'Cannot read config "knot.toml": it belongs to another user (uid 1001). ' +
-    'If you mean to use it, name it: --config "knot.toml"',
+    'Cannot read config "knot.toml": it is owned by another user (uid 1001). To use it anyway, pass --config ' +
+    '"knot.toml"',
   ]);
 });
 
@@ -38,7 +38,7 @@ Deno.test("loadConfig() passes over a folder that this user may not enter, but f
     assert.ok(refused.kind === "invalid");
     assert.match(
       refused.problems.join(),
-      /^Cannot read config "\/.*knot\.toml": Permission denied \(os error 13\): run this as a user who may read it$/,
+      /^Cannot read config "\/.*knot\.toml": Permission denied \(os error 13\): run the command as a user with read access$/,
     );
   }
 });
@@ -61,7 +61,7 @@ Deno.test("loadConfig() warns of a file that other users can change, or read alt
   for (const toml of [cluster, `[server]\nencrypt = '${CLUSTER_KEY}'\n`]) {
     assert.match(
       warningsAt(0o644, toml).join(),
-      /^knot\.toml: every user .* can read the key .*chmod o-r "knot\.toml"$/,
+      /^knot\.toml: the file contains a key and is world-readable.*chmod o-r "knot\.toml"$/,
     );
   }
 });

@@ -59,7 +59,7 @@ export function readConfigFile(places: Places): FileReading {
  */
 function refuseForeign({ uid, isOurs }: FileFacts, file: string): void {
   if (isOurs) return;
-  throw new Error(`it belongs to another user (uid ${uid}). If you mean to use it, name it: --config "${file}"`);
+  throw new Error(`it is owned by another user (uid ${uid}). To use it anyway, pass --config "${file}"`);
 }
 
 type Content =
@@ -81,7 +81,7 @@ function attempt(readFile: ReadFile, path: string, check: (file: FileFacts) => v
     const missing = error instanceof Deno.errors.NotFound || code === "ENOENT" || code === "ENOTDIR";
     if (missing) return { kind: "missing" };
     const isDenied = error instanceof Deno.errors.PermissionDenied;
-    const reason = reasonOf(error) + (isDenied ? ": run this as a user who may read it" : "");
+    const reason = reasonOf(error) + (isDenied ? ": run the command as a user with read access" : "");
     return { kind: "unreadable", reason, isHidden: isDenied && error.message.includes(": lstat ") };
   }
 }
@@ -117,6 +117,6 @@ function failed(file: string, problem: string): FileReading {
 /** Only the reason: the parser's message goes on with the lines of the file, which may hold a key. */
 function syntaxReason(error: unknown): string {
   const reason = reasonOf(error).replace(/^Invalid TOML document: /, "");
-  const hint = reason === "invalid value" ? " (text goes in quotes)" : "";
+  const hint = reason === "invalid value" ? " (strings must be quoted)" : "";
   return `not valid TOML: ${reason}${hint}`;
 }

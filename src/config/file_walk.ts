@@ -37,7 +37,7 @@ export class FileWalk {
   #give(key: Given["key"], value: unknown, full: string): void {
     const origin = this.#place(full);
     const twice = this.given.some((given) => given.key === key);
-    if (twice) this.problems.push(`${origin}: ${full} is set twice, here and under its other name`);
+    if (twice) this.problems.push(`${origin}: ${full} is set twice, here and under its alias`);
     else this.given.push({ key, value, origin });
   }
 
@@ -50,7 +50,7 @@ export class FileWalk {
       const hint = meant === undefined ? "" : `: did you mean "${meant}"?`;
       this.problems.push(`${this.#place(full)}: ${what} ${shown(full)}${hint}`);
     } else if (this.#unknownCount === UNKNOWN_KEYS_MAX + 1) {
-      this.problems.push(`${this.#place(full)}: more unknown keys from here on: is this a configuration of knot?`);
+      this.problems.push(`${this.#place(full)}: too many unknown keys: is this a knot configuration file?`);
     }
   }
 
@@ -69,12 +69,12 @@ const PASSED_OVER_NAMES_MAX = 12;
 
 function passedOver(full: string, value: unknown): string {
   const instead = insteadOf(full);
-  if (instead !== "") return `"${full}" is not used by this server and ignored: ${instead}`;
+  if (instead !== "") return `"${full}" is unsupported and ignored: ${instead}`;
   const names = isTable(value) ? Object.keys(value) : [];
-  if (names.length === 0) return `"${full}" is not used by this server and ignored`;
+  if (names.length === 0) return `"${full}" is unsupported and ignored`;
   const keys = names.slice(0, PASSED_OVER_NAMES_MAX).map((name) => `${full}.${bareOrQuoted(name)}`);
   const more = names.length > PASSED_OVER_NAMES_MAX ? ", …" : "";
-  return `section "${full}" is not used by this server and ignored (${keys.join(", ")}${more})`;
+  return `section "${full}" is unsupported and ignored (${keys.join(", ")}${more})`;
 }
 
 function bareOrQuoted(name: string): string {

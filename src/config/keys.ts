@@ -53,7 +53,7 @@ export const KEYS = {
     short: "l",
     environment: "KNOT_LISTEN",
     placeholder: "ADDRESS",
-    help: "address and port of pages and API (default :3000)",
+    help: "listen address for the web UI and API (default :3000)",
   },
   "server.url": {
     schema: checkedText((value) => value === "" ? undefined : urlProblem(value, ["http:", "https:"]), withAsciiHost),
@@ -62,7 +62,7 @@ export const KEYS = {
     short: "u",
     environment: "KNOT_URL",
     placeholder: "URL",
-    help: "where people reach this server (default http://127.0.0.1:3000)",
+    help: "public URL of this server (default http://127.0.0.1:3000)",
   },
   "server.wildcard_domain": {
     schema: checkedText(wildcardDomainProblem, normalizeWildcardDomain),
@@ -118,7 +118,7 @@ export const KEYS = {
     flag: "zone",
     environment: "KNOT_ZONE",
     placeholder: "NAME",
-    help: "name of the place this server stands in (default the hostname)",
+    help: "zone that this server belongs to (default: the hostname)",
   },
   "server.hostname": {
     schema: label({ lengthMax: 253 }),
@@ -126,16 +126,16 @@ export const KEYS = {
     flag: "hostname",
     environment: "KNOT_HOSTNAME",
     placeholder: "NAME",
-    help: "name of this machine (default the system's)",
+    help: "hostname of this server (default: the system hostname)",
   },
   "server.encrypt": {
-    schema: z.string({ error: "be text in quotes" })
+    schema: z.string({ error: "be a quoted string" })
       .refine((value) => value === "" || [...value].length === 32, { error: 'have 32 characters (run "knot genkey")' }),
     form: "text",
     flag: "encrypt",
     environment: "KNOT_ENCRYPT",
     placeholder: "KEY",
-    help: "32 characters that seal stored secrets",
+    help: "32-character key that encrypts stored secrets",
     secret: true,
   },
   "server.timezone": {
@@ -147,7 +147,7 @@ export const KEYS = {
     flag: "timezone",
     environment: "KNOT_TIMEZONE",
     placeholder: "ZONE",
-    help: "IANA time zone of people who chose none (default the system's)",
+    help: "default IANA time zone for users (default: the system time zone)",
   },
   "server.audit_retention": {
     schema: integer({ min: 1, max: AUDIT_RETENTION_DAYS_MAX, unit: "days" }),
@@ -155,7 +155,7 @@ export const KEYS = {
     flag: "audit-retention",
     environment: "KNOT_AUDIT_RETENTION",
     placeholder: "DAYS",
-    help: "days the audit log is kept (default 90)",
+    help: "audit log retention in days (default 90)",
   },
   "server.auth_ip_rate_limiting": {
     schema: toggle(),
@@ -163,7 +163,7 @@ export const KEYS = {
     flag: "auth-ip-rate-limiting",
     environment: "KNOT_AUTH_IP_RATE_LIMITING",
     placeholder: "true|false",
-    help: "slow down sign-in attempts from one address (default true)",
+    help: "rate-limit sign-in attempts per client address (default true)",
   },
   "server.trusted_proxies": {
     schema: list(checkedText(networkProblem), { lengthMax: PROXIES_MAX }),
@@ -171,7 +171,7 @@ export const KEYS = {
     flag: "trusted-proxy",
     environment: "KNOT_TRUSTED_PROXIES",
     placeholder: "ADDRESS",
-    help: "address or network (10.0.0.0/8) of a proxy in front, whose X-Forwarded-For counts; repeat the flag for more",
+    help: "IP address or CIDR range of a reverse proxy whose X-Forwarded-For is trusted (repeatable)",
   },
   "server.data_dir": {
     schema: path({ lengthMin: 1 }),
@@ -179,17 +179,17 @@ export const KEYS = {
     flag: "data-dir",
     environment: "KNOT_DATA_DIR",
     placeholder: "FOLDER",
-    help: "folder of the database (default ./knot-data)",
+    help: "data directory (default ./knot-data)",
   },
   "server.cluster.key": {
-    schema: z.string({ error: "be text in quotes" }).refine((value) => value === "" || isClusterKey(value), {
+    schema: z.string({ error: "be a quoted string" }).refine((value) => value === "" || isClusterKey(value), {
       error: `be ${CLUSTER_KEY_LENGTH} letters and digits (run "knot genkey")`,
     }),
     form: "text",
     flag: "cluster-key",
     environment: "KNOT_CLUSTER_KEY",
     placeholder: "KEY",
-    help: "key that all servers of the cluster share, from knot genkey",
+    help: "shared cluster key, from knot genkey",
     secret: true,
   },
   "server.cluster.advertise_addr": {
@@ -198,7 +198,7 @@ export const KEYS = {
     flag: "cluster-advertise-addr",
     environment: "KNOT_CLUSTER_ADVERTISE_ADDR",
     placeholder: "ADDRESS",
-    help: "where other servers find this one: host:port or wss://host/; turns cluster mode on",
+    help: "address advertised to peers, as host:port or wss://host/; enables cluster mode",
   },
   "server.cluster.bind_addr": {
     schema: checkedText((value) => value === "" ? undefined : bindProblem(value, 1), withAsciiHost),
@@ -206,7 +206,7 @@ export const KEYS = {
     flag: "cluster-bind-addr",
     environment: "KNOT_CLUSTER_BIND_ADDR",
     placeholder: "ADDRESS",
-    help: "address and port of UDP and TCP (default the advertised port on every address)",
+    help: "UDP and TCP listen address (default: the advertised port on all interfaces)",
   },
   "server.cluster.peers": {
     schema: list(checkedText(clusterAddressProblem, withAsciiHost), { lengthMax: PEERS_MAX }),
@@ -214,7 +214,7 @@ export const KEYS = {
     flag: "cluster-peer",
     environment: "KNOT_CLUSTER_PEERS",
     placeholder: "ADDRESS",
-    help: "server to join through; repeat the flag for more",
+    help: "address of a peer to join (repeatable)",
   },
   "server.cluster.compression": {
     schema: toggle(),
@@ -222,7 +222,7 @@ export const KEYS = {
     flag: "cluster-compression",
     environment: "KNOT_CLUSTER_COMPRESSION",
     placeholder: "true|false",
-    help: "compress what servers send each other (default true)",
+    help: "compress cluster traffic (default true)",
   },
   "server.cluster.tcp_only": {
     schema: toggle(),
@@ -230,7 +230,7 @@ export const KEYS = {
     flag: "cluster-tcp-only",
     environment: "KNOT_CLUSTER_TCP_ONLY",
     placeholder: "true|false",
-    help: "never use UDP between servers (default false)",
+    help: "disable UDP for cluster traffic (default false)",
   },
   "server.cluster.use_proxy": {
     schema: toggle(),
@@ -238,7 +238,7 @@ export const KEYS = {
     flag: "cluster-use-proxy",
     environment: "KNOT_CLUSTER_USE_PROXY",
     placeholder: "true|false",
-    help: "reach other servers through the proxy of HTTPS_PROXY; websockets only (default false)",
+    help: "connect to peers through HTTPS_PROXY; WebSocket transport only (default false)",
   },
   "server.tls.cert_file": {
     schema: path(),
@@ -246,7 +246,7 @@ export const KEYS = {
     flag: "cert-file",
     environment: "KNOT_CERT_FILE",
     placeholder: "FILE",
-    help: "certificate chain in PEM; turns TLS on",
+    help: "PEM certificate chain; enables TLS",
   },
   "server.tls.key_file": {
     schema: path(),
@@ -254,7 +254,7 @@ export const KEYS = {
     flag: "key-file",
     environment: "KNOT_KEY_FILE",
     placeholder: "FILE",
-    help: "private key of the certificate in PEM",
+    help: "PEM private key for the certificate",
   },
   "server.tls.ca_file": {
     schema: path(),
@@ -262,7 +262,7 @@ export const KEYS = {
     flag: "ca-file",
     environment: "KNOT_CA_FILE",
     placeholder: "FILE",
-    help: "certificates in PEM of a private authority to trust besides the public ones",
+    help: "PEM file with additional CA certificates to trust",
     aliases: ["tls.ca_file"],
   },
   ...ENGINE_KEYS,
@@ -274,7 +274,7 @@ export const KEYS = {
     flag: "local-container-runtime-pref",
     environment: "KNOT_LOCAL_CONTAINERS_RUNTIME_PREF",
     placeholder: "NAME",
-    help: "engine to prefer where a template leaves the choice; repeat the flag for more (default docker, podman)",
+    help: "container engine preference for templates that allow either (repeatable; default docker, podman)",
   },
   "tls.skip_verify": {
     schema: toggle(),
@@ -282,7 +282,7 @@ export const KEYS = {
     flag: "tls-skip-verify",
     environment: "KNOT_TLS_SKIP_VERIFY",
     placeholder: "true|false",
-    help: "accept any certificate from other servers (default false; unsafe)",
+    help: "skip TLS certificate verification for peers (default false; insecure)",
     aliases: ["server.tls.skip_verify"],
   },
   "server.totp.enabled": {
@@ -291,7 +291,7 @@ export const KEYS = {
     flag: "enable-totp",
     environment: "KNOT_ENABLE_TOTP",
     placeholder: "true|false",
-    help: "ask for one-time codes at sign-in (default false)",
+    help: "require two-factor authentication (TOTP) at sign-in (default false)",
   },
   "server.totp.window": {
     schema: integer({ min: 0, max: TOTP_WINDOW_MAX, unit: "codes" }),
@@ -299,11 +299,13 @@ export const KEYS = {
     flag: "totp-window",
     environment: "KNOT_TOTP_WINDOW",
     placeholder: "CODES",
-    help: "one-time codes accepted before and after the current one (default 1)",
+    help: "number of TOTP time steps accepted before and after the current one (default 1)",
   },
   "server.totp.issuer": {
     schema: label({ lengthMin: 1, lengthMax: 64 })
-      .refine((value) => !value.includes(":"), { error: "have no colon (authenticator apps split there)" }),
+      .refine((value) => !value.includes(":"), {
+        error: "not contain a colon (authenticator apps use it as a separator)",
+      }),
     form: "text",
     flag: "totp-issuer",
     environment: "KNOT_TOTP_ISSUER",

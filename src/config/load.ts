@@ -120,7 +120,7 @@ function validEntries(value: readonly unknown[], error: z.ZodError): unknown[] {
 /** The original has two levels above `error` that say nothing more. */
 function translated({ key, value, origin }: Given): { value: unknown; warning?: string } {
   if (key !== "log.level" || (value !== "fatal" && value !== "panic")) return { value };
-  return { value: "error", warning: `${origin}: log.level ${shown(value)} is taken as "error"` };
+  return { value: "error", warning: `${origin}: log.level ${shown(value)} is treated as "error"` };
 }
 
 function issueLines(one: Given, error: z.ZodError): string[] {
@@ -139,12 +139,12 @@ function notThis({ key, origin }: Given, value: unknown): string {
   const { secret, form } = definitionOf(key);
   if (secret) {
     if (typeof value !== "string") return "";
-    const end = /\s$/.test(value) ? ", the last of them a blank or a line break" : "";
-    return `; this one has ${characters([...value].length)}${end}`;
+    const end = /\s$/.test(value) ? ", including trailing whitespace" : "";
+    return `; got ${characters([...value].length)}${end}`;
   }
   // In a file a number in quotes is the mistake; on the command line everything is text.
   const quoted = typeof value === "string" && (form === "integer" || form === "boolean") && /:\d+$/.test(origin);
-  return `, not ${quoted ? "the text " : ""}${shown(redacted(value))}`;
+  return `, not ${quoted ? "the string " : ""}${shown(redacted(value))}`;
 }
 
 /** A password inside a URL is none of the log's business. */

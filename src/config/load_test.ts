@@ -40,12 +40,12 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "value as a section",
     toml: "[server.zone]\nx = 1\n",
-    line: /^knot\.toml:1: server\.zone must be text in quotes, not a section$/,
+    line: /^knot\.toml:1: server\.zone must be a quoted string, not a section$/,
   },
   {
     name: "number for text",
     toml: "[server]\nlisten = 3000\n",
-    line: /^knot\.toml:2: server\.listen must be text in quotes, not 3000$/,
+    line: /^knot\.toml:2: server\.listen must be a quoted string, not 3000$/,
   },
   {
     name: "text for a number",
@@ -115,7 +115,7 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "cluster key with the line break of its file",
     toml: `[server.cluster]\nadvertise_addr = 'knot1:3100'\nkey = """${CLUSTER_KEY}\n"""\n`,
-    line: /^knot\.toml:3: .*; this one has 33 characters, the last of them a blank or a line break$/,
+    line: /^knot\.toml:3: .*; this one has 33 characters, including trailing whitespace$/,
   },
   {
     name: "cluster key with other characters",
@@ -146,7 +146,7 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "encrypt of the wrong length",
     toml: "[server]\nencrypt = 'short'\n",
-    line: /^knot\.toml:2: server\.encrypt must have 32 characters .*; this one has 5 characters$/,
+    line: /^knot\.toml:2: server\.encrypt must have 32 characters .*; got 5 characters$/,
   },
   {
     name: "time zone that does not exist",
@@ -176,12 +176,12 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "key file that holds no key",
     toml: "[server.tls]\ncert_file = '/etc/cert.pem'\nkey_file = '/etc/cert.pem'\n",
-    line: /^knot\.toml:3: server\.tls\.key_file: "\/etc\/cert\.pem" holds no PRIVATE KEY in PEM$/,
+    line: /^knot\.toml:3: server\.tls\.key_file: "\/etc\/cert\.pem" contains no PEM PRIVATE KEY$/,
   },
   {
     name: "certificate without key",
     toml: "[server.tls]\ncert_file = '/etc/cert.pem'\n",
-    line: /^knot\.toml:2: server\.tls\.cert_file needs server\.tls\.key_file beside it$/,
+    line: /^knot\.toml:2: server\.tls\.cert_file requires server\.tls\.key_file$/,
   },
   {
     name: "one key under two names",
@@ -293,16 +293,16 @@ output = { url = 'x' }
 `;
   assert.deepEqual(problemsOf(toml), []);
   assert.deepEqual(warningsOf(toml), [
-    'knot.toml:2: "server.listen_agent" is not used by this server and ignored',
-    'knot.toml:4: "server.location" is not used by this server and ignored: set "server.zone"',
-    'knot.toml:5: "server.mysql" is not used by this server and ignored: records are kept in "server.data_dir"',
-    'knot.toml:8: "server.badgerdb" is not used by this server and ignored: records are kept in "server.data_dir"',
-    'knot.toml:10: section "server.mcp" is not used by this server and ignored (server.mcp.remote_servers)',
-    'knot.toml:13: "server.tls.use_tls" is not used by this server and ignored: TLS is on where "server.tls.cert_file" is set',
-    'knot.toml:14: section "client" is not used by this server and ignored (client.connection)',
-    'knot.toml:16: section "resolver" is not used by this server and ignored (resolver.nameservers)',
-    'knot.toml:19: log.level "panic" is taken as "error"',
-    'knot.toml:20: section "log.output" is not used by this server and ignored (log.output.url)',
+    'knot.toml:2: "server.listen_agent" is unsupported and ignored',
+    'knot.toml:4: "server.location" is unsupported and ignored: set "server.zone"',
+    'knot.toml:5: "server.mysql" is unsupported and ignored: records are stored in "server.data_dir"',
+    'knot.toml:8: "server.badgerdb" is unsupported and ignored: records are stored in "server.data_dir"',
+    'knot.toml:10: section "server.mcp" is unsupported and ignored (server.mcp.remote_servers)',
+    'knot.toml:13: "server.tls.use_tls" is unsupported and ignored: set "server.tls.cert_file" to enable TLS',
+    'knot.toml:14: section "client" is unsupported and ignored (client.connection)',
+    'knot.toml:16: section "resolver" is unsupported and ignored (resolver.nameservers)',
+    'knot.toml:19: log.level "panic" is treated as "error"',
+    'knot.toml:20: section "log.output" is unsupported and ignored (log.output.url)',
   ]);
 });
 
@@ -311,10 +311,10 @@ Deno.test("loadConfig() warns of what has no effect, and of what is unsafe", () 
     `[server.cluster]\nkey = '${CLUSTER_KEY}'\nadvertise_addr = 'ws://a:3000/'\nbind_addr = ':3100'\ntcp_only = true\n`;
   const lines = warningsOf(`${websocket}[tls]\nskip_verify = true\n`);
   const expected = [
-    /^knot\.toml:3: server\.cluster\.advertise_addr: "ws:\/\/a:3000\/" is without TLS/,
+    /^knot\.toml:3: server\.cluster\.advertise_addr: "ws:\/\/a:3000\/" does not use TLS/,
     /^knot\.toml:4: server\.cluster\.bind_addr has no effect/,
     /^knot\.toml:5: server\.cluster\.tcp_only has no effect/,
-    /^knot\.toml:7: tls\.skip_verify: certificates of other servers are not verified/,
+    /^knot\.toml:7: tls\.skip_verify: peer certificates are not verified/,
   ];
   assert.equal(lines.length, expected.length, lines.join("\n"));
   expected.forEach((pattern, index) => assert.match(lines[index], pattern));
@@ -326,7 +326,8 @@ Deno.test("loadConfig() warns of what has no effect, and of what is unsafe", () 
 
 Deno.test("loadConfig() warns of a URL with a path, below which there are no pages", () => {
   assert.deepEqual(warningsOf("[server]\nurl = 'https://example.com/knot/'\n"), [
-    'knot.toml:2: server.url has the path "/knot/", but pages and API are at "/" only: give the server a host name of its own',
+    'knot.toml:2: server.url has the path "/knot/", but the web UI and API can only be served at "/": use a ' +
+    "dedicated hostname",
   ]);
   assert.deepEqual(warningsOf("[server]\nurl = 'https://example.com/'\n"), []);
 });
@@ -334,7 +335,7 @@ Deno.test("loadConfig() warns of a URL with a path, below which there are no pag
 Deno.test("loadConfig() warns of an address that leads each server to itself, where a peer is elsewhere", () => {
   const warnings = (address: string, peer: string) =>
     warningsOf(`[server.cluster]\nkey = '${CLUSTER_KEY}'\nadvertise_addr = '${address}'\npeers = ['${peer}']\n`);
-  const message = /^knot\.toml:3: server\.cluster\.advertise_addr: .* leads each server to itself/;
+  const message = /^knot\.toml:3: server\.cluster\.advertise_addr: .* is a loopback address/;
   for (const address of ["127.0.0.1:3100", "localhost:3100", "[::1]:3100"]) {
     assert.match(warnings(address, "10.0.0.2:3100").join("\n"), message);
     assert.deepEqual(warnings(address, "127.0.0.1:3101"), []);
@@ -365,7 +366,7 @@ Deno.test("loadConfig() warns of a websocket address that leads past this server
       "\n",
     );
   const [past, needsTls] = [
-    /leads to port \d+, and this server listens on .*unless a proxy forwards/,
+    /uses port \d+, but this server listens on .*unless a proxy forwards/,
     /needs TLS: .*unless/,
   ];
   assert.match(warnings("wss://a/", ""), past);
@@ -381,7 +382,7 @@ Deno.test("loadConfig() bounds what it says of a file that is something else", (
   const toml = Array.from({ length: 20_000 }, (_, index) => `key${index} = 1`).join("\n");
   const problems = problemsOf(toml);
   assert.equal(problems.length, 51);
-  assert.match(problems[50], /^knot\.toml:51: more unknown keys from here on/);
+  assert.match(problems[50], /^knot\.toml:51: too many unknown keys/);
 });
 
 Deno.test("loadConfig() turns any file, variable and flag into a result, never an exception", () => {
@@ -411,14 +412,15 @@ Deno.test("a name or an address that was pasted counts as what people see", () =
   assert.deepEqual([loaded.config.server.zone, loaded.config.server.listen], ["au", ":3000"]);
   assert.match(
     problemsOf('[server]\nzone = "a\u200bu"\n')[0],
-    /server\.zone must not have the invisible character U\+200B/,
+    /server\.zone must not contain the invisible character U\+200B/,
   );
 });
 
 Deno.test("what would keep the server from starting is a problem already here", () => {
   const srv = `advertise_addr = "srv+knot.internal"\nkey = "${CLUSTER_KEY}"\n`;
   assert.deepEqual(problemsOf(`[server.cluster]\n${srv}`), [
-    'knot.toml:2: server.cluster.advertise_addr names no port to listen on: set server.cluster.bind_addr, such as ":3100"',
+    "knot.toml:2: server.cluster.advertise_addr has no port to listen on: set server.cluster.bind_addr, such as " +
+    '":3100"',
   ]);
   assert.deepEqual(problemsOf(`[server.cluster]\nbind_addr = ":3100"\n${srv}`), []);
   assert.match(problemsOf('server.trusted_proxies = ["fe80::1%eth0"]')[0], /must be an IP address or a network/);

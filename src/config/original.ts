@@ -26,7 +26,7 @@ const ORIGINAL_SECTIONS: ReadonlySet<string> = new Set([
   "ssh",
 ]);
 
-const OWN_DATABASE = 'records are kept in "server.data_dir"';
+const OWN_DATABASE = 'records are stored in "server.data_dir"';
 
 /** Keys and sections of the original that are not served, with what to do instead where there is something. */
 const ORIGINAL_KEYS: ReadonlyMap<string, string> = new Map([
@@ -67,7 +67,7 @@ const ORIGINAL_KEYS: ReadonlyMap<string, string> = new Map([
   ["server.skills_path", ""],
   ["server.template_path", ""],
   ["server.tls.agent_use_tls", ""],
-  ["server.tls.use_tls", 'TLS is on where "server.tls.cert_file" is set'],
+  ["server.tls.use_tls", 'set "server.tls.cert_file" to enable TLS'],
   ["server.tunnel_domain", ""],
   ["server.tunnel_server", ""],
   ["shell", ""],

@@ -30,7 +30,7 @@ export function readFlags(flags: Flags): Reading {
 /** `flag`: of the original; its first word is a section there. */
 function passedOver(origin: string, flag: string): string {
   const instead = insteadOf(`server.${flag.split("-")[0]}`);
-  return `${origin} is not used by this server and ignored${instead && `: ${instead}`}`;
+  return `${origin} is unsupported and ignored${instead && `: ${instead}`}`;
 }
 
 /** Variables that are read elsewhere, and so are no slip of somebody's hand. */

@@ -8,15 +8,15 @@ import { deceptionIn, trimLine } from "../base/mod.ts";
 /** Text of `lengthMin` to `lengthMax` characters, without control characters. */
 export function text({ lengthMin = 0, lengthMax = 4096 }: { lengthMin?: number; lengthMax?: number } = {}) {
   const range = lengthMin === 0 ? `at most ${lengthMax}` : `${lengthMin} to ${lengthMax}`;
-  return z.string({ error: "be text in quotes" })
+  return z.string({ error: "be a quoted string" })
     .refine((value) => inRange([...value].length, lengthMin, lengthMax), { error: `have ${range} characters` })
     // deno-lint-ignore no-control-regex -- control characters are exactly what is refused
-    .refine((value) => !/[\u0000-\u001f\u007f]/.test(value), { error: "have no control characters" });
+    .refine((value) => !/[\u0000-\u001f\u007f]/.test(value), { error: "not contain control characters" });
 }
 
 /** Text that names a file or a folder, after `~` has become the home folder. */
 export function path(bounds: Parameters<typeof text>[0] = {}) {
-  return text(bounds).refine((value) => !isInHome(value), { error: "have the whole path, since HOME is not set" });
+  return text(bounds).refine((value) => !isInHome(value), { error: "be an absolute path, because HOME is not set" });
 }
 
 /** Whether `path` begins with the sign for the home folder. Shells put the folder there, but not in each place. */
@@ -27,7 +27,7 @@ export function isInHome(path: string): boolean {
 /** A name or an address, as `line` of the base has them: without what nobody sees. Paths stay what they are. */
 export function label(bounds: Parameters<typeof text>[0] = {}) {
   return text(bounds).overwrite(trimLine).refine((value) => deceptionIn(value) === undefined, {
-    error: ({ input }) => `not have ${deceptionIn(String(input))}`,
+    error: ({ input }) => `not contain ${deceptionIn(String(input))}`,
   });
 }
 

@@ -11,8 +11,8 @@ const WEAK_STEPS_MAX = 10;
 /** Why a key is easy to guess, as the end of "… is"; undefined where it is not, or is empty. */
 export function weakness(key: string): string | undefined {
   if (key === "") return undefined;
-  if (PUBLISHED_KEYS.includes(key)) return "the example of the documentation, which everybody knows";
+  if (PUBLISHED_KEYS.includes(key)) return "the publicly known example key";
   const codes = [...key].map((character) => character.codePointAt(0)!);
   const steps = new Set(codes.slice(1).map((code, index) => code - codes[index]));
-  return steps.size <= WEAK_STEPS_MAX ? "easy to guess, since it repeats itself or counts up" : undefined;
+  return steps.size <= WEAK_STEPS_MAX ? "a repeating or sequential pattern that is easy to guess" : undefined;
 }

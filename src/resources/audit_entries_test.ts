@@ -20,7 +20,7 @@ Deno.test("each change of a user is noted with who made it and which fields, nev
   assert.deepEqual(noted.map(({ event, details, properties }) => [event, details, properties.changed]), [
     ["User Create", "Created user ann", undefined],
     ["User Update", "Updated user ann", "max_spaces, password"],
-    ["User Update", "Reset the one-time codes of ann", "totp_secret"],
+    ["User Update", "Reset two-factor authentication for ann", "totp_secret"],
     ["User Delete", "Deleted user ann", undefined],
   ]);
   for (const { actor, actor_type, properties } of noted) {

@@ -195,14 +195,14 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     if (builtIn === undefined) return record ?? { kind: "not_found" };
     const { one, nameField } = this.kind;
     const what = `The ${String(builtIn[nameField]).toLowerCase()} ${one}`;
-    return { kind: "forbidden", reason: `${what} is built in: it cannot be changed or deleted` };
+    return { kind: "forbidden", reason: `${what} is built in and cannot be changed or deleted` };
   }
 
   #refusal(principal: Principal, task: Change["task"], record?: RecordView): Refusal | undefined {
     if (this.rules.access) return this.rules.access(principal, task, record);
     const { permission } = this.kind;
     if (permission === undefined || principal.can(permission)) return undefined;
-    return { kind: "forbidden", reason: `This needs the permission ${permissionName(permission)}` };
+    return { kind: "forbidden", reason: `This action requires the ${permissionName(permission)} permission` };
   }
 
   async #stored(change: Change): Promise<Stored | Refusal> {
@@ -220,8 +220,8 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
       if (unknown === undefined) continue;
       const named = node.findByName(of, "name", unknown);
       fields[name] = named
-        ? `holds the name of a ${of}: "${unknown}" has the id "${named.id}"`
-        : `must hold ids, and no ${of} has the id "${unknown}"`;
+        ? `must contain IDs, not names: ${of} "${unknown}" has the ID "${named.id}"`
+        : `contains the unknown ${of} ID "${unknown}"`;
     }
     return Object.keys(fields).length === 0 ? undefined : { kind: "invalid", fields };
   }
@@ -244,7 +244,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     if (isNameOnceInAnyCase === undefined || typeof name !== "string") return undefined;
     const namesake = await this.namesake({ id, name });
     if (namesake === undefined) return undefined;
-    return { kind: "name_taken", fields: { [nameField]: `is taken: there is "${namesake}"` } };
+    return { kind: "name_taken", fields: { [nameField]: `is taken by "${namesake}"` } };
   }
 
   #commit<Outcome>(change: Change, write: () => Promise<Outcome>): Promise<Outcome | Refusal> {

@@ -29,7 +29,7 @@ export function watchConflicts(
     cancelLook = undefined;
     const hasAdmin = activeAdmins(node, accounts.members).length > 0 || node.status().readiness.kind !== "ready";
     if (hadAdmin && !hasAdmin) {
-      log.error("No active admin is left: make one with knot admin create-user NAME EMAIL --admin on a server");
+      log.error("No active administrator remains: create one with knot admin create-user NAME EMAIL --admin");
     }
     hadAdmin = hasAdmin;
   };
@@ -42,7 +42,7 @@ export function watchConflicts(
     told.add(id);
     if (told.size > TOLD_MAX) told.delete(told.keys().next().value!);
     const { email, [what.nameField]: name } = node.get(kind, id)?.fields ?? {};
-    const message = `Two records have one name: the later ${what.one} is in conflict until it is renamed or deleted`;
+    const message = `Name conflict: rename or delete the newer ${what.one}`;
     log.warn(message, { id, name, email });
   });
   return () => {

@@ -13,7 +13,7 @@ Deno.test("a name that two servers gave is logged once, by its later record", as
   here.node.accept(there.node.states.values());
   here.node.accept(there.node.states.values());
   assert.equal(warnings().length, 1);
-  assert.match(warnings()[0].message, /later group is in conflict/);
+  assert.match(warnings()[0].message, /rename or delete the newer group/);
   assert.deepEqual(warnings()[0].fields, { id: later, name: "devs", email: undefined });
 });
 
@@ -32,5 +32,5 @@ Deno.test("admins who take each other's role on two servers leave an error in th
   here.clock.advance(1_000);
   here.node.accept(there.node.states.values());
   here.clock.advance(1_000);
-  assert.match(errors().join("\n"), /^No active admin is left: .*knot admin create-user.*$/);
+  assert.match(errors().join("\n"), /^No active administrator remains: .*knot admin create-user.*$/);
 });

@@ -53,14 +53,14 @@ export function wordsField(label: string, rule: Field<string[]>["rule"], more: M
 export const zonesField = wordsField(
   "Zones",
   list(
-    line.refine((text) => /^!?[^!\s]/.test(text), "must be a zone's name, with '!' in front to exclude it")
+    line.refine((text) => /^!?[^!\s]/.test(text), "must be a zone name, optionally prefixed with '!' to exclude it")
       .refine((text) => text.replace(/^!/, "").length <= ZONE_CHARACTERS_MAX, "can have at most 64 characters"),
     ZONES_MAX,
-  ).refine((zones) => new Set(zones.map(lineKey)).size === zones.length, "must hold each zone once"),
+  ).refine((zones) => new Set(zones.map(lineKey)).size === zones.length, "must not contain duplicate zones"),
   {
     control: "zones",
-    hint:
-      "Names with commas between: only there. “!” in front of a name: not there. With both, only the names that are not excluded. Empty: everywhere.",
+    hint: "Comma-separated zone names. Prefix a name with “!” to exclude it; exclusions take precedence. Leave empty " +
+      "for all zones.",
   },
 );
 
@@ -95,7 +95,7 @@ function shownAs(value: string | number | boolean): z.ZodType {
 
 /** What spaces may use. `whose`: what is said above them in forms. */
 export function limitFields(about: string) {
-  const part = { title: "Limits", about };
+  const part = { title: "Quotas", about };
   return {
     max_spaces: numberField("Spaces", { max: 10_000, part }),
     compute_units: numberField("Compute units", { part }),

@@ -194,10 +194,10 @@ export class TemplateFiles {
     const read = await this.#yaml.read(principal.userId, text, { valuesMax: VALUES_MAX });
     if (read.kind === "busy") return { kind: "unavailable", reason: read.reason };
     if (read.kind === "broken") {
-      return invalidFile(`cannot be read: ${read.line === 0 ? "" : `line ${read.line}: `}${read.reason}`);
+      return invalidFile(`cannot be parsed: ${read.line === 0 ? "" : `line ${read.line}: `}${read.reason}`);
     }
     const file = coerceToModel(read.value, { ...MODEL, features: MODEL });
-    if (!isObject(file)) return invalidFile("must have the fields of a template");
+    if (!isObject(file)) return invalidFile("must be a mapping of template fields");
     const { features = {}, ...fields } = file;
     if (!isObject(features)) return invalidFile('must have features as a mapping, such as "with_ssh: true"');
     for (const [name, value] of Object.entries(features)) {

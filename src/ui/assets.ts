@@ -91,7 +91,8 @@ function findStaticFolder(): string {
   });
   if (found === undefined) {
     throw new Error(
-      `Cannot load static files: no style.css in ${tried.join(" or ")}; keep "static" beside the program`,
+      `Cannot load static files: no style.css in ${tried.join(" or ")}; the "static" directory must be next to the ` +
+        "program",
     );
   }
   return found;

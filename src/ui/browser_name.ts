@@ -25,6 +25,6 @@ export function browserName(userAgent: string): string {
   const system = SYSTEMS.find(([pattern]) => pattern.test(userAgent))?.[1];
   if (browser !== undefined) return system === undefined ? browser : `${browser} on ${system}`;
   const text = userAgent.trim();
-  if (text === "") return "Unknown program";
+  if (text === "") return "Unknown client";
   return text.length > UNKNOWN_CHARACTERS_MAX ? `${text.slice(0, UNKNOWN_CHARACTERS_MAX)}…` : text;
 }

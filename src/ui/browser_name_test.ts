@@ -21,7 +21,7 @@ Deno.test("browserName() tells browsers and systems apart although each claims t
       "Chrome on iOS",
     ],
     ["curl/8.5.0", "curl/8.5.0"],
-    ["", "Unknown program"],
+    ["", "Unknown client"],
     ["x".repeat(5_000), `${"x".repeat(60)}…`],
   ];
   for (const [header, name] of cases) assert.equal(browserName(header), name);

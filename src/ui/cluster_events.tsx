@@ -59,7 +59,7 @@ export function clusterEvents(site: Site): ClusterEvents {
     open(c) {
       if (closed || streams.size >= EVENT_STREAMS_MAX) {
         c.header("Retry-After", String(RETRY_AFTER_S));
-        return c.text("Too many open Cluster Info pages: close some, or reload this one to see the present state", 503);
+        return c.text("Too many Cluster Info pages are open: close some, or reload this page to refresh it", 503);
       }
       return streamSSE(c, async (stream) => {
         streams.add(stream);

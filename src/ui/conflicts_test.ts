@@ -71,7 +71,7 @@ Deno.test("a user whose email alone was given twice gets another one", async () 
   const root = await here.visitor("root");
   assert.match(await (await root.get("/users")).text(), new RegExp(`/users/${id}/edit#email">Rename`));
   const form = await (await root.get(`/users/${id}/edit`)).text();
-  assert.match(form, /got the same email\. The other one was first and keeps it\. Nobody can sign in as this user/);
+  assert.match(form, /were given the same email\. The older record keeps it\. This user cannot sign in/);
   const renamed = await root.submit(`/users/${id}/edit`, { email: "bob@example.com" });
   assert.equal(renamed.status, 303);
 });

@@ -14,7 +14,8 @@ export function contested(
   return {
     complaint: {
       status: 409,
-      message: "Nothing was saved: somebody else changed the same while you were editing. Save again to replace it.",
+      message: "Nothing was saved: another user changed the same fields while you were editing. Save again to " +
+        "overwrite their changes.",
       errors: Object.fromEntries(names.map((name) => [name, `was changed${nowText(now[name])}`])),
     },
     base: rebased(encoded, now, names),
@@ -25,5 +26,5 @@ function nowText(value: unknown): string {
   if (typeof value === "boolean") return ` to ${value ? "yes" : "no"}`;
   if (typeof value === "number") return ` to ${value}`;
   if (typeof value !== "string" || value.length > SHOWN_CHARACTERS_MAX) return "";
-  return value === "" ? " to nothing" : ` to “${value}”`;
+  return value === "" ? " to an empty value" : ` to “${value}”`;
 }

@@ -48,7 +48,7 @@ async function bytesOf(c: Context, bytesMax: number): Promise<Uint8Array<ArrayBu
   const parts: Uint8Array[] = [];
   for await (const part of readParts(c.req.raw.body, { bytesMax, withinMs })) {
     if (part === "too_long") throw tooLarge();
-    if (typeof part === "string") throw new TypeError("The form did not come whole, or not in time");
+    if (typeof part === "string") throw new TypeError("The form submission was incomplete or timed out");
     parts.push(part);
   }
   return Buffer.concat(parts);

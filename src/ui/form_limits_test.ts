@@ -96,7 +96,7 @@ Deno.test("a record with an old long text is shown, checked and changed on its p
     assert.equal(refused.status, 422);
     assert.match(await refused.text(), /can have at most (256 K|1 M)iB/);
   }
-  assert.match(await (await root.submit("/templates/t/edit", { intent: "check" })).text(), /No problem found/);
+  assert.match(await (await root.submit("/templates/t/edit", { intent: "check" })).text(), /No problems found/);
   const template = bench.resources.templates.get(OPERATOR, "t")!;
   assert.deepEqual([template.job === job, template.zones], [true, ["au"]]);
   assert.equal(bench.resources.variables.get(OPERATOR, "v")!.value, value);

@@ -157,7 +157,7 @@ const Permissions: FC<{ name: string; label: string; chosen: readonly string[]; 
       {unknown.map((number) => <input type="hidden" name={name} value={number} />)}
       {unknown.length === 0 ? null : (
         <p class="small quiet">
-          {`Also carries permissions that this server has no use for, and keeps them: ${unknown.join(", ")}.`}
+          {`These permissions are preserved but have no effect on this server: ${unknown.join(", ")}.`}
         </p>
       )}
     </>

@@ -62,7 +62,7 @@ const MENU: ReadonlyArray<{ readonly title?: string; readonly items: readonly Me
       ...listsIn(),
     ],
   },
-  { title: "People", items: listsIn("People") },
+  { title: "User Management", items: listsIn("User Management") },
   {
     title: "Cluster",
     items: [

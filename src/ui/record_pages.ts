@@ -47,7 +47,7 @@ export function recordPages<Item extends Common>(
     const id = c.req.param("id") ?? "";
     return collection.isBuiltIn(id) ? undefined : collection.get(c.var.principal, id);
   };
-  const gone = (c: Context<SignedIn>) => notFoundPage(c, site, `There is no such ${one}. It may have been deleted.`);
+  const gone = (c: Context<SignedIn>) => notFoundPage(c, site, `This ${one} does not exist. It may have been deleted.`);
   const isDeleted = (c: Context<SignedIn>) =>
     kind.records.some((record) => site.node.ids(record).includes(c.req.param("id") ?? ""));
   const isCheck = (form: FormBody) => own.check !== undefined && form.text("intent") === "check";
@@ -60,7 +60,7 @@ export function recordPages<Item extends Common>(
   };
   const checked = async (c: Context<SignedIn>, sent: Input, changes: Input): Promise<Complaint> => {
     const errors = await own.check?.(c.var.principal, sent, changes) ?? {};
-    const message = Object.keys(errors).length === 0 ? undefined : "Nothing is saved yet. Please look at:";
+    const message = Object.keys(errors).length === 0 ? undefined : "Your changes are not saved yet. Please check:";
     return { status: 200, errors, message, checked: true, warnings: await own.warnings?.(c.var.principal, sent) };
   };
 
@@ -140,7 +140,7 @@ export function recordPages<Item extends Common>(
     const outcome = await collection.delete(c.var.principal, item?.id ?? "", { write: SHOWN_COPIES });
     if (!isGone(outcome)) return deletePage(c, pages, item!, complaintOf(outcome, one));
     if (outcome.kind === "deleted") setFlash(c, `Deleted ${one} “${name}”.`, { detail: copiesText(outcome) });
-    else setFlash(c, `This ${one} is deleted.`); // Most likely by the first of two clicks.
+    else setFlash(c, `This ${one} has been deleted.`); // Most likely by the first of two clicks.
     return c.redirect(path, 303);
   });
   return routes;
@@ -149,15 +149,15 @@ export function recordPages<Item extends Common>(
 /** Nothing where this server is the only one. */
 function copiesText({ copies, members }: Replicated): string {
   if (members <= 1) return "";
-  if (copies >= members) return `On all ${members} servers.`;
-  return `On ${copies} of ${members} servers so far; the others get it as soon as they can be reached.`;
+  if (copies >= members) return `Replicated to all ${members} servers.`;
+  return `Replicated to ${copies} of ${members} servers; the rest will sync when they are reachable.`;
 }
 
 /** A zone may get its first server later; mostly it is a slip, and then nobody would find out why a template is not offered. */
 function emptyZoneText(site: Site, zones: readonly string[]): string {
   const known = [site.zone, ...site.node.status().members.map(({ metadata }) => metadata?.zone ?? "")].map(lineKey);
   const empty = zones.map((zone) => zone.replace("!", "")).find((zone) => !known.includes(lineKey(zone)));
-  return empty === undefined ? "" : `No server is in the zone “${empty}” now.`;
+  return empty === undefined ? "" : `Zone “${empty}” currently has no servers.`;
 }
 
 /**
@@ -167,17 +167,17 @@ function emptyZoneText(site: Site, zones: readonly string[]): string {
 function refuseLongTexts(input: Input, charactersMax: number): void {
   const characters = Object.values(input).reduce<number>((sum, value) => sum + textOf(value).length, 0);
   if (characters > charactersMax) {
-    throw new FormTooLargeError(`The form has texts of more than ${charactersMax} characters`);
+    throw new FormTooLargeError(`The form has more than ${charactersMax} characters`);
   }
 }
 
 /** What is stored may be older than its check: then it stays, and its page says so. */
 function storedBefore(one: string, errors: Complaint["errors"]): Complaint {
-  const message = `This ${one} does not pass today's checks. It stays as it is, and all else can be changed.`;
+  const message = `This ${one} fails current validation. You can keep the invalid values and still edit other fields.`;
   return { status: 200, errors, message };
 }
 
 function deletedMeanwhile(one: string): Complaint {
-  const message = `Nothing was saved: somebody deleted this ${one} while you were editing. You can create it anew.`;
+  const message = `Nothing was saved: this ${one} was deleted while you were editing. You can recreate it.`;
   return { status: 409, errors: {}, message };
 }

@@ -264,7 +264,7 @@ Deno.test("checking a template finds what cannot be read, and saves nothing", as
   const broken = await root.submit("/templates/create", { name: "go", job: "a: [1", intent: "check" });
   assert.match(await broken.text(), /id="job-error"[^>]*>Job line \d: invalid YAML/);
   const good = await root.submit("/templates/create", { name: "go", job: "image: a", intent: "check" });
-  assert.match(await good.text(), /No problem found/);
+  assert.match(await good.text(), /No problems found/);
   assert.equal((await bench.resources.templates.list(OPERATOR)).length, 0);
 });
 
@@ -289,14 +289,14 @@ Deno.test("a template that was stored before it was checked says so, and all els
   const fields = { name: "old", platform: "docker", job: "imge: a" };
   await bench.node.write([{ op: "create", kind: "template", id: "t", fields }]);
   const html = await (await root.get("/templates/t/edit")).text();
-  assert.match(html, /This template does not pass today(&#39;|')s checks/);
+  assert.match(html, /This template fails current validation/);
   assert.match(html, /id="job-error"[^>]*>Job line 1: unknown field/);
   assert.equal((await root.submit("/templates/t/edit", { description: "new" })).status, 303);
   const { description, job } = bench.resources.templates.get(OPERATOR, "t")!;
   assert.deepEqual([description, job], ["new", "imge: a"]);
   assert.equal((await root.submit("/templates/t/edit", { job: "imge: b" })).status, 422);
   assert.equal((await root.submit("/templates/t/edit", { job: "image: b" })).status, 303);
-  assert.doesNotMatch(await (await root.get("/templates/t/edit")).text(), /not pass/);
+  assert.doesNotMatch(await (await root.get("/templates/t/edit")).text(), /fails current validation/);
 });
 
 Deno.test("a zone in which no server is may be a slip, and is named", async () => {
@@ -306,8 +306,8 @@ Deno.test("a zone in which no server is may be a slip, and is named", async () =
     await root.submit("/variables/create", { name: `v${zones.length}`, zones });
     return /<div class="notice good"[\s\S]*?<\/div>/.exec(await (await root.get("/variables")).text())![0];
   };
-  assert.match(await noticeAbout("au, AU"), /<p class="small quiet">No server is in the zone “AU” now\.</);
-  assert.match(await noticeAbout("!gb"), /No server is in the zone “gb” now/);
+  assert.match(await noticeAbout("au, AU"), /<p class="small quiet">Zone “AU” currently has no servers\.</);
+  assert.match(await noticeAbout("!gb"), /Zone “gb” currently has no servers/);
   assert.doesNotMatch(await noticeAbout("au"), /No server/);
 });
 
@@ -331,10 +331,10 @@ Deno.test("a saved form says on how many servers it is, in a small line, where t
   bench.node.copies = { copies: 3, members: 3 };
   assert.match(
     await saved("everywhere"),
-    /Created group “everywhere”\.<\/p><p class="small quiet">On all 3 servers\.</,
+    /Created group “everywhere”\.<\/p><p class="small quiet">Replicated to all 3 servers\.</,
   );
   bench.node.copies = { copies: 2, members: 3 };
-  assert.match(await saved("partly"), /<p class="small quiet">On 2 of 3 servers so far; the others get it/);
+  assert.match(await saved("partly"), /<p class="small quiet">Replicated to 2 of 3 servers; the rest will sync/);
 });
 
 Deno.test("a new template's form begins with one that works", async () => {

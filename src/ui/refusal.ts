@@ -21,18 +21,18 @@ export function complaintOf(refusal: Refusal, thing: string): Complaint {
     case "name_taken":
       return { status: 409, errors: refusal.fields };
     case "not_found":
-      return { status: 404, errors: {}, message: `This ${thing} no longer exists: somebody deleted it.` };
+      return { status: 404, errors: {}, message: `This ${thing} no longer exists.` };
     case "contested":
       return {
         status: 409,
-        errors: Object.fromEntries(refusal.names.map((name) => [name, "was changed by somebody else meanwhile"])),
+        errors: Object.fromEntries(refusal.names.map((name) => [name, "was modified by another user"])),
       };
     case "key_reused":
     case "changed":
       return {
         status: 409,
         errors: {},
-        message: `Nothing was saved: this ${thing} is being changed all the time. Try again in a moment.`,
+        message: `Nothing was saved: too many concurrent updates to this ${thing}. Try again in a moment.`,
       };
     case "forbidden":
       return { status: 403, errors: {}, message: refusal.reason };
@@ -59,7 +59,7 @@ export function complaintOf(refusal: Refusal, thing: string): Complaint {
       return {
         status: 507,
         errors: {},
-        message: `Nothing was saved: the server's disk did not take it. ${asSentence(refusal.reason)}`,
+        message: `Nothing was saved: the disk write failed. ${asSentence(refusal.reason)}`,
       };
   }
 }

@@ -71,7 +71,11 @@ export function uiRoutes(parts: UiParts): Ui {
   app.all("*", (c) => notFoundPage(c, site));
   app.onError((error, c) => {
     if (error instanceof FormTooLargeError) return tooLargePage(c, site, error.message);
-    site.log.error("Page failed", { path: c.req.path, method: c.req.method, error: error.stack ?? error.message });
+    site.log.error("Page request failed", {
+      path: c.req.path,
+      method: c.req.method,
+      error: error.stack ?? error.message,
+    });
     return failurePage(c, site);
   });
   return { app, close: () => events.close() };
@@ -101,7 +105,7 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
   app.post("/users/:id/reset-totp", permit(site, Permission.ManageUsers), async (c) => {
     const id = c.req.param("id");
     const outcome = await site.accounts.access.resetTotp(c.var.principal, id);
-    if (outcome.kind === "updated") setFlash(c, "Reset the one-time codes.");
+    if (outcome.kind === "updated") setFlash(c, "Reset two-factor authentication.");
     else setFlash(c, complaintText(outcome, "user"), { problem: true });
     return c.redirect(`/users/${encodeURIComponent(id)}/edit`, 303);
   });

@@ -153,7 +153,7 @@ Deno.test("an unknown address and an unknown record have a 404 page", async () =
   for (const path of ["/nowhere", "/users/nobody/edit", "/groups/none/delete", "/static/none.css"]) {
     assert.equal((await root.get(path)).status, 404, path);
   }
-  assert.match(await (await (await bench.visitor()).get("/nowhere")).text(), /There is no page/);
+  assert.match(await (await (await bench.visitor()).get("/nowhere")).text(), /This page does not exist/);
 });
 
 Deno.test("a failure inside a page is logged, and the page says no word of its cause", async () => {
@@ -165,7 +165,7 @@ Deno.test("a failure inside a page is logged, and the page says no word of its c
   const answer = await root.get("/users");
   assert.equal(answer.status, 500);
   assert.ok(!(await answer.text()).includes("secret cause"));
-  assert.ok(bench.log.lines.some((line) => line.level === "error" && line.message === "Page failed"));
+  assert.ok(bench.log.lines.some((line) => line.level === "error" && line.message === "Page request failed"));
 });
 
 Deno.test("a form over the limit is refused before it is read", async () => {

@@ -62,7 +62,7 @@ Deno.test("deleting, a new password and a new token can be sent twice as well", 
   const shown = [await create(), await create()];
   const bearer = /knot_[\w-]+/.exec(shown[1])![0];
   assert.ok(bench.accounts.signIn.authenticate({ bearer, ip: "", userAgent: "" }), "the one that is seen works");
-  assert.deepEqual(shown.map((html) => /that was shown before is void/.test(html)), [false, true]);
+  assert.deepEqual(shown.map((html) => /shown earlier is no longer valid/.test(html)), [false, true]);
   assert.equal((await (await root.get("/account")).text()).match(/Delete token backup/g)?.length, 1);
   const password = { current_password: "correct horse", password: "battery staple", password_again: "battery staple" };
   for (let click = 0; click < 2; click++) assert.equal((await root.post("/account/password", password)).status, 303);
@@ -77,7 +77,10 @@ Deno.test("taking one-time codes away, and signing out, can be sent twice", asyn
   await bench.signIn("ann");
   for (let click = 0; click < 2; click++) {
     await root.post(`/users/${id}/reset-totp`);
-    assert.match(await (await root.get(`/users/${id}/edit`)).text(), /role="status"><p>Reset the one-time codes/);
+    assert.match(
+      await (await root.get(`/users/${id}/edit`)).text(),
+      /role="status"><p>Reset two-factor authentication/,
+    );
   }
   for (let click = 0; click < 2; click++) {
     assert.equal((await root.post("/account/codes", { current_password: "correct horse" })).status, 303);

@@ -52,7 +52,7 @@ export function openDoor(
     enter(request, socketPeer) {
       const host = request.headers.get("Host");
       if (host !== null && !HOST.test(host)) {
-        return Response.json({ error: "The Host header names no host" }, { status: 400 });
+        return Response.json({ error: "Invalid Host header" }, { status: 400 });
       }
       const peer = plainAddress(socketPeer);
       const forwarded = request.headers.get("X-Forwarded-For");

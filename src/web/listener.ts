@@ -82,7 +82,7 @@ export class Listener {
     const http = this.#http;
     http.finished.catch((error) => {
       if (this.#retired.has(http)) return;
-      this.#options.log.error("The web server stopped accepting and begins anew", { reason: (error as Error).message });
+      this.#options.log.error("HTTP listener failed; restarting it", { reason: (error as Error).message });
       this.#relistenAfter(RELISTEN_MS);
     });
   }

@@ -63,8 +63,8 @@ export function serveWeb(
       if (warned) return;
       warned = true;
       log.warn(
-        "A request came with X-Forwarded-For from an address that is not in server.trusted_proxies: where that is a proxy of " +
-          "yours, all its visitors count as one",
+        "Ignoring X-Forwarded-For from an address not in server.trusted_proxies; all clients behind that proxy " +
+          "share one rate limit",
         { address: peer },
       );
     },
@@ -91,8 +91,8 @@ export function serveWeb(
   }
   const [{ address }] = listeners;
   if (isLoopback(address) && !isLoopback(host)) { // Debian, for one, gives a host's own name the address 127.0.1.1.
-    const reason = `the name "${host}" leads to ${address}: set server.listen to ":${port}" for every address`;
-    log.warn("Only this machine can reach the pages and the API", { listen, reason });
+    const reason = `"${host}" resolves to ${address}: set server.listen to ":${port}" to listen on all interfaces`;
+    log.warn("The web UI and API are only reachable from this machine", { listen, reason });
   }
   return {
     port: listeners[0].port,
@@ -137,12 +137,14 @@ function listenEverywhere(port: number, listenOn: (hostname: string, port: numbe
 }
 
 function reasonOf(error: unknown, port: number): string {
-  if (error instanceof Deno.errors.AddrInUse) return "another program uses this port; stop it, or choose another one";
+  if (error instanceof Deno.errors.AddrInUse) {
+    return "the port is already in use; stop the other process or choose another port";
+  }
   if (error instanceof Deno.errors.AddrNotAvailable) {
-    return `this machine does not have this address; use one it has, or ":${port}" for all`;
+    return `the address is not assigned to this machine; use a local address, or ":${port}" for all interfaces`;
   }
   if (error instanceof Deno.errors.PermissionDenied) {
-    return "ports below 1024 need root or the privilege CAP_NET_BIND_SERVICE";
+    return "ports below 1024 require root or CAP_NET_BIND_SERVICE";
   }
   return (error as Error).message;
 }

@@ -53,13 +53,14 @@ Deno.test("serveWeb() says that a port is taken, by a program on IPv4 or IPv6 al
 
 Deno.test("serveWeb() says that this machine does not have the address", () => {
   throws(() => serve({ host: "198.51.100.1" }), {
-    message:
-      'Cannot listen on "198.51.100.1:0" (server.listen): this machine does not have this address; use one it has, or ":0" for all',
+    message: 'Cannot listen on "198.51.100.1:0" (server.listen): the address is not assigned to this machine; use a ' +
+      'local address, or ":0" for all interfaces',
   });
 });
 
 const inUse = (port: number) =>
-  `Cannot listen on ":${port}" (server.listen): another program uses this port; stop it, or choose another one`;
+  `Cannot listen on ":${port}" (server.listen): the port is already in use; stop the other process or choose ` +
+  "another port";
 
 Deno.test("serveWeb() takes up a renewed certificate while a request is under way, and keeps the old one if it is bad", async () => {
   const folder = await Deno.makeTempDir();

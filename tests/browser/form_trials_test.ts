@@ -85,7 +85,7 @@ async function tryForm(
     if (form.rival !== undefined) {
       assert.equal((await form.rival(sent.sender)).kind, "updated");
       await press(page, form.button);
-      await page.getByText("somebody else changed the same").waitFor();
+      await page.getByText("another user changed the same fields").waitFor();
       await checkTyped(sent);
     }
     server.node.failures.push(...Array(20).fill(DISK_IS_FULL));
@@ -129,7 +129,7 @@ async function finish(sent: Sent): Promise<void> {
   for (let sends = 0; sends < SENDS_MAX; sends++) {
     await page.waitForLoadState();
     if (await page.getByText(form.done).count() > 0) return;
-    const again = page.getByRole("button", { name: "Send it again" });
+    const again = page.getByRole("button", { name: "Resubmit" });
     if (await again.count() > 0) {
       await again.click();
       continue;

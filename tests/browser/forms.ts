@@ -101,7 +101,7 @@ function formsOf(kind: RecordForms): FilledForm[] {
       title: `deletion of a ${singular}`,
       open: open("delete"),
       button: `Delete ${singular}`,
-      done: new RegExp(`Deleted ${singular} “old|This ${singular} is deleted`),
+      done: new RegExp(`Deleted ${singular} “old|This ${singular} has been deleted`),
       deletes: kind.kind,
     },
   ];
@@ -226,7 +226,7 @@ export const FORMS: readonly FilledForm[] = [
     open: account,
     typed: (name) => ({ name: `token of ${name}` }),
     button: "Create token",
-    done: /This is the token “token of/,
+    done: /Created token “token of/,
     makes: "api_token",
   },
   {
@@ -246,15 +246,15 @@ export const FORMS: readonly FilledForm[] = [
       await server.signIn(name);
       return "/account";
     },
-    button: `End session of test from ${CALLER.ip}`,
-    done: /Ended the session/,
+    button: `Revoke session of test from ${CALLER.ip}`,
+    done: /Revoked the session/,
     deletes: "session",
   },
   {
     title: "end of somebody's session",
     open: somebody,
-    button: `End session of test from ${CALLER.ip}`,
-    done: /Ended the session/,
+    button: `Revoke session of test from ${CALLER.ip}`,
+    done: /Revoked the session/,
     deletes: "session",
   },
   {

@@ -29,7 +29,7 @@ export async function visitGates(page: Page, seen: (name: string) => Promise<voi
   await page.getByLabel("Email").fill("ann@example.com");
   await page.getByLabel("Password").fill(PASSWORD);
   await page.getByRole("button", { name: "Sign in" }).click();
-  await page.getByRole("heading", { name: "Set up one-time codes" }).waitFor();
+  await page.getByRole("heading", { name: "Set up two-factor authentication" }).waitFor();
   await seen("code-secret");
   server.resources.groups.page = () => {
     throw new Error("A mistake of ours");

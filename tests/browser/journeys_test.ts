@@ -57,7 +57,7 @@ Deno.test("every journey", { ignore: !browserIsInstalled() }, async (test) => {
         await fill(page, { email: `${name}@example.com`, password: PASSWORD, totp_code });
         await clickAgain({ server, page, button: "Sign in", done }, click);
       };
-      await signIn("", /Set up one-time codes/);
+      await signIn("", /Set up two-factor authentication/);
       const secret = await page.locator(".secret").first().innerText();
       await signIn(new TOTP({ secret }).generate({ timestamp: server.clock.wallMs() }), new RegExp(`Hello ${name}`));
     }
@@ -75,7 +75,7 @@ async function fillRows(page: Page, server: UiServer): Promise<void> {
   await page.keyboard.type("9000");
   await press(page, "SSH 22");
   await press(page, "Remove port 1");
-  await page.locator("summary").filter({ hasText: "Hours" }).click();
+  await page.locator("summary").filter({ hasText: "Schedule" }).click();
   await fill(page, { schedule_1_from: "08:00", schedule_1_to: "17:30" });
   await page.getByLabel("Monday", { exact: true }).last().check();
   await press(page, "Copy Monday to all days");

@@ -114,7 +114,7 @@ Deno.test("people use the pages in a real browser (2 servers)", { ignore: !brows
       await page.goto(`${here.url}/templates/create`);
       await page.getByLabel("Name", { exact: true }).first().fill("web");
       await page.getByLabel("Job", { exact: true }).fill("image: web\nports: [80");
-      const health = page.locator("summary").filter({ hasText: "Health" });
+      const health = page.locator("summary").filter({ hasText: "Health check" });
       await health.click();
       await page.getByLabel("Timeout, seconds").fill("-1");
       await health.click();
@@ -145,7 +145,7 @@ Deno.test("people use the pages in a real browser (2 servers)", { ignore: !brows
       await plain.setViewportSize({ width: 390, height: 844 });
       await plain.getByRole("button", { name: "Menu" }).click();
       await plain.getByRole("link", { name: "Cluster Info" }).click();
-      await plain.getByRole("link", { name: "Reload for the present state" }).waitFor();
+      await plain.getByRole("link", { name: "Reload to refresh" }).waitFor();
       await context.close();
     });
 

@@ -46,12 +46,12 @@ Deno.test("what people type and click in a real browser is made once, and never 
       await elsewhere.getByRole("button", { name: "Sign out" }).first().click();
       await elsewhere.getByRole("heading", { name: "Sign in" }).waitFor();
       await page.getByRole("button", { name: "Create template" }).click();
-      await page.getByText("what you typed is kept").waitFor();
+      await page.getByText("your input has been preserved").waitFor();
       assert.deepEqual(await accessibilityProblems(page), []);
       await signIn();
-      await page.getByRole("heading", { name: "What you typed" }).waitFor();
+      await page.getByRole("heading", { name: "Your unsaved input" }).waitFor();
       assert.deepEqual(await accessibilityProblems(page), []);
-      await page.getByRole("button", { name: "Send it again" }).click();
+      await page.getByRole("button", { name: "Resubmit" }).click();
       await page.getByRole("status").filter({ hasText: "Created template “Go”" }).waitFor();
       await page.getByRole("link", { name: "Go", exact: true }).click();
       assert.equal(await page.getByLabel("Job").inputValue(), job);

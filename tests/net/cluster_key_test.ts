@@ -71,7 +71,7 @@ for (const transport of eachTransport) {
       const { code, stdout, stderr } = await knot(["cluster", "rotate-key", "--config", first.configFile]);
       assert.equal(code, 0, stderr);
       assert.equal(stdout.match(/has the new key/g)?.length, 4, stdout);
-      assert.match(stdout, /it gets the new key when it is back/);
+      assert.match(stdout, /will receive the new key when it reconnects/);
       assert.deepEqual(await stopWatch(), [], "nobody was alone for a moment");
       written.push(...(await Promise.all(writers.map((stop) => stop()))).flat());
 

@@ -96,7 +96,7 @@ clusterTest("rows that cannot be read keep no server down: the others send what 
   assert.equal(check.code, 1);
   for (const id of damaged) assert.ok(check.stderr.includes(`record/group/${id}`), check.stderr);
   for (const id of members) assert.ok(check.stderr.includes(`member/${id}`), check.stderr);
-  assert.match(check.stderr, /starts all the same/);
+  assert.match(check.stderr, /can still start/);
   await victim.start();
   await victim.ready();
   for (const id of damaged) {

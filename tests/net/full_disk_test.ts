@@ -14,9 +14,8 @@ const LINES_MAX = 20;
 const whyNot = await whyNoSmallDisk();
 
 Deno.test({
-  name: `a server with a full disk refuses writes, serves reads, and recovers by itself${
-    whyNot === undefined ? "" : ` (skipped: ${whyNot})`
-  }`,
+  name: "a server with a full disk rejects writes, serves reads, and recovers by " +
+    `itself${whyNot === undefined ? "" : ` (skipped: ${whyNot})`}`,
   ignore: whyNot !== undefined,
   fn: () =>
     withSmallDisk(async ({ cluster, small, disk }) => {
@@ -34,7 +33,7 @@ Deno.test({
         async () => (await small.api.request("GET", "/readyz")).status === 503,
       );
       const { body } = await small.api.request("GET", "/readyz");
-      assert.match(body.error, /disk refuses writes/);
+      assert.match(body.error, /disk is not writable/);
       assert.match((await admin.request("GET", "/metrics")).body, /^knot_store_writable 0$/m);
       const self = (await admin.get("/api/cluster-info")).find(({ metadata }: Member) => metadata.self === "true");
       assert.equal(self.metadata.problem, "its disk is full, failing or not responding");
@@ -87,7 +86,7 @@ async function refusesWrites(admin: ApiClient): Promise<void> {
     return answer.status === 201 ? undefined : answer;
   });
   assert.equal(refusal.status, 507, JSON.stringify(refusal.body));
-  assert.match(refusal.body.error, /disk did not take the change: nothing was saved/);
+  assert.match(refusal.body.error, /Cannot write to the server's disk; nothing was saved/);
 }
 
 async function formKeepsWhatWasTyped(server: Server, { token }: ApiClient): Promise<void> {

@@ -36,7 +36,7 @@ export function auditCommand(io: Io): Command {
     .option("--from <TIME>", "not before this time, such as 2027-01-31 or 2027-01-31T12:00:00Z")
     .option("--to <TIME>", "not after this time")
     .option("--limit <NUMBER>", "maximum number of entries, up to 1000", "100")
-    .option("--json", "as a JSON array")
+    .option("--json", "print as a JSON array")
     .addHelpText(
       "after",
       '\nExamples:\n  knot audit --all-servers --actor ann\n  knot audit --event "Login Failed" --from 2027-01-31 --json',

@@ -21,7 +21,7 @@ export function recordCommands(io: Io): Command[] {
   return KINDS.map((kind) => {
     const { command, one, example } = kind;
     const group = new Command(command)
-      .description(`list, show, create, edit and delete ${command} on the connected server`)
+      .description(`manage ${command}`)
       .addHelpText("after", `\nExamples:\n  knot ${command} list\n  knot ${command} show ${example.name}`)
       .addCommand(listCommand(io, kind))
       .addCommand(showCommand(io, kind))
@@ -36,8 +36,8 @@ export function recordCommands(io: Io): Command[] {
 function listCommand(io: Io, kind: Kind): Command {
   const { command, path, nameField } = kind;
   return new Command("list")
-    .description(`list the ${command} that you may see`)
-    .option("--json", "as a JSON array")
+    .description(`list ${command}`)
+    .option("--json", "print as a JSON array")
     .addHelpText(
       "after",
       `\nExamples:\n  knot ${command} list\n  knot ${command} list --json | jq -r '.[].${nameField}'`,
@@ -64,9 +64,9 @@ async function cellOf(value: unknown, field: Field | undefined, names: Names): P
 function showCommand(io: Io, kind: Kind): Command {
   const { command, one, idName, example } = kind;
   return new Command("show")
-    .description(`show one ${one}, as YAML`)
-    .argument("<NAME>", "name or id")
-    .option("--json", "as JSON, as the server answers")
+    .description(`show a ${one} as YAML`)
+    .argument("<NAME>", "name or ID")
+    .option("--json", "print the API response as JSON")
     .addHelpText(
       "after",
       `\nExamples:\n  knot ${command} show ${example.name}\n  knot ${command} show ${example.name} --json`,
@@ -86,9 +86,9 @@ function showCommand(io: Io, kind: Kind): Command {
 function deleteCommand(io: Io, kind: Kind): Command {
   const { command, one, path, idName, example } = kind;
   return new Command("delete")
-    .description(`delete a ${one}, for ever`)
-    .argument("<NAME>", "name or id")
-    .option("--json", "print the id as JSON")
+    .description(`permanently delete a ${one}`)
+    .argument("<NAME>", "name or ID")
+    .option("--json", "print the ID as JSON")
     .addHelpText("after", `\nExample:\n  knot ${command} delete ${example.name}`)
     .action(async (name: string, { json }: Output) => {
       const tried = `Cannot delete ${one} "${name}"`;

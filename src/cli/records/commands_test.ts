@@ -79,17 +79,17 @@ Deno.test("wrong fields are refused before anything is asked, with exit code 2",
   };
   await ann.bench.group("dev");
   const edit = ["groups", "edit", "dev"];
-  await refuses(edit, /say what to change, with --set, --file or --secret/);
+  await refuses(edit, /specify changes with --set, --file or --secret/);
   await refuses([...edit, "--set", "max_space=1"], /unknown field "max_space": did you mean max_spaces\?/);
   await refuses([...edit, "--set", "max_spaces=many"], /max_spaces must be a number, such as 1000, not "many"/);
   await refuses([...edit, "--set", "max_spaces=1.000"], /max_spaces must be a number, such as 1000, not "1\.000"/);
-  await refuses([...edit, "--set", "max_spaces"], /--set wants field=value/);
+  await refuses([...edit, "--set", "max_spaces"], /--set expects field=value/);
   await refuses([...edit, "--file", "none.yaml"], /cannot read "none.yaml"/);
-  await refuses(["users", "edit", "ann", "--set", "groups=ops"], /there is no "ops" among dev/);
-  await refuses(["users", "create", "bob", "--set", "email=b@example.com"], /no password came from standard input/);
+  await refuses(["users", "edit", "ann", "--set", "groups=ops"], /"ops" not found; available: dev/);
+  await refuses(["users", "create", "bob", "--set", "email=b@example.com"], /no password on standard input/);
   await refuses(
     ["users", "create", "bob", "--set", "password=correct"],
-    /every user of this machine can read arguments/,
+    /arguments are visible to other users/,
   );
   await refuses(["variables", "create", "ab", "--set", "value=1"], /Give --secret value/);
   assert.deepEqual(ann.asked.filter(({ call }) => /^(PUT|POST) .*(users|groups|vars)/.test(call)), []);
@@ -116,7 +116,7 @@ Deno.test("a name that is none, and one that was pasted", async () => {
   await ann.run(["groups", "create", "Developers"]);
   for (const args of [["groups", "show", ""], ["groups", "delete", ".."], ["templates", "export", "."]]) {
     const { code, stderr } = await ann.run(args);
-    assert.deepEqual([code, /: no address can have this name: give the id\n$/.test(stderr)], [2, true], stderr);
+    assert.deepEqual([code, /: the name cannot be used in a URL: use the ID\n$/.test(stderr)], [2, true], stderr);
   }
   const groups = "groups=developers\u200b, \uff24evelopers";
   const { stderr } = await ann.run(

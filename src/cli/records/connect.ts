@@ -24,12 +24,12 @@ interface Credentials {
 /** `knot connect URL`: signs in, and keeps an API token for the commands that manage records. */
 export function connectCommand(io: Io): Command {
   return new Command("connect")
-    .description("sign in to a server, and keep a token for spaces, users, templates and the like")
-    .argument("<URL>", "any server of the cluster")
-    .option("--email <EMAIL>", "what you sign in with; asked for otherwise")
+    .description("sign in to a server and save an API token for other commands")
+    .argument("<URL>", "URL of any server in the cluster")
+    .option("--email <EMAIL>", "email address (prompted for if omitted)")
     .option("--browser", "sign in through a browser; the default in a terminal if the server uses single sign-on")
-    .option("--ca-file <FILE>", "certificates in PEM of a private authority to trust [KNOT_CA_FILE]")
-    .option("--json", "print server, email and the token's file as JSON")
+    .option("--ca-file <FILE>", "PEM file with additional CA certificates to trust [KNOT_CA_FILE]")
+    .option("--json", "print the server, email and token file as JSON")
     .addHelpText("after", HELP)
     .action(async (url: string, { email, browser, caFile = io.env.KNOT_CA_FILE, json }: ConnectOptions) => {
       const server = serverIn(url);
@@ -41,24 +41,23 @@ export function connectCommand(io: Io): Command {
         tried,
       });
       if (isOpenToListeners(server)) {
-        io.stderr(`knot: warning: ${server} is not encrypted: others on the way can read your password\n`);
+        io.stderr(`knot: warning: ${server} does not use TLS, so your password is sent unencrypted\n`);
       }
       const useBrowser = browser || (usesSso === true && email === undefined && io.stdinIsTerminal);
       const connected = useBrowser
         ? await connectWithBrowser(io, { server, ca }, tried)
         : await connectWithPassword(io, { server, ca }, { email, usesCodes: usesCodes === true, tried });
       if (json) printJson(io, { server, ...connected });
-      else io.stdout(`Connected to ${server} as ${printable(connected.email)}. The token is in "${connected.file}"\n`);
+      else io.stdout(`Connected to ${server} as ${printable(connected.email)}. Token saved to "${connected.file}"\n`);
     });
 }
 
-const HELP = `
-From a pipe it reads email, password and one-time code, a line each. With --email, the first line is the password.
-Scripts can do without: KNOT_SERVER and KNOT_TOKEN.
-
-Examples:
-  knot connect https://knot1.example.com
-  pass show knot/ann | knot connect https://knot1.example.com --email ann@example.com`;
+const HELP = "\n" +
+  "Piped input supplies the email, password and one-time code, one per line. With --email, omit the first line.\n" +
+  "Scripts can set KNOT_SERVER and KNOT_TOKEN instead of running this command.\n\n" +
+  "Examples:\n" +
+  "  knot connect https://knot1.example.com\n" +
+  "  pass show knot/ann | knot connect https://knot1.example.com --email ann@example.com";
 
 type Endpoint = Omit<Connection, "token">;
 
@@ -88,7 +87,9 @@ async function connectWithPassword(
     tried,
   });
   if (session.totp_secret) {
-    io.stderr(`Add this secret to your authenticator. It is shown only now: ${printable(session.totp_secret)}\n`);
+    io.stderr(
+      `Add this secret to your authenticator app. It will not be shown again: ${printable(session.totp_secret)}\n`,
+    );
   }
   const signedIn = remoteOf(io, { ...endpoint, token: session.token });
   try {
@@ -140,11 +141,11 @@ async function readCredentials(
     const lines = (await readText(io, "-", tried)).split(/\r?\n/);
     const [address, password = "", code = ""] = email === undefined ? lines : [email, ...lines];
     if (address && password) return { email: address, password, totp_code: code.trim() };
-    throw new CommandFailure(`${tried}: standard input must have email and password, a line each`, "usage");
+    throw new CommandFailure(`${tried}: standard input must contain the email and password, one per line`, "usage");
   }
   const address = email ?? await ask(io, "Email: ");
   const password = await io.readSecret("Password: ");
-  if (!address || !password) throw new CommandFailure("Not connected: no email or no password was given");
+  if (!address || !password) throw new CommandFailure("Not connected: email and password are required");
   const code = usesCodes ? await ask(io, "One-time code (empty if you have no authenticator yet): ") : "";
   return { email: address, password, totp_code: code };
 }

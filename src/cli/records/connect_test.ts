@@ -22,7 +22,7 @@ Deno.test("knot connect keeps a token, ends its session and drops the token befo
     },
   });
   assert.equal(code, 0);
-  assert.match(stdout, /^Connected to http:\/\/127\.0\.0\.1:3000 as ann@example\.com\. The token is in /);
+  assert.match(stdout, /^Connected to http:\/\/127\.0\.0\.1:3000 as ann@example\.com\. Token saved to /);
   assert.deepEqual(prompts, ["Password: "]);
   assert.equal((await ann.bench.send("GET", "/api/users", { as: first.token })).status, 401);
   assert.equal((await ann.bench.send("GET", "/api/tokens", { as: kept().token })).body.length, 1);
@@ -34,7 +34,9 @@ Deno.test("knot connect shows a new authenticator's secret, and asks for its cod
   const connect = (code: string) => ann.run(["connect", URL, "--json"], `ann@example.com\ncorrect horse\n${code}\n`);
   const first = await connect("");
   assert.deepEqual(Object.keys(JSON.parse(first.stdout)), ["server", "email", "file"]);
-  const [, secret] = /^Add this secret to your authenticator\. It is shown only now: (\w+)\n$/.exec(first.stderr)!;
+  const [, secret] = /^Add this secret to your authenticator app\. It will not be shown again: (\w+)\n$/.exec(
+    first.stderr,
+  )!;
   assert.equal((await connect("")).code, 1);
   const code = new TOTP({ secret: Secret.fromBase32(secret) }).generate({ timestamp: ann.bench.clock.wallMs() });
   assert.equal((await connect(code)).code, 0);
@@ -58,10 +60,10 @@ Deno.test("without a good connection the commands say what to do", async () => {
   };
   await says(["users", "list"], 2, /Not connected: run knot connect URL, or set KNOT_SERVER and KNOT_TOKEN/);
   await says(["connect", URL], 1, /invalid email, password or TOTP code/, {}, "ann@example.com\nwrong\n");
-  await says(["connect", URL], 2, /must have email and password, a line each/, {}, "ann@example.com\n");
+  await says(["connect", URL], 2, /must contain the email and password, one per line/, {}, "ann@example.com\n");
   await says(["connect", "knot1:3000"], 2, /must be a URL/);
   ann.files.set(CONNECTION, JSON.stringify({ server: URL, token: "knot_old" }));
-  await says(["users", "list"], 1, /does not accept the token any more\. Run knot connect http/);
+  await says(["users", "list"], 1, /no longer accepts the token\. Run knot connect http/);
   await says(["users", "list"], 2, /No token for https:\/\/other/, { env: { KNOT_SERVER: "https://other" } });
   assert.equal(ann.asked.some(({ call }) => call.includes("other")), false);
 });
@@ -78,7 +80,7 @@ Deno.test("an address that leads on to another one is named with it", async () =
     const { code, stderr } = await ann.run(args, "", { env, fetch: systemIo().fetch });
     assert.deepEqual([code, stderr], [
       1,
-      `knot: Cannot ask ${server}: it leads on to https://knot.example. Use that address, if it is the server's\n`,
+      `knot: ${server} redirects to https://knot.example. Use that URL if you trust it\n`,
     ]);
   }
 });

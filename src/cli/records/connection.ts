@@ -13,7 +13,9 @@ export interface Connection {
 
 /** The user's folder for what knot keeps. @throws {CommandFailure} where the user has no home */
 export function userFolder({ home }: Io): string {
-  if (home === undefined) throw new CommandFailure("Cannot find your configuration folder: HOME is not set", "usage");
+  if (home === undefined) {
+    throw new CommandFailure("Cannot find your configuration directory: HOME is not set", "usage");
+  }
   return join(home, ".config", "knot");
 }
 
@@ -25,7 +27,7 @@ export function keepConnection(io: Io, connection: Connection): string {
   try {
     io.writePrivateFile(file, `${JSON.stringify(connection, null, 2)}\n`);
   } catch (error) {
-    throw new CommandFailure(`Cannot keep the token in "${file}": ${readable(error)}`, "failed", { cause: error });
+    throw new CommandFailure(`Cannot save the token to "${file}": ${readable(error)}`, "failed", { cause: error });
   }
   return file;
 }
@@ -46,7 +48,7 @@ export function keptConnection(io: Io): Connection | undefined {
     if (typeof server === "string" && typeof token === "string") return { server: serverIn(server), token, ca };
   } catch { // The same as a file that lacks something.
   }
-  throw new CommandFailure(`Cannot read "${file}": it is damaged. Run knot connect URL to write it anew`);
+  throw new CommandFailure(`Cannot read "${file}": the file is corrupt. Run knot connect URL to recreate it`);
 }
 
 /**
@@ -65,7 +67,7 @@ export function currentConnection(io: Io): Connection {
   }
   if (server && server !== kept.server) {
     throw new CommandFailure(
-      `No token for ${server}, which KNOT_SERVER names: run knot connect ${server}, or set KNOT_TOKEN, too`,
+      `No token for ${server} (from KNOT_SERVER): run knot connect ${server}, or set KNOT_TOKEN`,
       "usage",
     );
   }

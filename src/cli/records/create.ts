@@ -14,11 +14,11 @@ export function createCommand(io: Io, kind: Kind): Command {
   const { command, one, path, idName, nameField, columns, example, asked } = kind;
   /** A file that `show` printed has them. */
   const shownOnly = [idName, "in_conflict", ...columns].filter((field) => !Object.hasOwn(kind.fields, field));
-  const secrets = asked.length === 0 ? "" : `; ${asked.join(" and ")} is asked for, or piped in`;
+  const secrets = asked.length === 0 ? "" : `; reads the ${asked.join(" and ")} from a prompt or standard input`;
   return withFieldOptions(new Command("create"))
     .description(`create a ${one}${secrets}`)
     .argument("<NAME>")
-    .option("--json", "print the server's answer as JSON")
+    .option("--json", "print the API response as JSON")
     .addHelpText(
       "after",
       `\nExample:\n  knot ${command} create ${example.name} ${example.create}\n${fieldHelp(kind, "create")}`,
@@ -38,7 +38,7 @@ export function createCommand(io: Io, kind: Kind): Command {
       const id = printable(String(answer[idName]));
       io.stdout(
         kind.isOwned
-          ? `Created ${one} "${name}". This is its value, which is shown only now:\n${id}\n`
+          ? `Created ${one} "${name}". Copy it now; it will not be shown again:\n${id}\n`
           : `Created ${one} "${name}", id ${id}\n`,
       );
     });

@@ -13,9 +13,9 @@ import { remoteOf } from "./remote.ts";
 export function editCommand(io: Io, kind: Kind): Command {
   const { command, one, idName, example } = kind;
   return withFieldOptions(new Command("edit"))
-    .description(`change a ${one}: in $EDITOR, or by the options`)
-    .argument("<NAME>", "name or id")
-    .option("--json", "print id and changed fields as JSON")
+    .description(`edit a ${one} in $EDITOR or with flags`)
+    .argument("<NAME>", "name or ID")
+    .option("--json", "print the ID and changed fields as JSON")
     .addHelpText(
       "after",
       `\nExamples:\n  knot ${command} edit ${example.name}\n  knot ${command} edit ${example.name} ${example.edit}\n` +
@@ -25,7 +25,7 @@ export function editCommand(io: Io, kind: Kind): Command {
       const tried = `Cannot edit ${one} "${name}"`;
       const isGiven = Object.keys(options).length > 0;
       if (!isGiven && !io.stdinIsTerminal) {
-        throw new CommandFailure(`${tried}: say what to change, with --set, --file or --secret`, "usage");
+        throw new CommandFailure(`${tried}: specify changes with --set, --file or --secret`, "usage");
       }
       const given = isGiven ? await givenFields(io, options, { kind, task: "edit", tried }) : undefined;
       const record = await openRecord(remoteOf(io), kind, { name, tried });
@@ -35,14 +35,14 @@ export function editCommand(io: Io, kind: Kind): Command {
           name,
           command: `knot ${command} edit ${shellWord(name)}`,
           fields: record.fields,
-          changesIn: (text) => record.changesIn(fieldsIn(text, { kind, tried, source: "this text" })),
+          changesIn: (text) => record.changesIn(fieldsIn(text, { kind, tried, source: "the edited file" })),
           send: record.send,
         })
         : record.changesIn(given);
       const changed = Object.keys(changes);
       if (given !== undefined && changed.length > 0) await record.send(changes);
       if (json) printJson(io, { [idName]: record.id, changed });
-      else io.stdout(changed.length === 0 ? "Nothing changed\n" : `Changed ${one} "${name}": ${changed.join(", ")}\n`);
+      else io.stdout(changed.length === 0 ? "Nothing changed\n" : `Updated ${one} "${name}": ${changed.join(", ")}\n`);
     });
 }
 

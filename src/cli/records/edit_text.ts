@@ -34,14 +34,17 @@ export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
   const editor = io.env.VISUAL || io.env.EDITOR || "vi";
   const file = join(userFolder(io), "unsent", `${one}-${name.replaceAll(/[^\w.-]/g, "_")}-${io.nowMs()}.yaml`);
   const about =
-    `# The ${one} "${name}". Save and close to send what you changed. What you delete here stays as it is.\n`;
+    `# Editing ${one} "${name}". Save and close to apply your changes. Fields you remove keep their values.\n`;
   let opened = about + yamlOf(fields);
   let problem = "";
   for (let times = 1;; times++) {
     const text = await edited(io, { editor, file, opened: problem + opened });
     if (text === opened && problem === "") break;
     if (text === opened || times > OPENED_MAX) {
-      throw new CommandFailure([`Nothing was sent: ${problem.slice(PROBLEM.length, -1)}`, `Your text is in "${file}"`]);
+      throw new CommandFailure([
+        `Edit canceled: ${problem.slice(PROBLEM.length, -1)}`,
+        `Your changes are saved in "${file}"`,
+      ]);
     }
     let changes: Fields;
     try {
@@ -57,7 +60,7 @@ export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
     } catch (error) { // Only what changed is kept: the rest may be old when it is sent again.
       io.writePrivateFile(file, yamlOf(changes));
       const lines = error instanceof CommandFailure ? error.message.split("\n") : [readable(error)];
-      const way = `What you changed is in "${file}". To send it again: ${command} --file "${file}"`;
+      const way = `Your changes are saved in "${file}". To retry: ${command} --file "${file}"`;
       throw new CommandFailure([...lines, way], "failed", { cause: error });
     }
     io.removeFile(file);
@@ -80,8 +83,8 @@ async function edited(io: Io, { editor, file, opened }: { editor: string; file: 
   if (code !== 0) {
     const isUntouched = text === opened;
     if (isUntouched) io.removeFile(file);
-    const way = isUntouched ? "Set EDITOR to another one" : `Your text is in "${file}"`;
-    throw new CommandFailure(`Nothing was sent: the editor "${editor}" ended with code ${code}. ${way}`);
+    const way = isUntouched ? "Set EDITOR to a different editor" : `Your changes are saved in "${file}"`;
+    throw new CommandFailure(`Edit canceled: editor "${editor}" exited with code ${code}. ${way}`);
   }
   return text.startsWith(PROBLEM) ? text.slice(text.indexOf("\n") + 1) : text;
 }

@@ -45,7 +45,7 @@ Deno.test("an edit that meets another one is refused, and its text kept", async 
   assert.equal(code, 1);
   assert.match(
     stderr,
-    /Somebody else changed this template .*\(description\)\n.*To send it again: knot templates edit debian/,
+    /The template has been modified .*\(description\)\n.*To retry: knot templates edit debian/,
   );
   const [[file, text]] = unsent(ann);
   assert.equal(text, "description: mine\n"); // Zones, which are old in the editor, would undo the other edit.
@@ -68,7 +68,7 @@ Deno.test("a text with a mistake opens again with what is wrong, and is kept whe
 
   const { code, stderr } = await ann.run(EDIT, "", editor(ann, () => "job: [", (text) => text));
   assert.equal(code, 1);
-  assert.match(stderr, /^knot: Nothing was sent: .* no YAML.*\nknot: Your text is in /);
+  assert.match(stderr, /^knot: Edit canceled: .* not valid YAML.*\nknot: Your changes are saved in /);
   assert.match(unsent(ann)[0][1], /job: \[$/);
 });
 
@@ -80,6 +80,6 @@ Deno.test("an editor that fails sends nothing, and leaves no file that nobody wr
     editFile: () => Promise.resolve(127),
   });
   assert.equal(code, 1);
-  assert.match(stderr, /the editor "vim" ended with code 127\. Set EDITOR to another one/);
+  assert.match(stderr, /editor "vim" exited with code 127\. Set EDITOR to a different editor/);
   assert.deepEqual(unsent(ann), []);
 });

@@ -19,20 +19,20 @@ interface Change {
 /** `knot events`: records that change, from now on. */
 export function eventsCommand(io: Io): Command {
   return new Command("events")
-    .description("wait until a record changes, and print which; with --follow, go on until Ctrl-C")
-    .option("--follow", "print every change")
-    .option("--json", "a JSON object on each line")
+    .description("wait for the next change event and print it")
+    .option("--follow", "stream events until interrupted")
+    .option("--json", "print one JSON object per line")
     .addHelpText("after", "\nExamples:\n  knot events --follow\n  knot events --follow --json | jq -r .type")
     .action(async ({ follow, json }: { follow?: true; json?: true }) => {
       const connection = currentConnection(io);
       const { server } = connection;
-      const tried = "Cannot follow the events";
+      const tried = "Cannot stream events";
       const call = remoteOf(io, connection).call({ path: "/api/events", tried, isStream: true });
       const response = await heard(server, call);
       for await (const change of changesIn(response.body!, server)) {
         if (change.type === "auth:required") {
           throw new CommandFailure(
-            `${tried}: ${server} does not accept the token any more. Run knot connect ${server}`,
+            `${tried}: ${server} no longer accepts the token. Run knot connect ${server}`,
           );
         }
         io.stdout(
@@ -40,14 +40,14 @@ export function eventsCommand(io: Io): Command {
         );
         if (!follow || io.hasNoReader()) return;
       }
-      throw new CommandFailure(`${server} has ended the events: run the command again`);
+      throw new CommandFailure(`${server} closed the event stream: run the command again`);
     });
 }
 
 /** What comes from a server. @throws {CommandFailure} when it has fallen silent, or `work` gives nothing */
 async function heard<T>(server: string, work: Promise<T | undefined>): Promise<T> {
   const came = await within(systemClock, SILENT_MS_MAX, work);
-  if (came === undefined) throw new CommandFailure(`Nothing comes from ${server} any more: run the command again`);
+  if (came === undefined) throw new CommandFailure(`The event stream from ${server} timed out: run the command again`);
   return came;
 }
 

@@ -39,7 +39,10 @@ export async function givenFields(io: Io, options: FieldOptions, task: Task): Pr
   const secrets = [...new Set([...asked, ...secret])];
   for (const name of secrets) known(name, task);
   if (secrets.length > 0 && file === "-") {
-    throw new CommandFailure(`${task.tried}: standard input has the fields: put ${secrets[0]} there, too`, "usage");
+    throw new CommandFailure(
+      `${task.tried}: standard input is already used by --file: include ${secrets[0]} in that input`,
+      "usage",
+    );
   }
   return { ...given, ...await readSecrets(io, secrets, task) };
 }
@@ -61,10 +64,10 @@ export function fieldsIn(yaml: string, { kind, tried, source }: { kind: Kind; tr
     values = load(yaml);
     texts = load(yaml, { schema: FAILSAFE_SCHEMA });
   } catch (error) {
-    throw new CommandFailure(`${tried}: ${source} is no YAML: ${readable(error)}`, "usage", { cause: error });
+    throw new CommandFailure(`${tried}: ${source} is not valid YAML: ${readable(error)}`, "usage", { cause: error });
   }
   if (typeof values !== "object" || values === null || Array.isArray(values)) {
-    throw new CommandFailure(`${tried}: ${source} must have lines such as "${kind.nameField}: …"`, "usage");
+    throw new CommandFailure(`${tried}: ${source} must be a mapping, such as "${kind.nameField}: …"`, "usage");
   }
   const written = withoutSection(texts);
   return Object.fromEntries(
@@ -91,23 +94,23 @@ export function known(name: string, { kind, task, tried }: Task): Field {
   const field = fields.get(name);
   if (field !== undefined) return field;
   if (Object.hasOwn(kind.fields, name)) {
-    const way = task === "create" ? "can be set afterwards, with edit" : "cannot be changed: make another one";
+    const way = task === "create" ? "can only be set after creation, with edit" : "cannot be changed after creation";
     throw new CommandFailure(`${tried}: ${name} ${way}`, "usage");
   }
   const meant = closest(name, fields.keys());
-  const hint = meant === undefined ? `there is ${[...fields.keys()].join(", ")}` : `did you mean ${meant}?`;
+  const hint = meant === undefined ? `valid fields are ${[...fields.keys()].join(", ")}` : `did you mean ${meant}?`;
   throw new CommandFailure(`${tried}: unknown field "${name}": ${hint}`, "usage");
 }
 
 function argumentField(given: string, task: Task): [string, unknown] {
   const { tried } = task;
   const [, name, text] = /^([^=]+)=(.*)$/s.exec(given) ?? [];
-  if (name === undefined) throw new CommandFailure(`${tried}: --set wants field=value, not "${given}"`, "usage");
+  if (name === undefined) throw new CommandFailure(`${tried}: --set expects field=value, not "${given}"`, "usage");
   const field = known(name, task);
   if (field === "secret" || field === "private_text") {
     throw new CommandFailure(
-      `${tried}: ${name} may be secret, and every user of this machine can read arguments. ` +
-        `Give --secret ${name}, and type it or pipe it in`,
+      `${tried}: ${name} may be secret, and command-line arguments are visible to other users. Use --secret ` +
+        `${name} to read it from a prompt or standard input`,
       "usage",
     );
   }
@@ -136,7 +139,7 @@ function valueOf(text: string, field: Field, subject: string): unknown {
       try {
         return JSON.parse(text);
       } catch {
-        throw new CommandFailure(`${subject} must be JSON. It is easier in a file: --file FILE`, "usage");
+        throw new CommandFailure(`${subject} must be JSON. Alternatively, use --file FILE`, "usage");
       }
     default:
       return text;
@@ -155,16 +158,16 @@ async function readSecrets(io: Io, names: readonly string[], { tried }: Task): P
   const parts = names.length === 1 ? [text] : text.split(/\r?\n/);
   const missing = names.find((_, index) => !parts[index]);
   if (missing === undefined) return Object.fromEntries(names.map((name, index) => [name, parts[index]]));
-  throw new CommandFailure(`${tried}: no ${missing} came from standard input: pipe it in, or give --file`, "usage");
+  throw new CommandFailure(`${tried}: no ${missing} on standard input: pipe it in or use --file`, "usage");
 }
 
 async function typedSecret(io: Io, name: string): Promise<string> {
   const typed = await io.readSecret(`${name}: `);
   if (typed === undefined || (typed === "" && name === "password")) {
-    throw new CommandFailure(`Nothing changed: no ${name} was given`);
+    throw new CommandFailure(`Canceled: no ${name} entered`);
   }
   if (name !== "password") return typed;
-  const again = await io.readSecret("The same again: ");
-  if (again !== typed) throw new CommandFailure("Nothing changed: the two passwords differ");
+  const again = await io.readSecret("Confirm password: ");
+  if (again !== typed) throw new CommandFailure("The passwords do not match; nothing was changed");
   return typed;
 }

@@ -32,13 +32,13 @@ export class Names {
       const id = row ? row[reference.idName] : listed(present).find((id) => String(id) === text);
       if (id !== undefined) return id;
       const known = rows.map((row) => row.name).join(", ");
-      throw new CommandFailure(`${tried}: there is no "${text}" among ${known || "them: there are none"}`, "usage");
+      throw new CommandFailure(`${tried}: "${text}" not found; available: ${known || "none"}`, "usage");
     });
   }
 
   #rows(reference: Reference): Promise<readonly Fields[]> {
     const rows = this.#lists.get(reference) ??
-      this.#remote.read({ path: reference.path, tried: `Cannot read the names in ${reference.path}` }).then(rowsOf);
+      this.#remote.read({ path: reference.path, tried: `Cannot look up names at ${reference.path}` }).then(rowsOf);
     this.#lists.set(reference, rows);
     return rows;
   }

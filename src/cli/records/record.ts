@@ -23,7 +23,7 @@ export async function find(remote: Remote, kind: Kind, { name, tried }: { name: 
   const rows = rowsOf(await remote.read({ path: kind.path, tried }));
   const found = rows.filter((row) => row[kind.idName] === name || row[kind.nameField] === name);
   if (found.length === 1) return { record: found[0] };
-  const problem = found.length === 0 ? "there is none" : `${found.length} have this name: give the id`;
+  const problem = found.length === 0 ? "not found" : `${found.length} records have this name: use the ID`;
   throw new CommandFailure(`${tried}: ${problem}. ${ifMissing}`);
 }
 

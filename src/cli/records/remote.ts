@@ -61,7 +61,7 @@ export function remoteOf(
   const ask = async (asked: Call, server = home): Promise<{ response: Response; server: string }> => {
     const { method = "GET", path, json, yaml, bytes, headers, isStream, ...told } = asked;
     if (NO_NAME.test(path.split("?")[0])) {
-      throw new CommandFailure(`${told.tried}: no address can have this name: give the id`, "usage");
+      throw new CommandFailure(`${told.tried}: the name cannot be used in a URL: use the ID`, "usage");
     }
     const authorization = token === undefined ? undefined : bearer(token);
     const body = bytes?.open() ?? yaml ?? (json === undefined ? undefined : JSON.stringify(json));
@@ -98,7 +98,7 @@ export function remoteOf(
     try {
       return { response, body: await response.json() as T };
     } catch {
-      throw new CommandFailure(`${asked.tried}: the answer of ${home} is not JSON. Is it a knot server?`);
+      throw new CommandFailure(`${asked.tried}: the response from ${home} is not JSON. Is this a knot server?`);
     }
   };
   return {
@@ -129,9 +129,9 @@ interface Told {
 async function refusal(response: Response, { server, hasToken, tried, ifMissing }: Told): Promise<string[]> {
   const { status, headers } = response;
   const { error, fields } = await response.json().catch(() => ({})) as { error?: unknown; fields?: object };
-  if (typeof error !== "string") return [`${tried}: ${server} answered ${status}. Is it a knot server?`];
+  if (typeof error !== "string") return [`${tried}: ${server} returned ${status}. Is this a knot server?`];
   if (status === 401 && hasToken) {
-    return [`${tried}: ${server} does not accept the token any more. Run knot connect ${server}`];
+    return [`${tried}: ${server} no longer accepts the token. Run knot connect ${server}`];
   }
   if (status === 400 && fields) {
     return Object.entries(fields).map(([field, why]) => printable(`${tried}: ${field} ${why}${wayOut(field)}`));

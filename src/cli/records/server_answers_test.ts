@@ -33,7 +33,7 @@ Deno.test("a page in place of an answer, as of a hotel's network, is named", asy
     assert.equal(code, 1);
     assert.match(
       stderr,
-      /^knot: Cannot .*: the answer of http:\S+ is not JSON\. Is it a knot server\?\n$/,
+      /^knot: Cannot .*: the response from http:\S+ is not JSON\. Is this a knot server\?\n$/,
       args.join(" "),
     );
   }
@@ -50,7 +50,7 @@ Deno.test("a token that was damaged on its way is refused, and not shown", async
     assert.equal((await run("knot_abc\r")).code, 0);
     for (const token of ["knot_abc\rdef", "knot_abc…", " "]) {
       const { code, stderr } = await run(token);
-      assert.deepEqual([code, stderr], [2, "knot: Cannot use the token: it is not whole, or not one. Copy it anew\n"]);
+      assert.deepEqual([code, stderr], [2, "knot: The token is malformed or incomplete. Copy it again\n"]);
     }
   }
 });
@@ -78,7 +78,7 @@ Deno.test("knot events prints changes until the stream ends", async () => {
   const fetch = () => Promise.resolve(new Response(ReadableStream.from([bytes.subarray(0, 70), bytes.subarray(70)])));
   const followed = await ann.run(["events", "--follow"], "", { fetch });
   assert.equal(followed.stdout, "users:changed  1\ngroups:deleted  2\n");
-  assert.match(followed.stderr, /has ended the events: run the command again/);
+  assert.match(followed.stderr, /closed the event stream: run the command again/);
   const { code, stdout } = await ann.run(["events", "--json"], "", { fetch });
   assert.deepEqual([code, stdout], [0, '{"type":"users:changed","payload":{"id":"1"}}\n']);
 });
@@ -93,7 +93,7 @@ Deno.test("knot events ends when nothing comes any more, not even a sign of life
     for (const answer of [new Response(silent), new Response(cut), new Promise<Response>(() => {})]) {
       const { code, stderr } = await ann.run(["events", "--follow"], "", { fetch: () => Promise.resolve(answer) });
       assert.equal(code, 1);
-      assert.match(stderr, /^knot: Nothing comes from http:\S+ any more: run the command again\n$/);
+      assert.match(stderr, /^knot: The event stream from http:\S+ timed out: run the command again\n$/);
     }
   } finally {
     systemClock.after = after;

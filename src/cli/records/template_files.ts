@@ -21,9 +21,9 @@ export function templateFileCommands(io: Io, kind: Kind): Command[] {
 
 function exportCommand(io: Io, { path }: Kind): Command {
   return new Command("export")
-    .description("print a template as a file for knot templates import")
-    .argument("<NAME>", "name or id")
-    .option("--json", "as JSON")
+    .description("export a template as YAML")
+    .argument("<NAME>", "name or ID")
+    .option("--json", "print as JSON")
     .addHelpText("after", "\nExample:\n  knot templates export debian > debian.yaml")
     .action(async (name: string, { json }: { json?: true }) => {
       const response = await remoteOf(io).call({
@@ -40,9 +40,9 @@ function exportCommand(io: Io, { path }: Kind): Command {
 
 function importCommand(io: Io, { path }: Kind): Command {
   return new Command("import")
-    .description("create the template of a file, or update the one of its name")
-    .argument("<FILE>", "as knot templates export prints it; - is standard input")
-    .option("--json", "print the server's answer as JSON")
+    .description("create a template from a file, or update the template with the same name")
+    .argument("<FILE>", "template file, or - for standard input")
+    .option("--json", "print the API response as JSON")
     .addHelpText("after", "\nExample:\n  knot templates import debian.yaml")
     .action(async (file: string, { json }: { json?: true }) => {
       const tried = `Cannot import "${file}"`;
@@ -59,8 +59,8 @@ function importCommand(io: Io, { path }: Kind): Command {
 function validateCommand(io: Io, kind: Kind): Command {
   return new Command("validate")
     .description("validate a template file without saving it; exits with 1 if it has errors")
-    .argument("<FILE>", "as knot templates export prints it; - is standard input")
-    .option("--json", "print the server's answer as JSON")
+    .argument("<FILE>", "template file, or - for standard input")
+    .option("--json", "print the API response as JSON")
     .addHelpText("after", "\nExample:\n  knot templates validate debian.yaml")
     .action(async (file: string, { json }: { json?: true }) => {
       const tried = `Cannot validate "${file}"`;

@@ -13,23 +13,23 @@ interface Found {
   readonly remote: Remote;
 }
 
-const SERVER = ["--server <HOSTNAME>", "which server's, where several have one: a space may have moved"] as const;
+const SERVER = ["--server <HOSTNAME>", "server to use if the name exists on more than one"] as const;
 
 /** `knot spaces undelete`: deleted spaces, for as long as their volumes are there. */
 export function undeleteCommand(io: Io): Command {
   return new Command("undelete")
-    .description("bring a deleted space back, stopped, with its volumes; without a name: list what can be brought back")
-    .argument("[NAME]", "name or id")
+    .description("restore a deleted space with its volumes, or list restorable spaces if no name is given")
+    .argument("[NAME]", "name or ID")
     .option(...SERVER)
-    .option("--json", "the list as a JSON array")
+    .option("--json", "print the list as a JSON array")
     .addHelpText("after", "\nExamples:\n  knot spaces undelete\n  knot spaces undelete web-shop")
     .action(async (name: string | undefined, { json, server }: { json?: true; server?: string }) => {
-      const tried = name === undefined ? "Cannot list deleted spaces" : `Cannot bring back space "${name}"`;
+      const tried = name === undefined ? "Cannot list deleted spaces" : `Cannot restore space "${name}"`;
       const found = await onAllServers(io, { path: "/api/spaces/deleted", tried });
       if (name === undefined) {
         const rows = found.map(({ row }) => row);
         return json ? printJson(io, rows) : io.stdout(tableOf([
-          ["NAME", "OWNER", "SERVER", "GOES", "ID"],
+          ["NAME", "OWNER", "SERVER", "EXPIRES", "ID"],
           ...rows.map((row) => [
             ...[row.name, row.username, row.node_hostname].map(String),
             leftText(row.seconds_left),
@@ -41,14 +41,14 @@ export function undeleteCommand(io: Io): Command {
       const { row, remote } = only(found, { name, server, keys, tried, list: "knot spaces undelete" });
       const id = encodeURIComponent(String(row.space_id));
       await remote.call({ method: "POST", path: `/api/spaces/${id}/undelete`, tried });
-      io.stdout(`Brought back space "${row.name}". Start it with knot spaces start ${row.name}\n`);
+      io.stdout(`Restored space "${row.name}". Start it with knot spaces start ${row.name}\n`);
     });
 }
 
 /** `knot spaces volumes`: what spaces have left behind. */
 export function volumesCommand(io: Io): Command {
   return new Command("volumes")
-    .description("list and delete volumes that no space uses any more")
+    .description("manage unused volumes")
     .addHelpText("after", "\nExamples:\n  knot spaces volumes\n  knot spaces volumes delete 0199f3a2-home")
     .addCommand(listCommand(io), { isDefault: true })
     .addCommand(deleteCommand(io));
@@ -58,8 +58,8 @@ const UNUSED = "/api/volumes/unused";
 
 function listCommand(io: Io): Command {
   return new Command("list")
-    .description("list them, on all servers")
-    .option("--json", "as a JSON array")
+    .description("list unused volumes on all servers")
+    .option("--json", "print as a JSON array")
     .action(async ({ json }: { json?: true }) => {
       const found = await onAllServers(io, { path: UNUSED, tried: "Cannot list unused volumes" });
       const rows = found.map(({ row }) => row);
@@ -70,24 +70,26 @@ function listCommand(io: Io): Command {
         ...[row.space_name, row.username, row.node_hostname].map(String),
         leftText(row.seconds_left),
       ]);
-      io.stdout(tableOf([["NAME", "SIZE", "SPACE", "OWNER", "SERVER", "GOES"], ...cells]));
+      io.stdout(tableOf([["NAME", "SIZE", "SPACE", "OWNER", "SERVER", "EXPIRES"], ...cells]));
     });
 }
 
 function deleteCommand(io: Io): Command {
   return new Command("delete")
-    .description("delete one of them, with all that it holds")
-    .argument("<NAME>", "as in the list")
+    .description("permanently delete an unused volume")
+    .argument("<NAME>", "volume name")
     .option(...SERVER)
-    .option("--yes", "do not ask")
+    .option("--yes", "skip the confirmation prompt")
     .action(async (name: string, { yes, server }: { yes?: true; server?: string }) => {
       const tried = `Cannot delete volume "${name}"`;
       const found = await onAllServers(io, { path: UNUSED, tried });
       const { row, remote } = only(found, { name, server, keys: ["name"], tried, list: "knot spaces volumes" });
       if (!yes) {
-        if (!io.stdinIsTerminal) throw new CommandFailure(`${tried}: nobody can be asked. Add --yes`, "usage");
-        const from = `of space "${row.space_name}", on ${row.node_hostname}`;
-        io.stderr(printable(`Delete volume "${name}" ${from}, with all that it holds? [y/N] `));
+        if (!io.stdinIsTerminal) {
+          throw new CommandFailure(`${tried}: confirmation requires a terminal. Add --yes`, "usage");
+        }
+        const from = `of space "${row.space_name}" on ${row.node_hostname}`;
+        io.stderr(printable(`Permanently delete volume "${name}" ${from}? [y/N] `));
         if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Nothing was deleted");
       }
       await remote.call({ method: "DELETE", path: `${UNUSED}/${encodeURIComponent(name)}`, tried });
@@ -129,7 +131,7 @@ function only(
     keys.some((key) => row[key] === name) && (server ?? row.node_hostname) === row.node_hostname
   );
   if (matching.length === 1) return matching[0];
-  const problem = matching.length === 0 ? "there is none" : `${matching.length} have this name. Choose with --server`;
+  const problem = matching.length === 0 ? "not found" : `${matching.length} matches found. Select one with --server`;
   throw new CommandFailure(`${tried}: ${problem}. See ${list}`);
 }
 

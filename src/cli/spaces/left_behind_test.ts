@@ -23,7 +23,7 @@ Deno.test("a deleted space comes back by its name", async () => {
   assert.match((await ann.run(["spaces", "undelete"])).stdout, /^NAME .*\nweb +ann .*in 7 days +old\n$/);
   assert.match((await ann.run(["spaces", "undelete", "shop"])).stderr, /there is none\. See knot spaces undelete/);
   const back = await ann.run(["spaces", "undelete", "web"]);
-  assert.match(back.stdout, /^Brought back space "web"/, back.stderr);
+  assert.match(back.stdout, /^Restored space "web"/, back.stderr);
   assert.equal(ann.bench.node.findByName("space", "name", "web", user_id)?.fields.name, "web");
 });
 
@@ -46,8 +46,8 @@ Deno.test("unused volumes of all servers are listed, and deleted after a questio
       readLine: () => Promise.resolve(typed),
     });
   assert.match((await run([])).stdout, /^NAME .*\ns1-home +4 kB +web +ann +knot-gb +in 6 days\n$/);
-  assert.match((await run(["delete", "s1-home"])).stderr, /nobody can be asked\. Add --yes/);
-  assert.match((await run(["delete", "s1-home"], "n")).stderr, /of space "web", on knot-gb.*Nothing was deleted/s);
+  assert.match((await run(["delete", "s1-home"])).stderr, /confirmation requires a terminal\. Add --yes/);
+  assert.match((await run(["delete", "s1-home"], "n")).stderr, /of space "web" on knot-gb.*Nothing was deleted/s);
   assert.ok(!asked.some((call) => call.startsWith("DELETE")));
   assert.match((await run(["delete", "s1-home"], "y")).stdout, /^Deleted volume "s1-home"/);
   assert.equal(asked.at(-1), `DELETE ${FAR}/api/volumes/unused/s1-home`);
@@ -64,9 +64,9 @@ Deno.test("of a space that has moved, each server has its own volumes: one of th
   };
   const undelete = (...args: string[]) => ann.run(["spaces", "undelete", ...args], "", { fetch });
   for (const name of ["web", "s1"]) {
-    assert.match((await undelete(name)).stderr, /2 have this name\. Choose with --server/);
+    assert.match((await undelete(name)).stderr, /2 matches found\. Select one with --server/);
   }
   assert.match((await undelete("web", "--server", "knot-fr")).stderr, /there is none/);
-  assert.match((await undelete("web", "--server", "knot-gb")).stdout, /^Brought back space "web"/);
+  assert.match((await undelete("web", "--server", "knot-gb")).stdout, /^Restored space "web"/);
   assert.equal(asked.at(-1), `POST ${FAR}/api/spaces/s1/undelete`);
 });

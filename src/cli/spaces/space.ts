@@ -37,14 +37,14 @@ export async function settled(
     if (space.state === state) return space;
     const reason = typeof space.reason === "string" ? space.reason : "";
     if (space.state === "failed" || space.state === "stopped") { // The latter outside of its hours, for one.
-      throw new CommandFailure(printable(`${tried}: ${reason || "somebody has stopped it"}`));
+      throw new CommandFailure(printable(`${tried}: ${reason || "the space was stopped by another request"}`));
     }
     const news = space.state === "waiting"
-      ? `waits for ${space.node_hostname}, which is not reached`
+      ? `waiting for ${space.node_hostname}, which is unreachable`
       : `${space.state}${reason && `: ${reason}`}`;
     if (news !== told && io.stdoutIsTerminal) io.stderr(`${printable(news)} …\n`);
     told = news;
     await io.pause(LOOK_MS);
   }
-  throw new CommandFailure(`${tried}: it takes more than an hour. Look at it with knot spaces show ${name}`);
+  throw new CommandFailure(`${tried}: timed out after an hour. Check its status with knot spaces show ${name}`);
 }

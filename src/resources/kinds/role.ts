@@ -36,14 +36,14 @@ export const role = defineKind({
   one: "role",
   many: "roles",
   icon: "shield",
-  menu: "People",
+  menu: "User Management",
   permission: Permission.ManageRoles,
   listedFor: "everybody",
   isNameOnceInAnyCase: true,
   fields: {
     name: {
       ...nameField,
-      rule: nameField.rule.refine((text) => text.toLowerCase() !== "admin", "is the built-in role's"),
+      rule: nameField.rule.refine((text) => text.toLowerCase() !== "admin", "is reserved for the built-in role"),
     },
     permissions,
   },
@@ -82,5 +82,5 @@ function lacks(principal: Principal, numbers: readonly PermissionNumber[]): Refu
   const missing = numbers.filter((number) => !principal.can(number));
   if (missing.length === 0) return undefined;
   const names = missing.slice(0, NAMED_MAX).map(permissionName).join(", ");
-  return { kind: "forbidden", reason: `You lack a permission that this role has: ${names}` };
+  return { kind: "forbidden", reason: `This role has permissions that you lack: ${names}` };
 }

@@ -85,7 +85,7 @@ Deno.test("no two groups or roles are told apart by capital letters alone", asyn
   for (const service of [bench.resources.groups, bench.resources.roles]) {
     await service.create(OPERATOR, { name: "qa" });
     const { id } = await service.create(OPERATOR, { name: "dev" }) as { id: string };
-    const refused = { kind: "name_taken", fields: { name: 'is taken: there is "qa"' } };
+    const refused = { kind: "name_taken", fields: { name: 'is taken by "qa"' } };
     assert.deepEqual(await service.create(OPERATOR, { name: "QA" }), refused);
     assert.deepEqual(await service.update(OPERATOR, id, { name: "Qa" }), refused);
     assert.equal((await service.update(OPERATOR, id, { name: "Dev" })).kind, "updated", "its own may change so");

@@ -10,7 +10,7 @@ const TOKENS_OF_USER_MAX = 100;
 /** Tokens that one user may make: 100 at once, then one each 15 minutes. A deleted one is remembered by every server. */
 const MADE_LIMITS = { burst: 100, refillMs: 900_000 };
 
-const CONSOLE = { kind: "forbidden", reason: "The operator's console has no tokens: sign in as a user" } as const;
+const CONSOLE = { kind: "forbidden", reason: "The admin console cannot own tokens: sign in as a user" } as const;
 const NOT_FOUND = { kind: "not_found" } as const;
 
 /**
@@ -26,14 +26,14 @@ export const token = defineKind({
   fields: {
     name: textField("Name", { rule: line.min(1).max(255), isRequired: true, emptyStays: true }),
     // The original's client sends `null` for what stays: taken for an empty list, it would open everything to a token that is renamed.
-    scopes: wordsField("May use", list(z.enum(SCOPES), SCOPES.length), { emptyStays: true }),
+    scopes: wordsField("Scopes", list(z.enum(SCOPES), SCOPES.length), { emptyStays: true }),
   },
   inputs: {
-    expires_after: textField("Last day", {
+    expires_after: textField("Expiration date", {
       only: "create",
       emptyStays: true,
       rule: z.string().max(64)
-        .refine((text) => endMs(text) > 0, "must be a date or a time, such as 2027-01-31 or 2027-01-31T12:00:00Z"),
+        .refine((text) => endMs(text) > 0, "must be a date or a timestamp, such as 2027-01-31 or 2027-01-31T12:00:00Z"),
     }),
   },
   computed: { expires_after: z.string(), last_used_at: z.string().nullable() },
@@ -65,12 +65,12 @@ export const token = defineKind({
           return { kind: "invalid", fields: { expires_after: "must be in the future" } };
         }
         if (tokens.recordsOf(principal.userId).length >= TOKENS_OF_USER_MAX) {
-          const name = `is one too many: delete one of your ${TOKENS_OF_USER_MAX} tokens first`;
+          const name = `exceeds the token limit: delete one of your ${TOKENS_OF_USER_MAX} tokens first`;
           return { kind: "invalid", fields: { name } };
         }
         const retryAfterSeconds = made.take(principal.userId);
         if (retryAfterSeconds === 0) return undefined;
-        return { kind: "rate_limited", reason: "You have made too many tokens", retryAfterSeconds };
+        return { kind: "rate_limited", reason: "You have created too many tokens", retryAfterSeconds };
       },
       store({ task, principal, given: { expires_after = "", ...values } }) {
         if (task !== "create") return { values };

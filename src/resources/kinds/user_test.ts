@@ -56,10 +56,10 @@ Deno.test("create() names every broken field", async () => {
       "username",
     ],
   );
-  assert.equal(outcome.fields.password, "needs at least 8 characters");
+  assert.equal(outcome.fields.password, "must have at least 8 characters");
   assert.deepEqual(await bench.resources.users.create(OPERATOR, []), {
     kind: "invalid",
-    fields: { body: "must be an object with fields" },
+    fields: { body: "must be an object" },
   });
 });
 
@@ -110,8 +110,8 @@ Deno.test("create() takes null lists of Go clients, and names an unknown role or
   assert.deepEqual(outcome, {
     kind: "invalid",
     fields: {
-      roles: 'must hold ids, and no role has the id "r1"',
-      groups: 'must hold ids, and no group has the id "g1"',
+      roles: 'contains the unknown role ID "r1"',
+      groups: 'contains the unknown group ID "g1"',
     },
   });
 });
@@ -125,7 +125,7 @@ Deno.test("a group's name in place of its id is told the id", async () => {
     await users.create(OPERATOR, { username: "ann", email: "a@x", password: PASSWORD, groups: ["devs"] }),
     {
       kind: "invalid",
-      fields: { groups: `holds the name of a group: "devs" has the id "${made.id}"` },
+      fields: { groups: `must contain IDs, not names: group "devs" has the ID "${made.id}"` },
     },
   );
 });
@@ -356,7 +356,7 @@ Deno.test("one's own password, email and codes change only with the present pass
       const [current_password, why] of [
         [undefined, "is required for this change"],
         ["", "is required for this change"],
-        ["wrong horse", "is wrong"],
+        ["wrong horse", "is incorrect"],
       ]
     ) {
       assert.deepEqual(await users.update(principal, id, { ...change, current_password }), {

@@ -18,7 +18,7 @@ const SHARED = "template_variable", LOCAL = "local_variable";
 /** Other servers have a shared variable already, and must never have a local one. */
 const LOCAL_STAYS: Refusal = {
   kind: "invalid",
-  fields: { local: "cannot be changed: delete this variable, and make another one" },
+  fields: { local: "cannot be changed: delete the variable and recreate it" },
 };
 const TOO_LONG: Refusal = { kind: "invalid", fields: { value: "can have at most 8 MiB when it is protected" } };
 
@@ -37,7 +37,7 @@ export const variable = defineKind({
   one: "variable",
   many: "variables",
   api: { name: "templatevar", one: "template variable" },
-  about: "Templates use variables for what differs between zones, or is secret.",
+  about: "Variables supply templates with secrets and zone-specific values.",
   icon: "braces",
   hasTile: true,
   permission: Permission.ManageVariables,
@@ -50,15 +50,14 @@ export const variable = defineKind({
     }),
     value: textField("Value", { control: "code", rule: valueText, isPrivate: true, isAsked: true }),
     zones: zonesField,
-    protected: flagField("Protected", { hint: "Used, but never shown again, not even here." }),
+    protected: flagField("Protected", { hint: "Templates can use the value, but it is never displayed again." }),
     restricted: flagField("Restricted", {
-      hint:
-        "A mark for the tools that use variables: in templates only, not in scripts. Nothing changes on this server.",
+      hint: "Stored for compatibility with upstream knot. Has no effect.",
     }),
   },
   inputs: {
     local: flagField("Local", {
-      hint: "Stays on this server, and counts here before all others of its name. This cannot be changed later.",
+      hint: "Not replicated. Overrides variables with the same name on this server. Cannot be changed later.",
     }),
   },
   computed: { local: z.boolean(), is_managed: z.boolean() },

@@ -20,9 +20,9 @@ import { authorizeCliRoutes } from "./authorize_cli.tsx";
 import { beginLinking } from "./sso.tsx";
 
 const PASSWORD_LABELS = {
-  current_password: "Present password",
+  current_password: "Current password",
   password: "New password",
-  password_again: "New password again",
+  password_again: "Confirm new password",
 } as const;
 
 /** What the last form on this page said, shown in place of what is stored. */
@@ -52,7 +52,8 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
     const { principal } = c.var;
     if (read.id !== undefined && read.id !== principal.userId) {
       const message =
-        `Nothing was saved: you are signed in as ${principal.username} now. Send it again to save it there.`;
+        `Nothing was saved: you are now signed in as ${principal.username}. Submit again to apply the changes to ` +
+        "this account.";
       return accountPage(c, site, {
         form: "profile",
         values: sent,
@@ -81,14 +82,14 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
   routes.post("/password", async (c) => {
     const form = await readForm(c);
     const outcome = await changePassword(site, c.var.principal, form);
-    if (outcome.kind === "updated") return done(c, "Changed your password. Your other sessions have ended.");
+    if (outcome.kind === "updated") return done(c, "Changed your password and signed out your other sessions.");
     return accountPage(c, site, { form: "password", complaint: complaintOf(outcome, "user") });
   });
   routes.post("/codes", async (c) => {
     const form = await readForm(c);
     const { principal } = c.var;
     const outcome = await site.accounts.access.resetTotp(principal, principal.userId, form.text("current_password"));
-    if (outcome.kind === "updated") return done(c, "Your next sign-in shows you a new secret for your authenticator.");
+    if (outcome.kind === "updated") return done(c, "You will set up a new authenticator at your next sign-in.");
     return accountPage(c, site, { form: "codes", complaint: complaintOf(outcome, "user") });
   });
   routes.post("/recovery-codes", async (c) => {
@@ -117,8 +118,8 @@ async function linkAccount(c: Context<SignedIn>, site: Site): Promise<Response> 
 
 async function changePassword(site: Site, principal: Principal, form: FormBody): Promise<UpdateOutcome> {
   const password = form.text("password");
-  if (password !== form.text("password_again")) return invalid({ password_again: "differs from the new password" });
-  if (password === "") return invalid({ password: "must have 8 characters or more" });
+  if (password !== form.text("password_again")) return invalid({ password_again: "does not match the new password" });
+  if (password === "") return invalid({ password: "must have at least 8 characters" });
   const current_password = form.text("current_password");
   const change = (current_password: string) =>
     site.resources.users.update(principal, principal.userId, { password, current_password });
@@ -146,7 +147,7 @@ function accountPage(
 ): Response | Promise<Response> {
   const { principal } = c.var;
   const user = site.resources.users.get(principal, principal.userId);
-  if (user === undefined) return notFoundPage(c, site, "Your user was deleted a moment ago.");
+  if (user === undefined) return notFoundPage(c, site, "Your account has been deleted.");
   const hasPassword = passwordHashOf(site.node.get("user", user.id)!) !== "";
   const head = {
     title: "My account",
@@ -203,7 +204,12 @@ function ProfileCard({ user, attempt }: { user: User; attempt?: Attempt }) {
         autocomplete="email"
         errors={errors}
       />
-      <PresentPassword id="profile-password" required={false} errors={errors} hint="Only to change the email." />
+      <PresentPassword
+        id="profile-password"
+        required={false}
+        errors={errors}
+        hint="Required only to change your email."
+      />
       <Preferences values={values} errors={errors} />
       <button class="button primary" type="submit">Save profile</button>
     </form>
@@ -228,15 +234,15 @@ function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly str
   const errors = attempt?.complaint.errors ?? {};
   return (
     <form method="post" action="/account/recovery-codes" class="card">
-      <h2>One-time codes</h2>
+      <h2>Two-factor authentication</h2>
       <p class="quiet">
-        For a new authenticator: your next sign-in shows a new secret, and the present one is void with its recovery
-        codes.
+        Changing your authenticator invalidates the current secret and recovery codes. You get a new secret at your next
+        sign-in.
       </p>
       {codes === undefined
         ? null
         : codes.length === 0
-        ? <p class="notice warn">No recovery code is left. With a new authenticator you get new ones.</p>
+        ? <p class="notice warn">You have no recovery codes left. Change your authenticator to get new ones.</p>
         : <RecoveryCodes codes={codes} />}
       <ErrorSummary
         message={attempt?.complaint.message}
@@ -259,7 +265,7 @@ function PasswordCard({ user, attempt }: { user: User; attempt?: Attempt }) {
   return (
     <form method="post" action="/account/password" class="card">
       <h2>Password</h2>
-      <p class="quiet">A new password ends all your sessions but this one. API tokens stay.</p>
+      <p class="quiet">Changing your password signs out your other sessions. API tokens remain valid.</p>
       <ErrorSummary
         message={attempt?.complaint.message}
         errors={errors}

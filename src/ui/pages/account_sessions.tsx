@@ -11,7 +11,7 @@ import type { SignedIn, Site } from "../site.ts";
 /** Ends the session that the path names, one's own or that of somebody whom one manages. `back`: where it was listed. */
 export async function endSession(c: Context<SignedIn>, site: Site, back: string): Promise<Response> {
   const outcome = await site.accounts.sessions.delete(c.var.principal, c.req.param("session") ?? "");
-  if (isGone(outcome)) setFlash(c, "Ended the session.");
+  if (isGone(outcome)) setFlash(c, "Revoked the session.");
   else setFlash(c, complaintText(outcome, "session"), { problem: true });
   return c.redirect(back, 303);
 }
@@ -30,10 +30,10 @@ export const SessionsCard: FC<{ sessions: readonly Session[]; nowMs: number; pat
         { label: "Address", value: ({ ip }) => ip === "" ? "–" : ip },
         { label: "Expires", cell: ({ expires_at }) => <Moment atMs={Date.parse(expires_at)} nowMs={nowMs} /> },
         {
-          label: "End",
+          label: "Revoke",
           isUntitled: true,
           cell: (session) =>
-            session.current ? <span class="tag">this one</span> : <EndForm session={session} path={path} />,
+            session.current ? <span class="tag">current</span> : <EndForm session={session} path={path} />,
         },
       ]}
     />
@@ -45,9 +45,9 @@ const EndForm: FC<{ session: Session; path: string }> = ({ session, path }) => (
     <button
       class="button"
       type="submit"
-      aria-label={`End session of ${browserName(session.user_agent)} from ${session.ip}`}
+      aria-label={`Revoke session of ${browserName(session.user_agent)} from ${session.ip}`}
     >
-      End
+      Revoke
     </button>
   </form>
 );

@@ -37,7 +37,7 @@ Deno.test("a profile is not saved as another person's, who has signed in meanwhi
   const sent = { base, email: "ann@example.com", github_username: "octocat" };
   const answer = await (await bench.visitor("bob")).post("/account/profile", sent);
   assert.equal(answer.status, 409);
-  assert.match(await answer.text(), /you are signed in as bob now[\s\S]*value="octocat"/);
+  assert.match(await answer.text(), /you are now signed in as bob[\s\S]*value="octocat"/);
   assert.equal(bench.resources.users.get(OPERATOR, "bob")?.github_username, "");
 });
 
@@ -57,7 +57,7 @@ Deno.test("a new password must be typed twice, and ends the other sessions", asy
     here.post("/account/password", { current_password: PASSWORD, password, password_again });
   const differing = await change("new password", "other");
   assert.equal(differing.status, 422);
-  assert.match(await differing.text(), /differs from the new password/);
+  assert.match(await differing.text(), /does not match the new password/);
   const short = await change("short", "short");
   assert.equal(short.status, 422);
   bench.clock.advance(1_000);
@@ -72,13 +72,13 @@ Deno.test("an unlocked browser is not enough to change a password", async () => 
   const ann = await bench.visitor("ann");
   const change = (current_password: string) =>
     ann.post("/account/password", { current_password, password: "new password", password_again: "new password" });
-  for (const [wrong, why] of [["", "is required"], ["wrong horse", "is wrong"]]) {
+  for (const [wrong, why] of [["", "is required"], ["wrong horse", "is incorrect"]]) {
     const answer = await change(wrong);
     assert.equal(answer.status, 422);
     assert.match(await answer.text(), new RegExp(`Present password ${why}`));
   }
   for (let tries = 0; tries < 10; tries++) await change("guess");
-  assert.match(await (await change(PASSWORD)).text(), /was wrong too often\. Try again in \d+ seconds/);
+  assert.match(await (await change(PASSWORD)).text(), /incorrect current password\. Try again in \d+ seconds/);
   const me = bench.resources.users.get(OPERATOR, "ann")!.id;
   await bench.resources.users.update(OPERATOR, me, { roles: [ADMIN_ROLE_ID] });
   await ann.post(`/users/${me}/edit`, { email: "ann@example.com", roles: ADMIN_ROLE_ID, password: "new password" });
@@ -97,7 +97,7 @@ Deno.test("recovery codes are shown for the present password; one of them signs 
   assert.equal(others.length, 7);
   const next = await bench.visitor();
   await next.post("/login", { email: "root@example.com", password: PASSWORD, totp_code: code });
-  assert.match(await (await next.get("/account")).text(), /signed in with a recovery code\. 7 of them are left/);
+  assert.match(await (await next.get("/account")).text(), /signed in with a recovery code\. Codes remaining: 7/);
   const show = async (current_password: string) =>
     await (await next.post("/account/recovery-codes", { current_password })).text();
   assert.deepEqual(codesIn(await show("wrong horse")), []);

@@ -31,10 +31,14 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
           <PageTitle title="New API token" up={UP} />
           <div class="card">
             <p>
-              This is the token “{name}”. Copy it now: <strong>it cannot be shown again.</strong>
+              Created token “{name}”. Copy it now: <strong>it cannot be shown again.</strong>
             </p>
             {outcome.isSecretRenewed
-              ? <p class="notice warn">The form came twice. Use this value: one that was shown before is void.</p>
+              ? (
+                <p class="notice warn">
+                  The form was submitted twice. Use this token; the one shown earlier is no longer valid.
+                </p>
+              )
               : null}
             <p>
               <code class="secret">{outcome.secret}</code>
@@ -42,9 +46,9 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
             <p class="quiet">
               Send it as <code>Authorization: Bearer …</code>. {input.expires_after === ""
                 ? "It expires 14 days after its last use."
-                : `Its last day is ${input.expires_after} (UTC).`}
+                : `It is valid through ${input.expires_after} (UTC).`}
             </p>
-            <a class="button primary" href="/account">Done</a>
+            <a class="button primary" href="/account">Success</a>
           </div>
         </>
       );
@@ -65,13 +69,13 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
   });
   routes.get("/:token/delete", (c) => {
     const token = tokens.get(c.var.principal, c.req.param("token"));
-    if (token === undefined) return notFoundPage(c, site, "You have no such token. It may have expired.");
+    if (token === undefined) return notFoundPage(c, site, "Token not found. It may have expired.");
     return questionPage(c, site, {
       title: `Delete token “${token.name}”?`,
       up: UP,
-      text: <p>Programs that use it are refused from now on, on every server.</p>,
+      text: <p>Clients that use this token will lose access to all servers.</p>,
       yes: "Delete token",
-      no: { label: "Keep it", path: "/account" },
+      no: { label: "Cancel", path: "/account" },
     });
   });
   routes.post("/:token/delete", (c) => deleteToken(c, site, "/account"));
@@ -99,7 +103,7 @@ export function newTokenPage(
     <>
       <PageTitle title="New API token" up={UP} />
       {complaint === undefined
-        ? <p>Somebody who has this token can do what you may do. Create it only if you have asked for it.</p>
+        ? <p>Anyone with this token can act as you. Create it only if you started this request.</p>
         : <ErrorSummary message={complaint.message} errors={complaint.errors} />}
       <NewTokenForm input={input} errors={complaint?.errors ?? {}} />
     </>
@@ -112,7 +116,7 @@ export const TokensCard: FC<{ tokens: readonly Token[]; nowMs: number }> = ({ to
   <section class="card" aria-labelledby="tokens">
     <h2 id="tokens">API tokens</h2>
     {tokens.length === 0
-      ? <p class="quiet">You have none. Programs use them to call the REST API as you.</p>
+      ? <p class="quiet">You have no API tokens. Create one to call the REST API from scripts and other tools.</p>
       : (
         <TokenTable tokens={tokens} nowMs={nowMs}>
           {(token) => (
@@ -148,7 +152,7 @@ export const TokenTable: FC<{ tokens: readonly Token[]; nowMs: number; children:
     rows={tokens}
     columns={[
       { label: "Name", value: ({ name }) => name },
-      { label: "May use", cell: ({ scopes }) => scopes.length === 0 ? "everything" : <Tags words={scopes} /> },
+      { label: "Scopes", cell: ({ scopes }) => scopes.length === 0 ? "everything" : <Tags words={scopes} /> },
       {
         label: "Last used",
         cell: ({ last_used_at: at }) => (
@@ -163,7 +167,7 @@ export const TokenTable: FC<{ tokens: readonly Token[]; nowMs: number; children:
 
 /** What people choose from; the other scopes are for programs of the original. */
 const SCOPE_CHOICES = [
-  { value: "read", label: "Read", hint: "everything that you may see, without secrets" },
+  { value: "read", label: "Read", hint: "read-only access, excluding secrets" },
   { value: "metrics", label: "Metrics", hint: "for Prometheus" },
   { value: "users", label: "Users" },
   { value: "groups", label: "Groups" },
@@ -177,27 +181,27 @@ const NewTokenForm: FC<{ input: Input; errors: Errors }> = ({ input, errors }) =
     <RequestKey />
     <TextField
       name="name"
-      label="Name of a new token"
+      label="Token name"
       value={textOf(input.name)}
       required
       errors={errors}
-      hint="What it is for: “backup script”."
+      hint="For example, “backup script”."
     />
     <CheckGroup
       name="scopes"
-      label="It may use only"
+      label="Scopes"
       choices={SCOPE_CHOICES}
       chosen={wordsOf(input.scopes)}
       errors={errors}
-      hint="Nothing chosen: all that you may do yourself."
+      hint="Select none to grant all of your permissions."
     />
     <TextField
       name="expires_after"
-      label="Last day"
+      label="Expiration date"
       type="date"
       value={textOf(input.expires_after)}
       errors={errors}
-      hint="Empty: it expires 14 days after its last use."
+      hint="If empty, the token expires 14 days after its last use."
     />
     <button class="button" type="submit">Create token</button>
   </form>

@@ -60,7 +60,7 @@ export async function auditLogPage(c: Context<SignedIn>, site: Site): Promise<Re
       {items.length === 0
         ? (
           <div class="card empty">
-            <h2>Nothing matches</h2>
+            <h2>No results</h2>
           </div>
         )
         : <Entries items={items} isMerged={isMerged} nowMs={site.clock.wallMs()} />}
@@ -127,7 +127,7 @@ const Entries: FC<{ items: readonly AuditEntry[]; isMerged: boolean; nowMs: numb
       label="Audit log"
       rows={items}
       columns={[
-        { label: "When", cell: ({ when }) => <Moment atMs={Date.parse(when)} nowMs={nowMs} /> },
+        { label: "Time", cell: ({ when }) => <Moment atMs={Date.parse(when)} nowMs={nowMs} /> },
         ...isMerged ? [{ label: "Server", value: ({ server }: AuditEntry) => server }] : [],
         { label: "Actor", value: ({ actor }) => actor === "" ? "–" : actor },
         { label: "Event", value: ({ event }) => event },

@@ -18,10 +18,10 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
       <PageTitle title="Cluster Info">
         <span class="quiet" id="live">
           <noscript>
-            <a href="/cluster-info">Reload for the present state</a>
+            <a href="/cluster-info">Reload to refresh</a>
           </noscript>
         </span>
-        <a class="button" href="/cluster-info/opinions">Who sees whom</a>
+        <a class="button" href="/cluster-info/opinions">Connectivity</a>
       </PageTitle>
       <p class="visually-hidden" id="announce" role="status"></p>
       <div class="stack" data-events="/cluster-info/events">
@@ -31,7 +31,7 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
         <section class="sheet" aria-labelledby="zones">
           <div class="card-head">
             <h2 id="zones" class="grow">Zones</h2>
-            <span class="quiet">round trips</span>
+            <span class="quiet">round-trip times</span>
           </div>
           <div class="body" id="picture">
             <ClusterZones
@@ -56,12 +56,12 @@ export const ClusterSummaryFacts: FC<{ status: NodeStatus; nowMs: number }> = ({
       <Needs needs={clusterNeeds(status, nowMs)} wellness={clusterWellness(status)} />
       <section class="sheet" aria-labelledby="cluster">
         <div class="card-head">
-          <h2 id="cluster">{`${summary.alive} of ${summary.total} servers answer`}</h2>
+          <h2 id="cluster">{`${summary.alive} of ${summary.total} servers alive`}</h2>
         </div>
         <dl class="facts body">
           <dt>In sync</dt>
           <dd>{`${summary.inSync} of ${summary.alive}`}</dd>
-          <dt>Records here</dt>
+          <dt>Local records</dt>
           <dd>{status.recordCount.toLocaleString("en")}</dd>
           <dt>Cluster</dt>
           <dd>{status.clusterId ?? "none yet"}</dd>

@@ -28,7 +28,7 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
     ...conflictsOf(principal, site),
   ];
   const tiles = await tilesOf(principal, site, seesCluster ? clusterSummary(status) : undefined);
-  const wellness = [...(seesCluster ? clusterWellness(status) : []), "No name was given twice"];
+  const wellness = [...(seesCluster ? clusterWellness(status) : []), "No name conflicts"];
   const content = (
     <>
       <PageTitle title="Dashboard" lead={`Hello ${principal.username}.`}>
@@ -66,10 +66,10 @@ const NewLink: FC<{ path: string; icon: IconName; label: string }> = ({ path, ic
 );
 
 function withStep(need: Need): Need {
-  return { ...need, step: { label: "See servers", path: "/cluster-info" } };
+  return { ...need, step: { label: "View servers", path: "/cluster-info" } };
 }
 
-const CONFLICT = "The name was given twice while servers could not reach each other. Rename or delete the later one.";
+const CONFLICT = "The same name was used on two servers during a network partition. Rename or delete the newer record.";
 
 /** The kinds whose records this visitor may mend. */
 function managed(principal: Principal, { resources }: Site): Collection[] {
@@ -85,8 +85,8 @@ function conflictsOf(principal: Principal, site: Site): Need[] {
       needs.push({
         tone: "warn",
         title: kind.nameField === "name"
-          ? `Another ${kind.one} is named ${name}, too`
-          : `Another ${kind.one} has the name or email of ${name}`,
+          ? `Another ${kind.one} is also named ${name}`
+          : `Another ${kind.one} has the same name or email as ${name}`,
         detail: CONFLICT,
         step: { label: "Rename", path: `/${kind.many}/${id}/edit#${kind.nameField}` },
       });
@@ -106,7 +106,7 @@ async function tilesOf(
     const seen = spaces.service.list(principal, seesAll ? undefined : principal.userId);
     const running = seen.filter(({ state }) => state?.phase === "running").length;
     const path = seesAll ? "/spaces?who=everybody" : "/spaces";
-    const of = seen.length === 0 ? undefined : `of ${seen.length} run`;
+    const of = seen.length === 0 ? undefined : `of ${seen.length} running`;
     tiles.push({ path, label: "Spaces", value: running.toLocaleString("en"), of });
   }
   for (const collection of resources.all) {
@@ -118,7 +118,7 @@ async function tilesOf(
   }
   if (summary !== undefined) {
     const { alive, total } = summary;
-    tiles.push({ path: "/cluster-info", label: "Servers", value: String(alive), of: `of ${total} answer` });
+    tiles.push({ path: "/cluster-info", label: "Servers", value: String(alive), of: `of ${total} alive` });
   }
   return tiles;
 }

@@ -9,11 +9,11 @@ Deno.test("names that were given twice are shown to whoever can mend them, and t
   there.clock.advance(1_000);
   await there.group("devs");
   const [root, ann] = [await here.visitor("root"), await here.visitor("ann")];
-  assert.match(await (await root.get("/")).text(), /Nothing needs you[\s\S]*No name was given twice/);
+  assert.match(await (await root.get("/")).text(), /Healthy[\s\S]*No name conflicts/);
   here.node.accept([...there.node.states.values()].filter(({ kind }) => kind === "group"));
   assert.match(
     await (await root.get("/")).text(),
-    /Another group is named devs, too[\s\S]*href="\/groups\/[^"]+\/edit#name">Rename</,
+    /Another group is also named devs[\s\S]*href="\/groups\/[^"]+\/edit#name">Rename</,
   );
   assert.ok(!(await (await ann.get("/")).text()).includes("named devs"));
   const form = await (await root.get("/users/create")).text();

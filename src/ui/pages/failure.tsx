@@ -8,7 +8,7 @@ import type { Site } from "../site.ts";
 
 /** The page for our own failures. It tells no cause: that is in the log, for those who may read it. */
 export async function failurePage(c: Context, site: Site): Promise<Response> {
-  const text = "The server could not show this page. The reason is in its log. Trying again may help.";
+  const text = "The server could not load this page. Try again, or see the server log for details.";
   const kept = <KeptForm sent={await sentForm(c)} />;
   return await refusedPage(c, site, { title: "Something went wrong", status: 500, text, kept });
 }
@@ -28,17 +28,17 @@ export async function staleAccessPage(c: Context, site: Site): Promise<Response>
 export async function crossSitePage(c: Context, site: Site): Promise<Response> {
   const text = (
     <>
-      This form was sent from another site, or through an address that this server does not know as its own. Open the
-      page here and try again. Behind a proxy, set <code>server.url</code> to the address that people use.
+      This form was submitted from another site or an unrecognized address. Reload the page and try again. If knot is
+      behind a reverse proxy, set <code>server.url</code> to its public URL.
     </>
   );
   const kept = <KeptTexts sent={await sentForm(c)} />;
-  return await refusedPage(c, site, { title: "Request refused", status: 403, text, kept });
+  return await refusedPage(c, site, { title: "Request rejected", status: 403, text, kept });
 }
 
 /** The answer to a form over the limit, which `reason` names. */
 export function tooLargePage(c: Context, site: Site, reason: string): Response | Promise<Response> {
-  const text = `${reason}. Go back, shorten what you typed, and send it again.`;
+  const text = `${reason}. Go back, shorten your input and submit again.`;
   return refusedPage(c, site, { title: "Form too large", status: 413, text });
 }
 

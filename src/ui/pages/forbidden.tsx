@@ -9,14 +9,14 @@ export async function forbiddenPage(c: Context<SignedIn>, site: Site, reason?: s
   const sent = await sentForm(c);
   const content = (
     <>
-      <PageTitle title="Not allowed" />
+      <PageTitle title="Permission denied" />
       <div class="card">
-        <p>{reason ?? "Your roles do not include the permission that this page needs."}</p>
+        <p>{reason ?? "You do not have the permission required to view this page."}</p>
         <p>An administrator can add it to one of your roles.</p>
         <a class="button" href="/">Back to the dashboard</a>
       </div>
       <KeptForm sent={sent} />
     </>
   );
-  return await page(c, site, { title: "Not allowed", status: 403 }, content);
+  return await page(c, site, { title: "Permission denied", status: 403 }, content);
 }

@@ -11,8 +11,8 @@ export function groupPages({ node }: Site): OwnPages<Group> {
       );
       if (alone.length === 0) return undefined;
       return alone.length === 1
-        ? `Nobody could use the template “${alone[0].fields.name}” then: it is for this group alone.`
-        : `Nobody could use ${alone.length} templates then: they are for this group alone.`;
+        ? `Template “${alone[0].fields.name}” is restricted to this group and will become unavailable to all users.`
+        : `${alone.length} templates are restricted to this group and will become unavailable to all users.`;
     },
   };
 }

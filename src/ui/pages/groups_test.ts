@@ -19,5 +19,5 @@ Deno.test("who deletes a group is told which templates nobody could use afterwar
   const question = async () => await (await root.get(`/groups/${ids[0]}/delete`)).text();
   assert.doesNotMatch(await question(), /Nobody/);
   await template("web", [ids[0]]);
-  assert.match(await question(), /Nobody could use the template “web” then: it is for this group alone/);
+  assert.match(await question(), /Template “web” is restricted to this group and will become unavailable to all users/);
 });

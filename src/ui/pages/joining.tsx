@@ -18,12 +18,10 @@ export async function joiningPage(c: Context, site: Site): Promise<Response> {
     <>
       <div class="card">
         <h1>Joining cluster…</h1>
-        <p>
-          This server is fetching the cluster's data. The page you asked for appears by itself as soon as it is there.
-        </p>
+        <p>This server is syncing data from the cluster. The page will load automatically when it is ready.</p>
         <noscript>
           <p>
-            Scripts are off: <a href="">look again</a> in a few seconds.
+            JavaScript is disabled: <a href="">reload</a> in a few seconds.
           </p>
         </noscript>
         <div id="tried" aria-live="polite">
@@ -42,9 +40,9 @@ export async function joiningPage(c: Context, site: Site): Promise<Response> {
 
 /** Which peers were asked, and what came of it. */
 export const Tried: FC<{ tried: Extract<Readiness, { kind: "joining" }>["tried"] }> = ({ tried }) =>
-  tried.length === 0 ? <p class="quiet">Looking for the first peer.</p> : (
+  tried.length === 0 ? <p class="quiet">Connecting to peers.</p> : (
     <>
-      <h2>Peers asked so far</h2>
+      <h2>Peers contacted</h2>
       <dl class="facts">
         {tried.map(({ address, result }) => (
           <>

@@ -9,7 +9,7 @@ import { principalOf } from "../visitor.ts";
 export async function notFoundPage(
   c: Context,
   site: Site,
-  what = "There is no page at this address.",
+  what = "This page does not exist.",
 ): Promise<Response> {
   const sent = await sentForm(c);
   const head = { title: "Not found", status: 404 } as const;

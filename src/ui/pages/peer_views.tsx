@@ -9,15 +9,15 @@ export async function peerViewsPage(c: Context<SignedIn>, site: Site): Promise<R
   const views = await site.node.peerViews();
   const members = sorted(site.node.status()).filter(({ state }) => state !== "left");
   const oneWay = disagreements(members, views);
-  const title = "Who sees whom";
+  const title = "Connectivity";
   const content = (
     <>
       <PageTitle
         title={title}
         up={{ label: "Cluster Info", path: "/cluster-info" }}
-        lead="Each row tells what one server thinks of those in the columns."
+        lead="Each row shows one server's view of its peers."
       >
-        <a class="button" href="/cluster-info/opinions">Ask again</a>
+        <a class="button" href="/cluster-info/opinions">Refresh</a>
       </PageTitle>
       {oneWay.length === 0 ? null : (
         <div class="notice warn" role="note">
@@ -27,7 +27,7 @@ export async function peerViewsPage(c: Context<SignedIn>, site: Site): Promise<R
       )}
       <PeerViewMatrix members={members} views={views} />
       {members.length > MATRIX_SERVERS_MAX
-        ? <p class="small quiet">{`The first ${MATRIX_SERVERS_MAX} of ${members.length} servers.`}</p>
+        ? <p class="small quiet">{`Showing the first ${MATRIX_SERVERS_MAX} of ${members.length} servers.`}</p>
         : null}
       <MatrixLegend />
     </>
@@ -39,16 +39,16 @@ function MatrixLegend() {
   return (
     <ul class="row" aria-label="Legend">
       <li>
-        <span class="state good">answers directly, with its round trip</span>
+        <span class="state good">directly reachable, with round-trip time</span>
       </li>
       <li>
-        <span class="state warn">suspect, or reached through others only</span>
+        <span class="state warn">suspect, or only reachable indirectly</span>
       </li>
       <li>
         <span class="state bad">dead</span>
       </li>
       <li>
-        <span class="state off">not known, or the server did not answer</span>
+        <span class="state off">unknown, or no response</span>
       </li>
     </ul>
   );

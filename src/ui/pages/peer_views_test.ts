@@ -27,7 +27,7 @@ Deno.test("a link that works in one direction only is a sentence and a cell of t
       [gb.id, [{ id: au.id, state: "suspect" }, alive(us.id, { path: "stream", roundTripMs: 120.4 })]],
     ]),
   );
-  assert.match(html, /au hears gb, but gb does not hear au\./);
+  assert.match(html, /au can reach gb, but gb cannot reach au\./);
   assert.match(html, /title="gb sees au: suspect"><span class="state warn">/);
   assert.match(html, /title="au sees us: through others"><span class="state warn">/);
   assert.match(html, /title="gb sees us: TCP, 120 ms"><span class="state good">/);

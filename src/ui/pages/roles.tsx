@@ -7,7 +7,7 @@ export const rolePages: OwnPages<Role> = {
     general.map((column) =>
       column.key !== "permissions" ? column : {
         ...column,
-        cell: (role) => role.built_in ? "Everything; built in" : column.cell?.(role),
+        cell: (role) => role.built_in ? "All permissions (built in)" : column.cell?.(role),
       }
     ),
 };

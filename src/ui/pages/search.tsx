@@ -36,7 +36,7 @@ export async function searchPage(c: Context<SignedIn>, site: Site): Promise<Resp
           type="search"
           value={text}
           autocomplete="off"
-          placeholder="Search, or say what to do"
+          placeholder="Search or run a command"
         />
         <button class="button" type="submit">Search</button>
       </form>
@@ -59,7 +59,7 @@ const Found: FC<{ principal: Principal; site: Site; wanted: string; records: rea
     { title: "Go to", hits: [...items, account].filter(matches) },
     { title: "New", hits: items.flatMap((item) => newOf(item, principal)).filter(matches) },
   ].filter(({ hits }) => hits.length > 0);
-  if (parts.length === 0) return <p role="status">Nothing matches.</p>;
+  if (parts.length === 0) return <p role="status">No results.</p>;
   return (
     <>
       {parts.map(({ title, hits }) => (

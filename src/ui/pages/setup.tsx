@@ -16,10 +16,10 @@ const LABELS = {
   username: "Username",
   email: "Email",
   password: "Password",
-  password_again: "Password again",
+  password_again: "Confirm password",
 } as const;
 /** One for each start: a link from an older log line does not work. */
-const WRONG_TOKEN = "is not the one in this server's log: each start makes a new one";
+const WRONG_TOKEN = "does not match the token in the server log, which changes at every restart";
 
 interface Filled {
   readonly token: string;
@@ -34,7 +34,7 @@ interface Problem {
 }
 
 const WRONG_TOKEN_PROBLEM: Problem = { status: 403, errors: { token: WRONG_TOKEN } };
-const WRONG_LINK_PROBLEM: Problem = { ...WRONG_TOKEN_PROBLEM, message: "This link does not work any more:" };
+const WRONG_LINK_PROBLEM: Problem = { ...WRONG_TOKEN_PROBLEM, message: "This link is no longer valid:" };
 
 /** Pages under `/setup`: the first administrator, made by who can read the log or the data folder. */
 export function setupRoutes(site: Site): Hono {
@@ -64,7 +64,7 @@ export function setupRoutes(site: Site): Hono {
       const isMade = outcome.kind === "set_up";
       setFlash(
         c,
-        isMade ? "The first administrator is made. Sign in to go on." : "This cluster is set up already. Sign in.",
+        isMade ? "Administrator created. Sign in to continue." : "This cluster is already set up. Sign in to continue.",
       );
       return c.redirect("/login", 303);
     }
@@ -76,7 +76,7 @@ export function setupRoutes(site: Site): Hono {
 function passwordMismatch(form: FormBody): Errors | undefined {
   return form.text("password") === form.text("password_again")
     ? undefined
-    : { password_again: "differs from the password" };
+    : { password_again: "does not match the password" };
 }
 
 function problemOf(outcome: Exclude<SetupOutcome, { kind: "set_up" | "already_set_up" }>): Problem {
@@ -103,7 +103,7 @@ function problemOf(outcome: Exclude<SetupOutcome, { kind: "set_up" | "already_se
       return {
         status: 507,
         errors: {},
-        message: `Nothing was saved: the disk did not take it. ${asSentence(outcome.reason)}`,
+        message: `Nothing was saved: the disk write failed. ${asSentence(outcome.reason)}`,
       };
   }
 }
@@ -119,8 +119,8 @@ function setupPage(c: Context, site: Site, filled: Filled, problem?: Problem): R
       <form method="post" action="/setup" class="card">
         <h1>{clustered ? "Set up this cluster" : "Set up this server"}</h1>
         <p>
-          Make the first administrator.{" "}
-          {clustered ? "It is done once, for all servers of the cluster." : "It is done once."}
+          Create the initial administrator.{" "}
+          {clustered ? "The account will work on every server in the cluster." : "You can add more users later."}
         </p>
         <ErrorSummary
           message={problem?.message}
@@ -136,7 +136,7 @@ function setupPage(c: Context, site: Site, filled: Filled, problem?: Problem): R
               value={filled.token}
               required
               errors={errors}
-              hint="In the link that the server printed in its log, and in the file setup-token of its data folder."
+              hint="Find it in the setup link in the server log, or in the setup-token file in the data directory."
             />
           )}
         <TextField
@@ -157,11 +157,14 @@ function setupPage(c: Context, site: Site, filled: Filled, problem?: Problem): R
           errors={errors}
         />
         <NewPasswordFields labels={LABELS} errors={errors} />
-        <button class="button primary" type="submit">Make the administrator</button>
+        <button class="button primary" type="submit">Create administrator</button>
       </form>
       {tried.length === 0 ? null : (
         <div class="card">
-          <p>No peer of this server has data. If the cluster has some, do not set up: mend the connection first.</p>
+          <p>
+            No reachable peer has data. If you are joining an existing cluster, fix the connection instead of running
+            setup.
+          </p>
           <Tried tried={tried} />
         </div>
       )}

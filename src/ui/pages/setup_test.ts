@@ -18,8 +18,8 @@ Deno.test("an empty server sends everybody to the setup page, which a link with 
   assert.ok(html.includes(`type="hidden" name="token" value="${token}"`));
   const old = await visitor.get("/setup?token=abc");
   assert.equal(old.status, 403, "an old link says so before the form is filled in");
-  assert.match(await old.text(), /This link does not work any more/);
-  assert.match(await (await visitor.get("/setup")).text(), /the file setup-token/);
+  assert.match(await old.text(), /This link is no longer valid/);
+  assert.match(await (await visitor.get("/setup")).text(), /the setup-token file/);
 });
 
 Deno.test("setup without the right token makes nobody, and keeps what was typed", async () => {
@@ -38,7 +38,7 @@ Deno.test("setup with the token makes the administrator, once", async () => {
   const visitor = await bench.visitor();
   const mismatch = await visitor.post("/setup", { ...GOOD, token, password_again: "other" });
   assert.equal(mismatch.status, 422);
-  assert.match(await mismatch.text(), /differs from the password/);
+  assert.match(await mismatch.text(), /does not match the password/);
   const link = `http://127.0.0.1:3000/setup?token=${token}`; // The log has the token as a part of it.
   const answer = await visitor.post("/setup", { ...GOOD, token: link });
   assert.equal(answer.headers.get("Location"), "/", "signed in at once");

@@ -16,7 +16,7 @@ import { principalOf } from "../visitor.ts";
 
 const TOO_MANY_FORMS = {
   kind: "unavailable",
-  reason: "Too many long forms are on their way. Go back, and send yours again",
+  reason: "The server is processing too many large forms. Go back and submit again",
 } as const;
 
 /** Pages `/login` and `/logout`. */
@@ -74,8 +74,8 @@ export function openSession(
   if (browser !== undefined) setBrowserCookie(c, { value: browser, publicUrl });
   if (outcome.totpSecret !== undefined) return enrolPage(c, site, { ...outcome, next, kept });
   if (codesLeft !== undefined) {
-    const detail = "Is your authenticator lost? Set up another one under My account.";
-    setFlash(c, `You signed in with a recovery code. ${codesLeft} of them are left.`, { detail });
+    const detail = "If you lost your authenticator, set up a new one under My account.";
+    setFlash(c, `You signed in with a recovery code. Codes remaining: ${codesLeft}.`, { detail });
   }
   if (kept === undefined) return c.redirect(next, 303);
   const content = (
@@ -112,9 +112,10 @@ function signInPage(
   },
 ): Response | Promise<Response> {
   const { status, message } = outcome === undefined
-    ? kept === undefined
-      ? { status: 200, message: undefined } as const
-      : { status: 401, message: "You are not signed in any more. Sign in: what you typed is kept." } as const
+    ? kept === undefined ? { status: 200, message: undefined } as const : {
+      status: 401,
+      message: "Your session has expired. Sign in to continue; your input has been preserved.",
+    } as const
     : failureOf(c, site, outcome);
   const content = (
     <form
@@ -132,8 +133,8 @@ function signInPage(
       {mayLackCookies
         ? (
           <p class="notice warn">
-            Have you just signed in? Then your browser did not keep this site's cookie. Allow cookies, or use the
-            address that begins with https.
+            If you just signed in, your browser rejected the session cookie. Allow cookies for this site, or use its
+            HTTPS URL.
           </p>
         )
         : null}
@@ -184,12 +185,12 @@ function PasswordFields({ site, email }: { site: Site; email: string }) {
             inputmode="numeric"
             autocomplete="one-time-code"
             errors={{}}
-            hint="From your authenticator, or a recovery code. Leave empty at your first sign-in."
+            hint="Enter a code from your authenticator app, or a recovery code. Leave empty at your first sign-in."
           />
         )
         : null}
       <button class={site.sso ? "button" : "button primary"} type="submit">Sign in</button>
-      <p class="small quiet">Forgotten? An administrator can set a new password.</p>
+      <p class="small quiet">Forgot your password? Ask an administrator to reset it.</p>
     </>
   );
 }
@@ -203,7 +204,7 @@ function failureOf(
     case "rejected":
       return {
         status: 401,
-        message: `Email${site.accounts.signIn.usesTotp ? ", password or one-time code" : " or password"} is wrong.`,
+        message: `Email${site.accounts.signIn.usesTotp ? ", password or one-time code" : " or password"} is incorrect.`,
       };
     case "sso_required":
       return { status: 401, message: "Password sign-in is disabled. Use single sign-on." };
@@ -211,7 +212,7 @@ function failureOf(
       c.header("Retry-After", String(outcome.retryAfterSeconds));
       return { status: 429, message: `Too many attempts. Try again in ${durationText(outcome.retryAfterSeconds)}.` };
     case "unavailable":
-      return { status: 503, message: `Signing in does not work right now. ${asSentence(outcome.reason)}` };
+      return { status: 503, message: `Sign-in is temporarily unavailable. ${asSentence(outcome.reason)}` };
   }
 }
 
@@ -229,21 +230,21 @@ function enrolPage(
   const content = (
     <>
       <div class="card">
-        <h1>Set up one-time codes</h1>
+        <h1>Set up two-factor authentication</h1>
         <p>
-          From the next sign-in on, this server asks for a code. Scan this with your authenticator now: it is shown
-          once.
+          Scan this QR code with your authenticator app now; it will not be shown again. Future sign-ins require a
+          one-time code.
         </p>
         {totpUri === undefined ? null : <QrCode text={totpUri} label="QR code of the secret below" />}
-        <p>Or type the secret:</p>
+        <p>Or enter the secret manually:</p>
         <p>
           <code class="secret">{totpSecret}</code>
         </p>
         <RecoveryCodes codes={recoveryCodes} />
-        {kept === undefined ? <a class="button primary" href={next}>I have stored it</a> : null}
+        {kept === undefined ? <a class="button primary" href={next}>Continue</a> : null}
       </div>
       <KeptForm sent={kept} />
     </>
   );
-  return gatePage(c, site, { title: "One-time codes" }, content);
+  return gatePage(c, site, { title: "Two-factor authentication" }, content);
 }

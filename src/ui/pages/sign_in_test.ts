@@ -26,7 +26,7 @@ Deno.test("who signed in with a browser that keeps no cookies is told so", async
   await using bench = await uiBench();
   const told = async (referer: string, cookie = "") => {
     const headers = { Referer: `http://knot.example:3000${referer}`, Cookie: cookie };
-    return /did not keep this site/.test(await (await (await bench.visitor()).get("/login", headers)).text());
+    return /rejected the session cookie/.test(await (await (await bench.visitor()).get("/login", headers)).text());
   };
   assert.equal(await told("/login?next=%2Fusers"), true);
   assert.equal(await told("/users"), false, "signed out there");
@@ -40,7 +40,7 @@ Deno.test("a wrong password keeps the email, says nothing of the cause, and sets
   assert.equal(answer.headers.getSetCookie().length, 0);
   const html = await answer.text();
   assert.match(html, /value="root@example\.com"/);
-  assert.match(html, /Email or password is wrong/);
+  assert.match(html, /Email or password is incorrect/);
   assert.ok(!html.includes('wrong"'));
 });
 
@@ -51,7 +51,7 @@ Deno.test("one-time codes are asked for only where they are used; the first sign
   const visitor = await bench.visitor();
   assert.match(await (await visitor.get("/login")).text(), /name="totp_code"/);
   const rejected = await visitor.post("/login", { email: "root@example.com", password: "wrong" });
-  assert.match(await rejected.text(), /Email, password or one-time code is wrong/);
+  assert.match(await rejected.text(), /Email, password or one-time code is incorrect/);
   const html = await (await visitor.post("/login", { email: "root@example.com", password: PASSWORD })).text();
   assert.match(html, /<svg class="code-image"/);
   assert.match(html, /class="secret">[A-Z2-7]{16,}</);

@@ -128,7 +128,7 @@ Deno.test("a template that is taken away meanwhile is named, and what was typed 
   assert.deepEqual(formFields(html).description, ["typed"]);
   await bench.resources.templates.update(OPERATOR, "Other", { active: false });
   const none = await (await root.post("/spaces/create", { ...form, description: "typed" })).text();
-  assert.match(none, /no template for you any more[\s\S]*What you typed[\s\S]*name="description"[^>]*>\s*typed</);
+  assert.match(none, /no template for you any more[\s\S]*Your unsaved input[\s\S]*name="description"[^>]*>\s*typed</);
   assert.doesNotMatch(none, />Template id</, "nobody typed an id");
 });
 
@@ -220,7 +220,7 @@ Deno.test("a changed template is offered, and says whom it reaches", async () =>
   assert.match(await (await annes.get(`/spaces/${id}/update`)).text(), /All that is outside of its volumes is lost/);
   assert.match(
     await (await roots.get(`/templates/${template_id}/edit`)).text(),
-    /One space is made from it, 1 running/,
+    /One space is using this template, 1 running/,
   );
   const question = await (await roots.get(`/templates/${template_id}/delete`)).text();
   assert.match(question, /One space is made from this template, and could get no new container without it/);

@@ -96,9 +96,9 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
   return (
     <>
       <FieldsPart
-        title="Name and look"
+        title="General"
         names={LOOK}
-        holds={orNone([textOf(values.name), values.active === true ? "" : "not offered"], "")}
+        holds={orNone([textOf(values.name), values.active === true ? "" : "inactive"], "")}
         open={item === undefined || item.in_conflict}
         view={view}
       />
@@ -106,8 +106,8 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
         <CodeArea name="job" label={FIELDS.job.label} value={textOf(values.job)} rows={14} errors={errors}>
           {view.warnings?.map((warning) => <p class="notice" role="status">Warning: {warning}</p>)}
           {view.checked === true && !view.warnings?.length && Object.keys(errors).length === 0
-            ? <p class="notice good" role="status">No problem found. Nothing is saved yet.</p>
-            : <p class="quiet">“Check” reads job and volumes, and saves nothing.</p>}
+            ? <p class="notice good" role="status">No problems found. Your changes are not saved yet.</p>
+            : <p class="quiet">“Check” validates the job and volumes without saving.</p>}
         </CodeArea>
         <CodeArea name="volumes" label={FIELDS.volumes.label} value={textOf(values.volumes)} rows={4} errors={errors} />
       </Part>
@@ -121,7 +121,7 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
         view={view}
       />
       <Rows view={view} />
-      <FieldsPart title="Who and where" names={AUDIENCE} holds={audienceText(view)} view={view} />
+      <FieldsPart title="Groups and zones" names={AUDIENCE} holds={audienceText(view)} view={view} />
       <Part
         title="Access"
         holds={orNone(ACCESS.filter((name) => values[name] === true).map((name) => FIELDS[name].label), "none")}
@@ -137,8 +137,8 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
           <Controls fields={FIELDS} names={ACCESS} view={view} />
         </div>
       </Part>
-      <FieldsPart title="Limits" names={LIMITS} holds={limitsText(values)} view={view} />
-      <FieldsPart title="Health" names={HEALTH} holds={textOf(values.health_check_type)} view={view} />
+      <FieldsPart title="Quotas" names={LIMITS} holds={limitsText(values)} view={view} />
+      <FieldsPart title="Health check" names={HEALTH} holds={textOf(values.health_check_type)} view={view} />
     </>
   );
 };
@@ -172,8 +172,8 @@ const Rows: FC<{ view: View }> = ({ view }) => {
         <Controls fields={FIELDS} names={["max_port_visibility"]} view={view} />
       </Part>
       <Part
-        title="Hours"
-        holds={values.schedule_enabled === true ? orNone([shortDays(days)], "on no day") : "at any time"}
+        title="Schedule"
+        holds={values.schedule_enabled === true ? orNone([shortDays(days)], "no days enabled") : "always available"}
         open={values.schedule_enabled === true || hasError(errors, ["schedule", "auto_start"])}
       >
         <Controls fields={FIELDS} names={["schedule_enabled"]} view={view} />
@@ -181,7 +181,7 @@ const Rows: FC<{ view: View }> = ({ view }) => {
         <Controls fields={FIELDS} names={["auto_start"]} view={view} />
       </Part>
       <Part
-        title="Questions to the developer"
+        title="Custom fields"
         holds={orNone(questions.map(({ name }) => textOf(name)), "none")}
         open={hasError(errors, ["custom_fields", "custom_field"])}
       >

@@ -18,9 +18,9 @@ Deno.test("a part of the form is open where something is wrong in it, with what 
   const partOf = (html: string, title: string) =>
     html.split("<details").find((part) => part.includes(`<h2>${title}</h2>`)) ?? "";
   const blank = await (await root.get("/templates/create")).text();
-  assert.doesNotMatch(partOf(blank, "Hours"), /^[^>]* open/);
+  assert.doesNotMatch(partOf(blank, "Schedule"), /^[^>]* open/);
   const refused = await root.submit("/templates/create", { name: "go", schedule_2_from: "25:00" });
-  const hours = partOf(await refused.text(), "Hours");
+  const hours = partOf(await refused.text(), "Schedule");
   assert.match(hours, /^[^>]* open/);
   assert.match(hours, /type="text" value="25:00"/, "a time field would drop it");
 });

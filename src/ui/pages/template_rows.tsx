@@ -171,7 +171,7 @@ export const CustomFieldRows: FC<{ items: readonly Item[]; errors: Errors }> = (
   <Rows
     name="custom_fields"
     errors={errors}
-    hint="Asked for when a space is made."
+    hint="Users fill in these fields when they create a space."
   >
     {withSpares(items).map((item, at) => (
       <>
@@ -196,7 +196,7 @@ export const CustomFieldRows: FC<{ items: readonly Item[]; errors: Errors }> = (
       </>
     ))}
     <div class="row scripted">
-      <AddButton label="Add a question" />
+      <AddButton label="Add a custom field" />
     </div>
   </Rows>
 );
@@ -231,7 +231,7 @@ export const PortRows: FC<{ items: readonly Item[]; errors: Errors }> = ({ items
     ))}
     <div class="row scripted">
       <AddButton label="Add a port" />
-      <span class="quiet">or one of these:</span>
+      <span class="quiet">Presets:</span>
       {USUAL_PORTS.map((port) => (
         <button class="button" type="button" data-add={port}>{port.replace(/ \w+$/, "")}</button>
       ))}

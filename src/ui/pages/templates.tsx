@@ -23,7 +23,7 @@ export function templatePages(site: Site): OwnPages<Template> {
   const { templateFiles } = site.resources;
   return {
     columns: columnsOf,
-    noneForVisitors: "Nobody has made a template for your groups and this zone.",
+    noneForVisitors: "No templates are available to your groups in this zone.",
     labels: ROW_LABELS,
     fieldOf: cellOf,
     suggested: SUGGESTED,
@@ -110,9 +110,9 @@ function usageText({ usage, deployed }: TemplateUsage = { usage: 0, deployed: 0 
 const Reach: FC<{ usage: TemplateUsage | undefined }> = ({ usage }) =>
   usage === undefined ? null : (
     <p class="quiet">
-      {`${usage.usage === 1 ? "One space is" : `${usage.usage} spaces are`} made from it, ${usage.deployed} running. `}
-      A change of the job, the volumes or the questions reaches a space with its next new container: its owner is
-      offered “Restart to update”. The template can be deleted when no space is made from it.
+      {`${usage.usage === 1 ? "One space is" : `${usage.usage} spaces are`} using this template, ${usage.deployed} ` +
+        "running. "}Changes to the job, volumes or custom fields apply when a space is recreated; its owner sees
+      “Restart to update”. A template cannot be deleted while it is in use.
     </p>
   );
 

@@ -52,7 +52,7 @@ export const UserForm: FC<{ view: FormView<User>; usesSso: boolean }> = ({ view,
       {self
         ? (
           <p class="small quiet">
-            Your own email and password are changed on <a href="/account">My account</a>.
+            Change your own email and password under <a href="/account">My account</a>.
           </p>
         )
         : (
@@ -75,8 +75,9 @@ export const UserForm: FC<{ view: FormView<User>; usesSso: boolean }> = ({ view,
               minlength={8}
               errors={errors}
               hint={item === undefined
-                ? "8 characters or more."
-                : "8 characters or more. Leave empty to keep the present one. A new one ends all sessions and API tokens."}
+                ? "At least 8 characters."
+                : "At least 8 characters. Leave empty to keep the current password. Changing it revokes all " +
+                  "sessions and API tokens."}
             />
             <input type="hidden" name="sign_in_offered" value="true" />
             <CheckField name="active" label={USER_LABELS.active} checked={values.active === true} errors={errors} />

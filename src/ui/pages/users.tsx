@@ -29,26 +29,26 @@ export function userPages(site: Site): OwnPages<User> {
     read: readUser,
     form: (view) => <UserForm usesSso={site.sso !== undefined} view={view} />,
     conflict: (lost) =>
-      lost.includes("email") ? "Nobody can sign in as this user meanwhile." : "Give one of them another username.",
+      lost.includes("email") ? "This user cannot sign in until the conflict is resolved." : "Rename one of the users.",
     extras: (user, principal) => <Access site={site} user={user} principal={principal} />,
     deletion({ id }) {
       const count = site.spaces.service.countOf(id);
       if (count === 0) return undefined;
       return count === 1
-        ? "Their space stops, and its volumes stay."
-        : `Their ${count} spaces stop, and the volumes stay.`;
+        ? "Their space will be stopped. Its volumes are kept."
+        : `Their ${count} spaces will be stopped. The volumes are kept.`;
     },
     keepReason: (user, principal) =>
-      user.id === principal.userId ? "You cannot delete yourself. Another administrator can." : undefined,
+      user.id === principal.userId ? "You cannot delete yourself. Ask another administrator." : undefined,
   };
 }
 
 /** Who uses one-time codes, on a server that asks for them. */
 const SECOND_FACTOR: Column<User> = {
   key: "second_factor",
-  label: "Second factor",
-  value: (user) => user.has_totp ? "second factor" : "",
-  cell: (user) => user.has_totp ? <span class="state good">On</span> : <span class="state off">Not yet</span>,
+  label: "Two-factor",
+  value: (user) => user.has_totp ? "two-factor" : "",
+  cell: (user) => user.has_totp ? <span class="state good">On</span> : <span class="state off">Not enrolled</span>,
 };
 
 /** Who is at a limit; nobody, as long as there are no spaces. */
@@ -175,12 +175,12 @@ export function accessRoutes(site: Site): Hono<SignedIn> {
 function ResetTotp({ user }: { user: User }) {
   return (
     <form method="post" class="card" action={`/users/${user.id}/reset-totp`}>
-      <h2>One-time codes</h2>
+      <h2>Two-factor authentication</h2>
       <p>
-        If this user has lost their authenticator, take its secret away: the next sign-in shows them a new one. Their
-        sessions and API tokens end.
+        If this user has lost their authenticator, reset it so that they enroll again at the next sign-in. This revokes
+        their sessions and API tokens.
       </p>
-      <button class="button" type="submit">Reset one-time codes</button>
+      <button class="button" type="submit">Reset two-factor authentication</button>
     </form>
   );
 }

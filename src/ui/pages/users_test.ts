@@ -19,7 +19,7 @@ Deno.test("who uses one-time codes is shown where they are asked for", async () 
   for (const [config, shown] of [[{}, false], [codes, true]] as const) {
     await using bench = await uiBench({ config });
     const html = await (await (await bench.visitor("root")).get("/users")).text();
-    assert.equal(html.includes("Second factor"), shown);
+    assert.equal(html.includes("Two-factor"), shown);
     assert.equal(html.includes(">On</span>"), shown, "root has just signed in");
   }
 });
@@ -32,7 +32,7 @@ Deno.test("who deletes a user is told of their spaces first", async () => {
   assert.doesNotMatch(await question(), /Their space/);
   const fields = { name: "web", user_id: id };
   await bench.node.write([{ op: "create", kind: "space", id: crypto.randomUUID(), fields }]);
-  assert.match(await question(), /Their space stops, and its volumes stay/);
+  assert.match(await question(), /Their space will be stopped\. Its volumes are kept/);
 });
 
 Deno.test("the list of users says who is at a limit, once there are spaces", async () => {

@@ -18,14 +18,14 @@ export const variablePages = ({ node }: Site): OwnPages<Variable> => ({
     ...general.filter(({ key }) => key === "updated_at"),
   ],
   hints: (variable): Readonly<Record<string, string>> =>
-    variable.protected ? { value: "Protected: never shown. Leave empty to keep the present value." } : {},
+    variable.protected ? { value: "Protected values are never displayed. Leave empty to keep the current value." } : {},
   deletion({ name }) {
     const use = new RegExp(`\\.var\\.${RegExp.escape(name)}\\b`); // Another version may know other names.
     const count = node.list("template").filter(({ fields }) => use.test(`${fields.job} ${fields.volumes}`)).length;
     if (count === 0) return undefined;
     return count === 1
-      ? "One template uses it: without another value its spaces cannot start."
-      : `${count} templates use it: without another value their spaces cannot start.`;
+      ? "One template uses this variable. Its spaces cannot start without a value."
+      : `${count} templates use this variable. Their spaces cannot start without a value.`;
   },
 });
 

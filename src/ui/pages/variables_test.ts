@@ -13,5 +13,5 @@ Deno.test("who deletes a variable is told how many templates use it", async () =
   const question = async () => await (await root.get(`/variables/${made.id}/delete`)).text();
   assert.doesNotMatch(await question(), /templates? uses? it/);
   await template("web", "image: ${{ .var.registry }}/web");
-  assert.match(await question(), /One template uses it: without another value its spaces cannot start\./);
+  assert.match(await question(), /One template uses this variable\. Its spaces cannot start without a value\./);
 });

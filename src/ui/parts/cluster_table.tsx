@@ -34,7 +34,7 @@ export const ClusterTable: FC<{ members: readonly MemberStatus[]; recordCount: n
     <div class="card-head">
       <h2>Servers</h2>
     </div>
-    <table role="table" aria-label="Servers and their state">
+    <table role="table" aria-label="Cluster members">
       <thead role="rowgroup">
         <tr role="row">
           {COLUMNS.map((column) => (

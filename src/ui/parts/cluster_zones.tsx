@@ -49,7 +49,7 @@ export const ClusterZones: FC<ClusterZonesProps> = ({ members, views, spaces }) 
           <div class="card">
             <div class="row">
               <strong>{name}</strong>
-              {at === 0 ? <span class="tag own">here</span> : null}
+              {at === 0 ? <span class="tag own">this server</span> : null}
               <span class="small quiet end">{spacesText(members, spaces)}</span>
             </div>
             <ul class="servers">
@@ -105,7 +105,7 @@ const Arcs: FC<{ zones: readonly Zone[]; views: PeerViews }> = ({ zones, views }
 function reachFromHere({ members }: Zone): Reach {
   const nearest = members.filter(({ state }) => state === "alive")
     .toSorted((a, b) => (a.roundTripMs ?? Infinity) - (b.roundTripMs ?? Infinity))[0];
-  if (nearest === undefined) return { tone: "bad", text: "no answer" };
+  if (nearest === undefined) return { tone: "bad", text: "no response" };
   const tone = members.every((member) => toneOf(member) === "good") ? "own" : "warn";
   return { tone, text: nearest.roundTripMs === undefined ? "alive" : roundTripText(nearest) };
 }
@@ -118,7 +118,7 @@ function reachOf(one: Zone, other: Zone, views: PeerViews): Reach | undefined {
   });
   if (said.length === 0) return undefined;
   const direct = said.filter(({ state, path }) => state === "alive" && path !== "relayed");
-  if (direct.length === 0) return { tone: "warn", text: "through others" };
+  if (direct.length === 0) return { tone: "warn", text: "indirect" };
   const roundTripMs = Math.min(...direct.map(({ roundTripMs = Infinity }) => roundTripMs));
   const text = roundTripMs === Infinity ? "alive" : roundTripText({ self: false, roundTripMs });
   if (direct.length === said.length) return { tone: "", text };

@@ -81,7 +81,7 @@ export const NewPasswordFields: FC<
   const common = { type: "password", required: true, autocomplete: "new-password", errors } as const;
   return (
     <>
-      <TextField {...common} name="password" label={labels.password} minlength={8} hint="8 characters or more." />
+      <TextField {...common} name="password" label={labels.password} minlength={8} hint="At least 8 characters." />
       <TextField {...common} name="password_again" label={labels.password_again} />
     </>
   );
@@ -206,7 +206,7 @@ export const CheckGroup: FC<
   return (
     <fieldset id={props.name} aria-describedby={describedBy(props)}>
       <legend>{props.label}</legend>
-      {props.choices.length === 0 ? <p class="quiet">None exist yet.</p> : (
+      {props.choices.length === 0 ? <p class="quiet">None available.</p> : (
         <div class="choices">
           {props.choices.map((choice, at) => (
             <div class="check">

@@ -12,10 +12,10 @@ export const KeptForm: FC<{ sent: SentForm | undefined }> = ({ sent }) =>
       action={sent.path}
       enctype={sent.multipart ? "multipart/form-data" : undefined}
     >
-      <h2>What you typed</h2>
-      <p>Send it again, or copy it. Passwords are not kept: you will be asked for them.</p>
+      <h2>Your unsaved input</h2>
+      <p>Resubmit or copy your input. You will need to re-enter any passwords.</p>
       <Fields sent={sent} />
-      <button class="button primary" type="submit">Send it again</button>
+      <button class="button primary" type="submit">Resubmit</button>
     </form>
   );
 
@@ -23,8 +23,8 @@ export const KeptForm: FC<{ sent: SentForm | undefined }> = ({ sent }) =>
 export const KeptTexts: FC<{ sent: SentForm | undefined }> = ({ sent }) =>
   sent === undefined ? null : (
     <div class="card">
-      <h2>What was typed</h2>
-      <p>Copy it if it is yours. Passwords are not kept.</p>
+      <h2>Unsaved input</h2>
+      <p>Copy this input if it is yours. Passwords are not preserved.</p>
       <Fields sent={sent} />
     </div>
   );

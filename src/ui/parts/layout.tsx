@@ -115,10 +115,7 @@ const Document: FC<{ site: Site; head: PageHead; children?: Child }> = ({ site, 
 /** On every page, so that nobody fills in a form for nothing. */
 const DiskNotice: FC = () => (
   <div class="notice bad" role="alert">
-    <p>
-      This server cannot save anything now: its disk refuses writes. Everything can be read. Use another server, or tell
-      whoever looks after this one.
-    </p>
+    <p>This server is read-only because its disk is not writable. Use another server or contact your administrator.</p>
   </div>
 );
 

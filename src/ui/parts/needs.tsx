@@ -22,15 +22,15 @@ export function clusterNeeds({ store, members, damagedRows }: NodeStatus, nowMs:
   if (store.kind === "refusing") {
     needs.push({
       tone: "bad",
-      title: "This server cannot save anything",
-      detail: "Its disk refuses writes. Everything can be read.",
+      title: "This server is read-only",
+      detail: "Its disk is not writable. See the server log for the cause.",
     });
   }
   if (damagedRows > 0) {
     needs.push({
       tone: "bad",
-      title: "A part of this server's database cannot be read",
-      detail: "“A damaged database” in docs/operate.md says what to do.",
+      title: "This server's database has corrupt rows",
+      detail: "Run “knot admin check” on the server, and see docs/troubleshooting.md.",
     });
   }
   return needs.toSorted((a, b) => a.tone.localeCompare(b.tone));
@@ -57,22 +57,26 @@ function needOf(member: MemberStatus, nowMs: number): Need | undefined {
     const contact = <Moment atMs={member.lastContactMs} nowMs={nowMs} never="never" isPast />;
     return {
       tone: "bad",
-      title: `${name} does not answer`,
+      title: `${name} is unreachable`,
       detail: (
         <>
           Last contact: {contact}.{member.problem === undefined ? "" : ` ${asSentence(member.problem)}`}{" "}
-          Look at the machine, then at the log of knot there.
+          Check that the host is up, then check its knot log.
         </>
       ),
     };
   }
   if (member.state === "suspect") {
-    return { tone: "warn", title: `${name} may be gone`, detail: "The other servers are asking for it, too." };
+    return {
+      tone: "warn",
+      title: `${name} is not responding`,
+      detail: "Other servers are probing it to confirm the failure.",
+    };
   }
   if (member.state !== "alive" || member.problem === undefined) return undefined;
   const detail = asSentence(member.problem);
   return member.isForeign
-    ? { tone: "bad", title: `${name} exchanges no data`, detail }
+    ? { tone: "bad", title: `${name} is not replicating`, detail }
     : { tone: "warn", title: `${name} has a problem`, detail };
 }
 
@@ -80,7 +84,7 @@ function needOf(member: MemberStatus, nowMs: number): Need | undefined {
 export const Needs: FC<{ needs: readonly Need[]; wellness: readonly string[] }> = ({ needs, wellness }) => (
   <section class="sheet" aria-labelledby="needs">
     <div class="card-head">
-      <h2 id="needs">{needs.length === 0 ? "Nothing needs you" : "Needs you"}</h2>
+      <h2 id="needs">{needs.length === 0 ? "Healthy" : "Needs attention"}</h2>
     </div>
     {needs.length === 0
       ? <ul class="choices body">{wellness.map((text) => <li class="state good">{text}</li>)}</ul>
@@ -109,10 +113,10 @@ export function clusterWellness(status: NodeStatus): string[] {
     status.members.flatMap(({ state, metadata }) => state === "alive" ? metadata ?? [] : [])
       .map(({ version }) => version),
   );
-  const answering = total === 1 ? "This server answers" : `All ${total} servers answer`;
+  const answering = total === 1 ? "This server is alive" : `All ${total} servers are alive`;
   return [
     ...(alive === total ? [answering] : []),
-    ...(inSync === total ? [`All hold the same ${status.recordCount.toLocaleString("en")} records`] : []),
-    ...(versions.size === 1 ? [`All run version ${[...versions][0]}`] : []),
+    ...(inSync === total ? [`All ${status.recordCount.toLocaleString("en")} records are in sync`] : []),
+    ...(versions.size === 1 ? [`All servers run version ${[...versions][0]}`] : []),
   ];
 }

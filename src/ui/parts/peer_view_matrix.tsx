@@ -16,7 +16,7 @@ interface Cell {
   readonly label: string;
 }
 
-const NO_ANSWER: Cell = { kind: "off", label: "no answer" };
+const NO_ANSWER: Cell = { kind: "off", label: "no response" };
 const UNKNOWN: Cell = { kind: "off", label: "unknown" };
 
 /**
@@ -26,8 +26,8 @@ const UNKNOWN: Cell = { kind: "off", label: "unknown" };
 export const PeerViewMatrix: FC<{ members: readonly MemberStatus[]; views: PeerViews }> = ({ members, views }) => {
   const shown = members.slice(0, MATRIX_SERVERS_MAX);
   return (
-    <div class="sheet" role="region" aria-label="Who sees whom" tabindex={0}>
-      <table aria-label="Who sees whom">
+    <div class="sheet" role="region" aria-label="Connectivity" tabindex={0}>
+      <table aria-label="Connectivity">
         <thead>
           <tr>
             <th scope="col">
@@ -57,7 +57,7 @@ const MatrixCell: FC<{ observer: MemberStatus; target: MemberStatus; views: Peer
   if (observer.id === target.id) {
     return (
       <td class="quiet">
-        –<span class="visually-hidden">itself</span>
+        –<span class="visually-hidden">self</span>
       </td>
     );
   }
@@ -87,7 +87,7 @@ function cellOf(held: readonly PeerView[] | undefined, target: MemberStatus): Ce
 }
 
 function aliveCell({ path, roundTripMs }: PeerView, target: MemberStatus): Cell {
-  if (path === "relayed") return { kind: "warn", label: "through others" };
+  if (path === "relayed") return { kind: "warn", label: "indirect" };
   const time = roundTripMs === undefined ? "alive" : roundTripText({ self: false, roundTripMs });
   if (path === "stream" && !isWebsocket(target.metadata?.address)) return { kind: "good", label: `TCP, ${time}` };
   return { kind: "good", label: time };
@@ -101,7 +101,7 @@ export function disagreements(members: readonly MemberStatus[], views: PeerViews
   };
   const sentences = members.flatMap((a) =>
     members.filter((b) => hears(a, b) === true && hears(b, a) === false).map((b) =>
-      `${a.label} hears ${b.label}, but ${b.label} does not hear ${a.label}.`
+      `${a.label} can reach ${b.label}, but ${b.label} cannot reach ${a.label}.`
     )
   );
   return sentences.slice(0, DISAGREEMENTS_MAX);

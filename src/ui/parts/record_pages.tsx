@@ -127,12 +127,12 @@ export function deletePage<Item extends Common>(
     up: { label: capitalised(many), path },
     text: (
       <>
-        <p>{keepReason ?? "It will be gone on every server. Deleting is final: it cannot be undone."}</p>
+        <p>{keepReason ?? "It will be permanently deleted from all servers. This cannot be undone."}</p>
         {deletion && <p>{deletion}</p>}
       </>
     ),
     yes: keepReason === undefined ? `Delete ${one}` : undefined,
-    no: { label: "Keep it", path },
+    no: { label: "Cancel", path },
   }, complaint);
 }
 
@@ -176,10 +176,10 @@ function Conflict<Item extends Common>({ pages: { site, collection: { kind }, ow
   return (
     <div class="notice warn" role="note">
       <p>
-        {`While servers could not reach each other, this ${kind.one} and `}
+        {`During a network partition, this ${kind.one} and `}
         {winner === undefined ? other : <a href={winner}>{other}</a>}
-        {` got the same ${lost.join(" and the same ")}. The other one was first and keeps it. ${more} `}
-        {`Give this one another ${lost.join(" and another ")}, or delete it.`}
+        {` were given the same ${lost.join(" and the same ")}. The older record keeps it. ${more} `}
+        {`Change this record's ${lost.join(" and ")}, or delete it.`}
       </p>
     </div>
   );

@@ -4,8 +4,8 @@ import type { FC } from "hono/jsx";
 export const RecoveryCodes: FC<{ codes: readonly string[] }> = ({ codes }) => (
   <>
     <p>
-      Is your authenticator lost? Then each of these recovery codes signs you in once, in place of its code. Keep them
-      somewhere else:
+      Store these recovery codes in a safe place. If you lose your authenticator, you can use each of them once instead
+      of a one-time code:
     </p>
     <p>
       <code class="secret">{codes.map((code, at) => at === 0 ? code : [<br />, code])}</code>

@@ -54,9 +54,9 @@ export function ListTable<Row>({ path, label, columns, listing, empty }: {
         {listing.rows.length === 0
           ? (
             <div class="card empty">
-              <h2>Nothing matches</h2>
+              <h2>No results</h2>
               <p>
-                No entry contains “{query.search}”. <a href={path}>Show all</a>
+                No results for “{query.search}”. <a href={path}>Show all</a>
               </p>
             </div>
           )
@@ -81,7 +81,7 @@ export function ListTable<Row>({ path, label, columns, listing, empty }: {
 }
 
 function countText({ matching, total, query }: Listing<unknown>): string {
-  return query.search === "" ? `${total} in all` : `${matching} of ${total}`;
+  return query.search === "" ? `${total} total` : `${matching} of ${total}`;
 }
 
 function FilterForm<Row>({ path, label, columns, listing }: {
