@@ -17,6 +17,7 @@ import { type CertificateFiles, startAcme, watchCertificate } from "./certificat
 import { clusterMode, type KnotConfig, parseHostPort } from "./config/mod.ts";
 import { Agents, connectOverLinks, serveSpaceConnections } from "./connect/mod.ts";
 import { openEngine, openSchedulers } from "./drivers/mod.ts";
+import { Editors } from "./editor/mod.ts";
 import { createSpaces } from "./hosting/mod.ts";
 import { LinkEndpoint, Links } from "./links/mod.ts";
 import {
@@ -32,6 +33,7 @@ import {
   otherPeers,
   setLocalDataAside,
 } from "./node/mod.ts";
+import { createWebProxy } from "./proxy/mod.ts";
 import { createResources } from "./resources/mod.ts";
 import { SingleSignOn } from "./sso/mod.ts";
 import {
@@ -140,6 +142,9 @@ export async function startServer(
     log: logger("agent"),
   });
   parts.defer(() => agents.close());
+  const editors = parts.use(
+    new Editors({ ...server.codeServer, cacheDir: `${dataDir}/editor`, log: logger("editor") }),
+  );
   const spaces = createSpaces({
     node,
     nodeId: identity.nodeId,
@@ -164,6 +169,7 @@ export async function startServer(
     links,
     remote: connectOverLinks(links),
     agent: (local) => agents.of(local),
+    editor: (local) => Promise.resolve(editors.ensureStarted(local)),
     announce(drivers) {
       node.announce({ runtimes: drivers.filter((name) => name === "docker" || name === "podman") });
       node.announceServices({ drivers });
@@ -185,15 +191,17 @@ export async function startServer(
   const backups = parts.use(scheduleBackups(config, node, store));
 
   const common = { node, links, accounts, resources, spaces, version: VERSION, zone, url, clock };
-  const api = apiRoutes({ ...common, backups, log: logger("api") });
+  const webProxy = createWebProxy({ ...common, ...spaces, entropy, log: logger("proxy") }, server);
+  parts.defer(() => webProxy?.close());
+  const api = apiRoutes({ ...common, webProxy, backups, log: logger("api") });
   parts.defer(() => api.close());
   const ssoDeps = { ...common, config: server.oidc, timezone: server.timezone, entropy, log: logger("sso") };
   const sso = server.oidc.issuer === ""
     ? undefined
     : parts.use(new SingleSignOn({ ...ssoDeps, caCerts: authorities(config) }));
-  const ui = uiRoutes({ ...common, sso, log: logger("ui") });
+  const ui = uiRoutes({ ...common, webProxy, sso, log: logger("ui") });
   parts.defer(() => ui.close());
-  web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app));
+  web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app), webProxy);
   links.start();
 
   parts.use(

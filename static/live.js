@@ -23,6 +23,7 @@ function show(parts) {
   if (!focused.isConnected) document.getElementById(place)?.querySelector("form .button")?.focus();
   const changes = said().filter((text) => !before.has(text));
   if (changes.length > 0) news.textContent = changes.join(", ");
+  dispatchEvent(new Event("knot:updated"));
 }
 
 let timer;

@@ -4,6 +4,7 @@ import { IdleExtension, NewSpace, SpaceChange } from "../spaces/mod.ts";
 import { shownSchema } from "./shown.ts";
 import { ExecRequest, RunRequest } from "./space_operations.ts";
 import { STREAM_ROUTES } from "./streams/descriptions.ts";
+import { SHARING_ROUTES } from "./space_sharing.ts";
 import { moreOfUserSchema } from "./users.ts";
 import { MOVE_ROUTES } from "./space_moves.ts";
 
@@ -205,6 +206,11 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
     about: "Servers that can run its spaces now",
     answer: z.array(z.object({ node_id: text, hostname: text, running_spaces: number, total_spaces: number })),
   },
+  "GET /api/templates/{id}/zones": {
+    about: "Lists the zones that can run a template, each with a URL at which clients can measure their latency",
+    answer: z.array(z.object({ zone: text, url: text, round_trip_ms: number.nullable(), is_default: yesNo })),
+  },
+  ...SHARING_ROUTES,
   "GET /api/spaces": {
     about: "One's own spaces in this zone, or everybody's for those who manage them",
     query: ["user_id", "all_zones", "q", "limit", "cursor"],

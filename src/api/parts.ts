@@ -3,6 +3,7 @@ import type { Clock, Logger } from "../base/mod.ts";
 import type { Spaces } from "../hosting/mod.ts";
 import type { Links } from "../links/mod.ts";
 import type { Node } from "../node/mod.ts";
+import type { WebProxy } from "../proxy/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 
 /** What the routes are built of. */
@@ -12,6 +13,8 @@ export interface ApiParts {
   readonly links?: Links;
   readonly accounts: Accounts;
   readonly resources: Resources;
+  /** Absent on a server without web ports. */
+  readonly webProxy?: WebProxy;
   readonly spaces: Spaces;
   /** Of this program. */
   readonly version: string;

@@ -27,6 +27,7 @@ import { streamRoutes } from "./streams/routes.ts";
 import { templateRoutes } from "./templates.ts";
 import { operationRoutes } from "./space_operations.ts";
 import { spaceMoveRoutes } from "./space_moves.ts";
+import { sharingRoutes } from "./space_sharing.ts";
 import { spaceRoutes } from "./spaces.ts";
 import { terminalRoutes } from "./terminals.ts";
 import { askedPath } from "../web/mod.ts";
@@ -83,6 +84,7 @@ export function apiRoutes(parts: ApiParts): Api {
   app.route("/api/volumes", unusedVolumeRoutes(parts, spaces));
   app.route("/api/spaces", operationRoutes(parts, spaces));
   app.route("/api/spaces", spaceMoveRoutes(parts, spaces));
+  app.route("/api/spaces", sharingRoutes(parts, spaces));
   app.route("/api/spaces", spaceRoutes(parts, spaces, shared.served));
   app.route("/proxy/spaces", terminals.routes);
   app.route("/api/spaces", spaceFileRoutes(parts, spaces));

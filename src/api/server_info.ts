@@ -5,11 +5,11 @@ import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
 /** What a client asks about the server itself: `/api/ping`, `/api/server-info`, `/api/permissions`, `/api/icons`. */
-export function serverInfoRoutes({ node, version, zone }: ApiParts, gate: Gate): Hono<SignedIn> {
+export function serverInfoRoutes({ node, version, zone, webProxy }: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.get("/ping", gate.signedIn({ forEveryToken: true }), (c) => answer(c, { status: true, version, zone }));
   routes.get("/server-info", gate.signedIn({ forEveryToken: true }), (c) => {
-    return answer(c, { version, wildcard_domain: "", clustered: node.status().clustered });
+    return answer(c, { version, wildcard_domain: webProxy?.wildcard ?? "", clustered: node.status().clustered });
   });
   routes.get("/permissions", gate.signedIn(), (c) => {
     const permissions = PERMISSIONS.map(({ id, name, group, description }) => ({ id, name, group, description }));

@@ -2,6 +2,7 @@ import { timeText } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
 import { idleStatusOf, reasonOf, setupOf, type Space, statusOf } from "../spaces/mod.ts";
 import type { ApiParts } from "./parts.ts";
+import { accessFields } from "./space_access_fields.ts";
 
 /** The flags of which the original's clients make a state. */
 function flagsOf(space: Space) {
@@ -45,16 +46,12 @@ function commonBody(parts: ApiParts, space: Space) {
     username: resources.users.nameOf(space.user_id) ?? "",
     user_id: space.user_id,
     platform: String(template.platform ?? ""),
-    shares: [],
+    ...accessFields(parts, space),
     depends_on: [],
-    has_code_server: false,
-    has_ssh: false,
     has_http_vnc: false,
     has_terminal: isRunning && has("with_terminal"),
     has_state: isRunning,
     ...flagsOf(space),
-    tcp_ports: {},
-    http_ports: {},
     update_available: isRunning && spaces.service.isOutdated(space),
     is_remote: space.zone !== zone,
     has_vscode_tunnel: false,

@@ -32,7 +32,7 @@ import {
 } from "../reconciler/mod.ts";
 import { Environments, Provisioner } from "../provisioning/mod.ts";
 import type { Resources } from "../resources/mod.ts";
-import { RunPolicies, SpaceService } from "../spaces/mod.ts";
+import { RunPolicies, SpaceService, SpaceSharing } from "../spaces/mod.ts";
 import { SshServer } from "../ssh/mod.ts";
 
 /** Dependencies of {@link createSpaces}. */
@@ -60,6 +60,7 @@ export interface SpacesDeps extends Pick<ConnectorDeps, "remote" | "agent" | "ed
 export interface Spaces {
   readonly service: SpaceService;
   readonly moves: MoveService;
+  readonly sharing: SpaceSharing;
   readonly policies: RunPolicies;
   readonly connector: Connector;
   readonly ssh: SshServer;
@@ -136,6 +137,7 @@ export function createSpaces(deps: SpacesDeps): Spaces {
   return {
     service,
     moves: moves.service,
+    sharing: new SpaceSharing(shared),
     policies,
     connector,
     ssh,

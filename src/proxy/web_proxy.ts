@@ -1,3 +1,4 @@
+import { STALE_ACCESS_MESSAGE } from "../accounts/mod.ts";
 import type { Logger } from "../base/mod.ts";
 import type { Spaces } from "../hosting/mod.ts";
 import { isGone } from "../node/mod.ts";
@@ -6,7 +7,7 @@ import { isHttps, type VirtualHosts } from "../web/mod.ts";
 import { Backends, type BackendsDeps } from "./backends.ts";
 import * as errors from "./errors.ts";
 import { requestHeaders } from "./headers.ts";
-import type { Endpoint } from "./hosts.ts";
+import { type Endpoint, PortHosts } from "./hosts.ts";
 import { approvePreflight, forbidEmbedding, mayBeNavigation } from "./initiator.ts";
 import { CALLBACK_PATH, nextPathIn, PortSignIn, type PortSignInDeps, redirect, type Visitor } from "./port_sign_in.ts";
 import { renderStatusPage, type StatusPage } from "./status_page.tsx";
@@ -29,6 +30,18 @@ interface Exchange extends Visitor {
   readonly url: URL;
   readonly target: Target;
   readonly clientIp: string;
+}
+
+/** Creates the proxy of a server, or returns undefined if its configuration gives it no web ports. */
+export function createWebProxy(
+  deps: Omit<WebProxyDeps, "hosts" | "wildcardDomain">,
+  { wildcardDomain, cluster }: {
+    readonly wildcardDomain: string;
+    readonly cluster?: { readonly advertiseAddr: string };
+  },
+): WebProxy | undefined {
+  const hosts = PortHosts.of({ url: deps.url, wildcardDomain, advertiseAddr: cluster?.advertiseAddr });
+  return hosts && new WebProxy({ ...deps, hosts, wildcardDomain });
 }
 
 /** Serves all hosts under the wildcard domain. Every request is authorized against the current records. */
@@ -104,7 +117,8 @@ export class WebProxy implements VirtualHosts {
     return statusOf(target.space) === "running" ? this.#forward(exchange) : this.#notRunning(exchange);
   }
 
-  #unauthenticated({ request, url, target, initiator }: Exchange): Response | StatusPage {
+  #unauthenticated({ request, url, target, initiator, hasKnotBearer }: Exchange): Response | StatusPage {
+    if (hasKnotBearer) return errors.unavailable(STALE_ACCESS_MESSAGE);
     if (initiator === "foreign") return errors.CROSS_ORIGIN;
     const isPreflight = request.method === "OPTIONS" && request.headers.has("access-control-request-method");
     if (isPreflight && initiator === "trusted") return approvePreflight(request);

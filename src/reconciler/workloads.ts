@@ -20,6 +20,7 @@ export class InvalidJobError extends Error {
 
 /** Dependencies of {@link Workloads}. */
 export interface WorkloadsDeps {
+  readonly server: { readonly timezone: string };
   readonly node: Node;
   readonly resources: Resources;
   readonly drivers: DriverRegistry;
@@ -167,6 +168,7 @@ export class Workloads {
       update_available: origin?.job_hash ? origin.job_hash !== currentJob : instance.specHash !== currentSpec,
       has_user_volumes: Object.entries(entry?.bindings ?? {})
         .some(([binding, name]) => parseBinding(binding).owner === "user" && isMounted(name)),
+      timezone: this.#deps.server.timezone,
       directories: (instance.volumes ?? []).map(({ target }) => target).sort(),
       ports: (instance.ports ?? []).map(({ hostIp = "", hostPort, containerPort, protocol }) => (
         { host_ip: hostIp, host_port: hostPort, container_port: containerPort, protocol }

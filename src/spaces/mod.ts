@@ -20,9 +20,12 @@ export {
   rejectWhileMoving,
 } from "./move.ts";
 export { type Host, hostsFor, type OtherServer, otherServers } from "./placement.ts";
-export { RunPolicies, type RunPolicy } from "./policy.ts";
+export { nextStopOf, RunPolicies, type RunPolicy } from "./policy.ts";
 export { limitsOf } from "./quota.ts";
 export { minutesOf } from "./schedule.ts";
+export { type NamedShare, ShareRequest, SpaceSharing, VisibilityRequest } from "./sharing.ts";
+export { TransferRequest } from "./transfer.ts";
+export { probeOrigins, type ZoneChoice, zoneChoices } from "./zones.ts";
 export * from "./space.ts";
 export { NewSpace, SpaceChange } from "./space_input.ts";
 export { SpaceService } from "./space_service.ts";

@@ -1,10 +1,11 @@
 import { OPERATOR } from "../accounts/mod.ts";
-import type { Clock } from "../base/mod.ts";
+import { type Clock, timezoneNamed } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
 import { isFrozenByMove } from "./move.ts";
+import type { Template } from "../resources/mod.ts";
 import { fitsComputeQuota, type QuotaDeps, quotaOf } from "./quota.ts";
 import { ALWAYS_OPEN, scheduleAt, type ScheduleWindow } from "./schedule.ts";
-import type { Space } from "./space.ts";
+import { detailsOf, type Space } from "./space.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = { minute: 60_000, hour: 3_600_000, day: 86_400_000 };
 /** Schedules have a resolution of one minute, so a smaller clock difference does not matter. */
@@ -57,7 +58,7 @@ export class RunPolicies {
       restartsUnhealthy: template?.health_check_auto_restart === true,
     };
     if (template === undefined) return unlimited;
-    const { schedule_enabled, schedule, auto_start, max_uptime, max_uptime_unit, compute_units } = template;
+    const { schedule_enabled, schedule, auto_start, max_uptime, compute_units } = template;
     if ((!schedule_enabled && max_uptime === 0) || !this.isClockTrusted()) return unlimited;
     return {
       ...unlimited,
@@ -65,7 +66,7 @@ export class RunPolicies {
       canAutoStart: () =>
         schedule_enabled && auto_start && blocked === undefined &&
         fitsComputeQuota(quotaOf(this.#deps, user_id), compute_units),
-      maxUptimeMs: max_uptime > 0 ? max_uptime * (UNIT_MS[max_uptime_unit] ?? Infinity) : Infinity,
+      maxUptimeMs: maxUptimeMsOf(template),
     };
   }
 
@@ -84,4 +85,21 @@ export class RunPolicies {
     if (owner?.fields.active === false) return "The owner's account is deactivated.";
     return owner === undefined && node.ids("user").includes(userId) ? "The owner's account was deleted." : undefined;
   }
+}
+
+/** Predicts when the template's schedule or maximum uptime stops a running space. Works on any server. */
+export function nextStopOf(
+  space: Space,
+  template: Template,
+  nowMs: number,
+): { readonly atMs: number; readonly cause: string } | undefined {
+  const timezone = template.schedule_enabled ? timezoneNamed(detailsOf(space)?.timezone ?? "") : undefined;
+  const { isOpen, untilMs } = timezone ? scheduleAt(template.schedule, { nowMs, timezone }) : ALWAYS_OPEN;
+  const byUptimeMs = (space.state?.since_ms ?? nowMs) + maxUptimeMsOf(template);
+  const atMs = Math.min(isOpen ? untilMs : nowMs, byUptimeMs);
+  return atMs === Infinity ? undefined : { atMs, cause: atMs === byUptimeMs ? "maximum uptime" : "schedule" };
+}
+
+function maxUptimeMsOf({ max_uptime, max_uptime_unit }: Template): number {
+  return max_uptime > 0 ? max_uptime * (UNIT_MS[max_uptime_unit] ?? Infinity) : Infinity;
 }

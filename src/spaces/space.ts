@@ -75,6 +75,8 @@ const DetailsFields = z.object({
   update_available: z.boolean(),
   /** It mounts a volume that belongs to the user rather than to the space. */
   has_user_volumes: z.boolean(),
+  /** The host's time zone, in which the template's schedule applies. */
+  timezone: z.string().optional(),
   /** Mount points of its persistent volumes. */
   directories: z.array(z.string()),
   /** Published ports. `host_ip` is "" for all addresses. */

@@ -56,6 +56,7 @@ import {
 import { rejectWhileMoving } from "./move.ts";
 import { NewSpace, SpaceChange } from "./space_input.ts";
 import { isUpdateAvailable } from "./spec_hash.ts";
+import { transferSpace } from "./transfer.ts";
 
 const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } satisfies Record<
   LifecycleAction,
@@ -269,6 +270,11 @@ export class SpaceService {
     using _lock = action === "stop" ? null : await this.#lockOwner(this.get(principal, idOrName));
     const space = this.#authorized(principal, idOrName, action === "update" ? "manage" : "operate");
     return "kind" in space ? space : await this.#request(principal, space, action, write);
+  }
+
+  /** Gives a stopped space to another user; see {@link transferSpace}. */
+  transfer(principal: Principal, id: string, input: unknown, write?: WriteOptions): Promise<UpdateOutcome> {
+    return transferSpace({ ...this.#deps, locks: this.#locks }, principal, { id, input, write });
   }
 
   /** Stops all of a user's spaces in this zone. `userId` is undefined for an unknown user. */

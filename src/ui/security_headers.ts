@@ -38,3 +38,9 @@ export function allowOwnStyles(c: Context, nonce: string): void {
   const styles = `style-src-elem 'self' 'nonce-${nonce}'; style-src-attr 'unsafe-inline'`;
   c.header("Content-Security-Policy", `${CONTENT_SECURITY_POLICY}; ${styles}`);
 }
+
+/** Lets the page's scripts request `urls` in addition to its own origin. */
+export function allowConnections(c: Context, urls: readonly string[]): void {
+  const own = "connect-src 'self'";
+  c.header("Content-Security-Policy", CONTENT_SECURITY_POLICY.replace(own, [own, ...new Set(urls)].join(" ")));
+}

@@ -3,10 +3,11 @@ import type { Clock, Logger } from "../base/mod.ts";
 import type { Spaces } from "../hosting/mod.ts";
 import type { Links } from "../links/mod.ts";
 import type { Node } from "../node/mod.ts";
+import type { WebProxy } from "../proxy/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import type { Assets } from "./assets.ts";
 import type { PeerViewWatch } from "./peer_view_watch.ts";
-import type { UsageWatch } from "./usage_watch.ts";
+import type { SpaceProbes } from "./space_probes.ts";
 import type { SingleSignOn } from "../sso/mod.ts";
 
 /** What the pages are built of. */
@@ -16,6 +17,8 @@ export interface UiParts {
   readonly links?: Links;
   readonly accounts: Accounts;
   readonly resources: Resources;
+  /** Absent on a server without web ports. */
+  readonly webProxy?: WebProxy;
   readonly spaces: Spaces;
   /** Of this program, as shown in the footer of the menu. */
   readonly version: string;
@@ -33,7 +36,8 @@ export interface UiParts {
 export interface Site extends UiParts {
   readonly assets: Assets;
   readonly peerViews: PeerViewWatch;
-  readonly usages: UsageWatch;
+  readonly probes?: SpaceProbes;
+  readonly usages: unknown;
 }
 
 /** Hono's environment on pages behind the sign-in. */

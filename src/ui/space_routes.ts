@@ -1,5 +1,5 @@
 import { type Context, Hono } from "hono";
-import type { LifecycleAction, Space } from "../spaces/mod.ts";
+import { authorize, type LifecycleAction, type SpaceAction } from "../spaces/mod.ts";
 import { setFlash } from "./flash.ts";
 import { usesSpaces } from "./menu.ts";
 import { pageBefore } from "./page_before.ts";
@@ -8,79 +8,106 @@ import { forbiddenPage } from "./pages/forbidden.tsx";
 import { createSpace, newSpacePage } from "./pages/new_space.tsx";
 import { notFoundPage } from "./pages/not_found.tsx";
 import { spacePage } from "./pages/space.tsx";
-import { deleteSpacePage, renewSpacePage } from "./pages/space_questions.tsx";
+import { deleteSpacePage, updateSpacePage } from "./pages/space_confirmations.tsx";
+import {
+  setPortVisibility,
+  sharePage,
+  shareSpace,
+  transferPage,
+  transferSpace,
+  unshareSpace,
+} from "./pages/space_sharing.tsx";
 import { spacesPage } from "./pages/spaces.tsx";
-import { complaintOf, complaintText, isGone } from "./refusal.ts";
+import { asSentence, complaintOf, complaintText, isGone } from "./refusal.ts";
 import type { SignedIn, Site } from "./site.ts";
-import { spaceViewer } from "./space_view.ts";
+import { createSpaceProbes } from "./space_probes.ts";
+import { type SpaceView, spaceViewer } from "./space_view.ts";
 
-/** Pages under `/spaces`. A space is called by its id, and one's own by its name, too. */
-export function spaceRoutes(site: Site): Hono<SignedIn> {
-  const { service } = site.spaces;
+type SpaceHandler = (c: Context<SignedIn>, site: Site, view: SpaceView) => Response | Promise<Response>;
+
+/** Builds the pages under `/spaces`, which address a space by ID or name. */
+export function spaceRoutes(base: Site): Hono<SignedIn> {
+  const site = { ...base, probes: createSpaceProbes({ ...base, ...base.spaces }) };
   const routes = new Hono<SignedIn>();
   routes.use("*", async (c, next) => {
     if (!usesSpaces(c.var.principal)) return await forbiddenPage(c, site);
     await next();
   });
 
-  /** The page of a space, or the one that says that there is none. */
-  const withSpace =
-    (answer: (c: Context<SignedIn>, space: Space) => Response | Promise<Response>) =>
-    async (c: Context<SignedIn>): Promise<Response> => {
-      const space = service.get(c.var.principal, c.req.param("id") ?? "");
-      return space === undefined
-        ? await notFoundPage(c, site, "You have no space of this name. It may have been renamed or deleted.")
-        : await answer(c, space);
-    };
-  const viewOf = (c: Context<SignedIn>, space: Space) => spaceViewer(site, c.var.principal)(space);
+  /** Resolves the path's space, and hides forms whose action the services would reject. */
+  const withSpace = (action: SpaceAction, handle: SpaceHandler) => async (c: Context<SignedIn>) => {
+    const { principal } = c.var;
+    const space = site.spaces.service.get(principal, c.req.param("id") ?? "");
+    if (space === undefined) {
+      return await notFoundPage(c, site, "You have no space of this name. It may have been renamed or deleted.");
+    }
+    const access = authorize(site.node, principal, space, action);
+    if (access.kind === "forbidden") return await forbiddenPage(c, site, asSentence(access.reason));
+    return await handle(c, site, spaceViewer(site, principal)(space));
+  };
 
   routes.get("/", (c) => spacesPage(c, site));
   routes.get("/create", (c) => newSpacePage(c, site));
   routes.post("/create", (c) => createSpace(c, site));
-  routes.get("/:id", withSpace((c, space) => spacePage(c, site, space)));
-  routes.get("/:id/edit", withSpace((c, space) => editSpacePage(c, site, space)));
-  routes.post("/:id/edit", withSpace((c, space) => saveSpace(c, site, space)));
-
-  for (const action of ["start", "stop", "restart"] satisfies LifecycleAction[]) {
-    routes.post(
-      `/:id/${action}`,
-      withSpace(async (c, space) => {
-        const outcome = await service.act(c.var.principal, space.space_id, action);
-        // It is as wanted already: two people, or two clicks.
-        const isDone = outcome.kind === "updated" || (outcome.kind === "wrong_state" && action !== "restart");
-        if (!isDone) setFlash(c, complaintText(outcome, "space"), { problem: true });
-        return c.redirect(pageBefore(c), 303);
-      }),
-    );
+  routes.get("/:id", withSpace("view", spacePage));
+  routes.get("/:id/edit", withSpace("manage", (c, site, { space }) => editSpacePage(c, site, space)));
+  routes.post("/:id/edit", withSpace("manage", (c, site, { space }) => saveSpace(c, site, space)));
+  for (const action of ["start", "stop", "restart"] as const) {
+    routes.post(`/:id/${action}`, withSpace("operate", lifecycleHandler(action)));
   }
-
-  routes.get("/:id/update", withSpace((c, space) => renewSpacePage(c, site, viewOf(c, space))));
-  routes.post(
-    "/:id/update",
-    withSpace(async (c, space) => {
-      const view = viewOf(c, space);
-      const outcome = await service.act(c.var.principal, space.space_id, "update");
-      if (outcome.kind !== "updated") return await renewSpacePage(c, site, view, complaintOf(outcome, "space"));
-      return c.redirect(view.path, 303);
-    }),
-  );
-
-  routes.get("/:id/delete", withSpace((c, space) => deleteSpacePage(c, site, viewOf(c, space))));
-  routes.post("/:id/delete", async (c) => {
-    const { principal } = c.var;
-    const id = c.req.param("id");
-    const space = service.get(principal, id);
-    if (space === undefined && !site.node.ids("space").includes(id)) return await notFoundPage(c, site);
-    const outcome = await service.delete(principal, id, { force: true });
-    if (!isGone(outcome)) return await deleteSpacePage(c, site, viewOf(c, space!), complaintOf(outcome, "space"));
-    setFlash(c, space === undefined ? "This space is deleted." : `Deleted space “${space.name}”.`);
-    return c.redirect("/spaces", 303);
-  });
-  routes.post("/:id/undelete", async (c) => {
-    const outcome = await service.undelete(c.var.principal, c.req.param("id"));
-    if (outcome.kind === "created") setFlash(c, "Brought the space back, with its volumes.");
-    else if (outcome.kind !== "not_found") setFlash(c, complaintText(outcome, "space"), { problem: true }); // Two clicks.
-    return c.redirect("/spaces", 303);
-  });
+  routes.get("/:id/update", withSpace("manage", updateSpacePage));
+  routes.post("/:id/update", withSpace("manage", updateSpace));
+  routes.get("/:id/editor", withSpace("editor", openEditor));
+  routes.post("/:id/ports/:port", withSpace("manage", setPortVisibility));
+  routes.get("/:id/share", withSpace("share", sharePage));
+  routes.post("/:id/share", withSpace("share", shareSpace));
+  routes.post("/:id/unshare", withSpace("operate", unshareSpace));
+  routes.get("/:id/transfer", withSpace("transfer", transferPage));
+  routes.post("/:id/transfer", withSpace("transfer", transferSpace));
+  routes.get("/:id/delete", withSpace("manage", deleteSpacePage));
+  routes.post("/:id/delete", (c) => deleteSpace(c, site, c.req.param("id")));
+  routes.post("/:id/undelete", (c) => restoreSpace(c, site, c.req.param("id")));
   return routes;
+}
+
+function lifecycleHandler(action: Exclude<LifecycleAction, "update">): SpaceHandler {
+  return async (c, site, { space }) => {
+    const { service } = site.spaces;
+    const outcome = await service.act(c.var.principal, space.space_id, action);
+    // After a double click, the space is already in the requested state.
+    const isRepeated = outcome.kind === "wrong_state" && action !== "restart" &&
+      (action === "stop" || service.get(c.var.principal, space.space_id)?.wanted.run === true);
+    if (outcome.kind !== "updated" && !isRepeated) setFlash(c, complaintText(outcome, "space"), { problem: true });
+    return c.redirect(pageBefore(c), 303);
+  };
+}
+
+const updateSpace: SpaceHandler = async (c, site, view) => {
+  const outcome = await site.spaces.service.act(c.var.principal, view.space.space_id, "update");
+  if (outcome.kind !== "updated") return await updateSpacePage(c, site, view, complaintOf(outcome, "space"));
+  return c.redirect(view.path, 303);
+};
+
+/** Without web ports, the space's page explains what is missing. */
+const openEditor: SpaceHandler = (c, { webProxy }, { space, path }) =>
+  c.redirect(webProxy?.urlOf(space, "editor") ?? path, 303);
+
+async function deleteSpace(c: Context<SignedIn>, site: Site, id: string): Promise<Response> {
+  const { principal } = c.var;
+  const space = site.spaces.service.get(principal, id);
+  if (space === undefined && !site.node.ids("space").includes(id)) return await notFoundPage(c, site);
+  const outcome = await site.spaces.service.delete(principal, id, { force: true });
+  if (!isGone(outcome)) {
+    return await deleteSpacePage(c, site, spaceViewer(site, principal)(space!), complaintOf(outcome, "space"));
+  }
+  setFlash(c, space === undefined ? "This space is deleted." : `Deleted space “${space.name}”.`);
+  return c.redirect("/spaces", 303);
+}
+
+/** `not_found` is the second request of a double click. */
+async function restoreSpace(c: Context<SignedIn>, site: Site, id: string): Promise<Response> {
+  const outcome = await site.spaces.service.undelete(c.var.principal, id);
+  if (outcome.kind === "created") setFlash(c, "Restored the space with its volumes.");
+  else if (outcome.kind !== "not_found") setFlash(c, complaintText(outcome, "space"), { problem: true });
+  return c.redirect("/spaces", 303);
 }

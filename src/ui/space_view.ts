@@ -1,73 +1,88 @@
 import { OPERATOR, type Principal } from "../accounts/mod.ts";
 import { isGone, type MemberStatus } from "../node/mod.ts";
 import type { Template } from "../resources/mod.ts";
-import { authorize, type Space, type SpaceStatus, statusOf } from "../spaces/mod.ts";
+import { authorize, type Space, type SpaceAction, type SpaceStatus, statusOf } from "../spaces/mod.ts";
 import { serverName } from "./cluster_summary.ts";
 import type { Site } from "./site.ts";
 
-/** The server of a space, as seen from this one. */
+/** The host of a space, as seen from this server. */
 export interface ServerView {
   readonly zone: string;
-
   readonly name: string;
   readonly isHere: boolean;
   /** `gone`: it was removed from the cluster. */
   readonly reach: "reached" | "lost" | "gone";
-  /** From here, in ms. */
   readonly roundTripMs?: number;
   readonly lastContactMs?: number;
-  /** Its own pages, "" where it does not say. */
+  /** The origin of its web UI, or "". */
   readonly url: string;
 }
 
-/** A space with what its pages tell of it. */
+/** A space with what its pages show to one user. */
 export interface SpaceView {
   readonly space: Space;
-  /** Of its page: by name for one's own. */
+  /** The path of its page, which uses the name for the user's own spaces. */
   readonly path: string;
-  readonly standing: SpaceStatus;
+  /** Its name in commands: `NAME`, or `OWNER--NAME` for another user's space. */
+  readonly handle: string;
+  readonly status: SpaceStatus;
   readonly server: ServerView;
-  /** Undefined where it was deleted. */
+  /** Undefined if it was deleted. */
   readonly template: Template | undefined;
-  /** Whose it is, where it is somebody else's; else "". */
+  /** The owner's username, or "" for the user's own space. */
   readonly owner: string;
-  /** Of its image, while this server fetches it. */
+  /** Progress of the image pull, if one is running. */
   readonly progress: { readonly doneBytes: number; readonly totalBytes: number } | undefined;
-  /** A new container would be another one. */
+  /** An update is available. */
   readonly isOutdated: boolean;
-  readonly hasTerminal: boolean;
-  readonly hasLog: boolean;
+  /** Checks whether the user may perform an action. */
+  readonly can: (action: SpaceAction) => boolean;
 }
 
-/** The address `/spaces/create` is taken. */
-const NO_NAME = "create";
+/** What the components of a space's page render from. */
+export interface SpaceProps {
+  readonly site: Site;
+  readonly principal: Principal;
+  readonly view: SpaceView;
+}
 
-/** Looks at spaces for one visitor. What many of them share is looked up once. */
+/** `/spaces/create` is the form, so a space of this name is addressed by ID. */
+const RESERVED_NAME = "create";
+
+/** Returns a function that builds one user's views of spaces, caching the lookups that they share. */
 export function spaceViewer(site: Site, principal: Principal): (space: Space) => SpaceView {
-  const { node, spaces, resources: { templates, users } } = site;
-  const status = node.status();
-  const members = new Map(status.members.map((member) => [member.id, member]));
-  const templateOf = remembered((id: string) => templates.get(OPERATOR, id));
-  const usernameOf = remembered((id: string) => users.nameOf(id) ?? "deleted user");
+  const { node, spaces, probes, resources: { templates, users } } = site;
+  const { nodeId, members } = node.status();
+  const memberOf = memoize((id) => members.find((member) => member.id === id));
+  const templateOf = memoize((id) => templates.get(OPERATOR, id));
+  const usernameOf = memoize((id) => users.nameOf(id) ?? "deleted user");
   return (space) => {
-    const isHere = space.node_id === status.nodeId;
-    const server = serverOf(space, members.get(space.node_id), isHere);
-    const standing = statusOf(space, server.reach === "reached");
+    const server = serverOf(space, memberOf(space.node_id), space.node_id === nodeId);
+    const status = statusOf(space, server.reach === "reached");
     const isOwn = space.user_id === principal.userId;
     const template = templateOf(space.template_id);
     return {
       space,
-      path: `/spaces/${isOwn && !space.in_conflict && space.name !== NO_NAME ? space.name : space.space_id}`,
-      standing,
+      path: `/spaces/${isOwn && !space.in_conflict && space.name !== RESERVED_NAME ? space.name : space.space_id}`,
+      handle: isOwn ? space.name : `${usernameOf(space.user_id)}--${space.name}`,
+      status,
       server,
       template,
       owner: isOwn ? "" : usernameOf(space.user_id),
-      progress: isHere && standing === "starting" ? spaces.reconciler.pullProgress(space.space_id) : undefined,
-      isOutdated: standing === "running" && template !== undefined && spaces.service.isOutdated(space),
-      hasTerminal: server.reach === "reached" && authorize(node, principal, space, "terminal").kind === "allowed",
-      hasLog: authorize(node, principal, space, "logs").kind === "allowed",
+      get progress() {
+        if (status !== "starting") return undefined;
+        if (server.isHere) return spaces.reconciler.pullProgress(space.space_id);
+        return probes!.pullProgress.latest(principal, space).value;
+      },
+      isOutdated: status === "running" && template !== undefined && spaces.service.isOutdated(space),
+      can: (action) => authorize(node, principal, space, action).kind === "allowed",
     };
   };
+}
+
+/** Checks whether a space is running on a reachable host. */
+export function isConnectable({ status, server }: SpaceView): boolean {
+  return status === "running" && server.reach === "reached";
 }
 
 function serverOf({ zone }: Space, member: MemberStatus | undefined, isHere: boolean): ServerView {
@@ -83,13 +98,13 @@ function serverOf({ zone }: Space, member: MemberStatus | undefined, isHere: boo
   };
 }
 
-/** What a server says of where its pages are; "" for what is no web address: that becomes no link. */
+/** Returns the origin of a URL that a server announced, or "" if it is not safe to link to. */
 export function webAddress(text: string): string {
   const url = URL.parse(text);
   return url !== null && /^https?:$/.test(url.protocol) ? url.origin : "";
 }
 
-function remembered<T>(find: (id: string) => T): (id: string) => T {
+function memoize<T>(find: (id: string) => T): (id: string) => T {
   const known = new Map<string, T>();
   return (id) => {
     if (!known.has(id)) known.set(id, find(id));

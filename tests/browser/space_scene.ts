@@ -24,10 +24,11 @@ export interface SpaceScene extends UiServer {
 
 /** Serves the scene. The engine is simulated, and the other servers are only told of. */
 export async function spaceScene(): Promise<SpaceScene> {
-  const server = await serveUi({ runsSpaces: true });
+  const server = await serveUi({ runsSpaces: true, url: "http://127.0.0.1:3000" });
   const { node, clock, engine, spaces, resources: { templates } } = server;
   const { UseSpaces, UseWebTerminal, ViewLogs, ViewAuditLogs } = Permission;
-  const role = await server.role("Developer", [UseSpaces, UseWebTerminal, ViewLogs, ViewAuditLogs]);
+  const access = [Permission.UseSSH, Permission.UseCodeServer, Permission.ShareSpaces, Permission.TransferSpaces];
+  const role = await server.role("Developer", [UseSpaces, UseWebTerminal, ViewLogs, ViewAuditLogs, ...access]);
   await server.user("ana", { roles: [role], max_spaces: 10 });
   const ana = (await server.signIn("ana")).principal;
 
@@ -40,7 +41,13 @@ export async function spaceScene(): Promise<SpaceScene> {
     { name: "repository", description: "Cloned into your home at the first start." },
     { name: "branch", description: "" },
   ];
-  const nodeJs = await template("Node.js", "node:22", "Node.js 24 with npm, and a web port.", { ports, custom_fields });
+  const nodeJs = await template("Node.js", "node:22", "Node.js 24 with npm, and a web port.", {
+    ports,
+    custom_fields,
+    with_ssh: true,
+    with_code_server: true,
+    max_port_visibility: "public",
+  });
   const python = await template("Python", "python:3.12", "Python 3.13 with JupyterLab in the browser.");
   const php = await template("PHP 7.4", "dev/php:7.4", "For the old shop.");
   const debian = await template("Debian", "debian:13", "A plain system with a shell.");
@@ -49,7 +56,7 @@ export async function spaceScene(): Promise<SpaceScene> {
   const runtimes = ["docker"];
   const member = (hostname: string, zone: string, more: object) => {
     const status = memberStatus(hostname, { zone, ...more });
-    return { ...status, metadata: { ...status.metadata!, hostname, runtimes } };
+    return { ...status, metadata: { ...status.metadata!, hostname, runtimes, apiEndpoint: "" } };
   };
   const others = {
     nyc1: member("nyc1", "us", { roundTripMs: 204 }),
@@ -57,7 +64,10 @@ export async function spaceScene(): Promise<SpaceScene> {
     lon3: member("lon3", "gb", { state: "dead", lastContactMs: clock.wallMs() - 4 * MINUTE_MS }),
   };
   node.setStatus({
-    members: [{ ...self, metadata: { ...self.metadata!, hostname: "syd1" } }, ...Object.values(others)],
+    members: [
+      { ...self, metadata: { ...self.metadata!, hostname: "syd1", apiEndpoint: server.url } },
+      ...Object.values(others),
+    ],
   });
 
   const ids: Record<string, string> = {};

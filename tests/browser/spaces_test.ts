@@ -12,6 +12,8 @@ const PATHS = [
   "/spaces/create",
   "/spaces/web-shop",
   "/spaces/web-shop/edit",
+  "/spaces/web-shop/share",
+  "/spaces/web-shop/transfer",
   "/spaces/web-shop/delete",
   "/spaces/notebook/update",
   "/spaces/legacy-shop",
@@ -66,25 +68,43 @@ Deno.test("people use their spaces in a real browser", { ignore: !browserIsInsta
       await route.fulfill({ response });
     });
     await page.getByRole("heading", { name: "Deleted", exact: true }).click();
-    await page.getByRole("button", { name: "Bring back playground" }).click();
-    await page.getByText("Brought the space back").waitFor();
+    await page.getByRole("button", { name: "Restore playground" }).click();
+    await page.getByText("Restored the space").waitFor();
     await rowOf(page, "playground").getByText("Stopped").waitFor();
   });
 
   await test.step("another template asks other questions, and keeps what was typed", async () => {
     await page.getByRole("link", { name: "New space" }).click();
-    await page.getByLabel("What it is for").fill("a trial");
+    await page.getByLabel("Description").fill("a trial");
     await page.getByRole("radio", { name: /Node\.js/ }).check();
     await page.getByLabel("Branch").fill("main");
     assert.equal(await page.getByLabel("Name").inputValue(), "node-js");
-    assert.equal(await page.getByLabel("What it is for").inputValue(), "a trial");
+    assert.equal(await page.getByLabel("Description").inputValue(), "a trial");
     await page.getByLabel("Name").fill("mine");
     await page.getByRole("radio", { name: /gb/ }).check();
-    await page.getByText("gb, on lon2").waitFor();
+    await page.locator("#chosen-zone", { hasText: "gb" }).waitFor();
     assert.equal(await page.getByLabel("Name").inputValue(), "mine");
     await page.getByRole("button", { name: "Create and start" }).click();
     await page.getByRole("heading", { name: "mine" }).waitFor();
     await page.getByText("Created space “mine”").waitFor();
+  });
+
+  await test.step("the form selects the zone that is nearest to the browser, until the user chooses", async () => {
+    await using near = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => new Response("OK"));
+    const { members } = scene.node.status();
+    const apiEndpoint = `http://127.0.0.1:${near.addr.port}`;
+    scene.node.setStatus({
+      members: members.map((one) =>
+        one.metadata?.zone === "gb" ? { ...one, metadata: { ...one.metadata, apiEndpoint } } : one
+      ),
+    });
+    await page.route(`${scene.url}/healthz`, (route) => route.abort());
+    await page.goto(`${scene.url}/spaces/create`);
+    await page.getByRole("radio", { name: /^gb nearest \d+ ms/, checked: true }).waitFor();
+    await page.getByRole("radio", { name: /^us/ }).check();
+    await page.locator("#chosen-zone", { hasText: "us" }).waitFor();
+    await page.getByRole("radio", { name: /^gb nearest/, checked: false }).waitFor();
+    scene.node.setStatus({ members });
   });
 
   await test.step("no page has a machine-found barrier or scrolls sideways", async () => {

@@ -2,6 +2,8 @@ import type { Hono } from "hono";
 import type { AccountsConfig } from "../../src/accounts/mod.ts";
 import type { Spaces } from "../../src/hosting/mod.ts";
 import type { MemberStatus } from "../../src/node/mod.ts";
+import { systemEntropy } from "../../src/base/mod.ts";
+import { createWebProxy } from "../../src/proxy/mod.ts";
 import { ADMIN_ROLE_ID } from "../../src/records/mod.ts";
 import { type Ui, uiRoutes } from "../../src/ui/mod.ts";
 import { SESSION_COOKIE } from "../../src/web/mod.ts";
@@ -62,7 +64,9 @@ export async function uiBench(
     spaces.start();
     while (spaces.drivers.available.length === 0) await Promise.resolve();
   }
+  const webProxy = createWebProxy({ ...bench, ...spaces, url, entropy: systemEntropy }, { wildcardDomain: "" });
   const ui = uiRoutes({
+    webProxy,
     node: bench.node,
     accounts: bench.accounts,
     resources: bench.resources,

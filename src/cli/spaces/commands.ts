@@ -14,8 +14,11 @@ import { logsCommand } from "./logs.ts";
 import { undeleteCommand, volumesCommand } from "./left_behind.ts";
 import { followSetup, gitKeyCommand, setupCommand } from "./setup.ts";
 import { moveCommand } from "./move.ts";
+import { portsCommand } from "./ports.ts";
+import { shareCommand, transferCommand, unshareCommand } from "./sharing.ts";
 import { shellCommand } from "./shell.ts";
 import { addressOf, settled } from "./space.ts";
+import { chooseZone, zonesCommand } from "./zones.ts";
 
 interface Output {
   readonly json?: true;
@@ -63,6 +66,11 @@ export function spacesCommand(io: Io): Command {
     .addCommand(volumesCommand(io))
     .addCommand(setupCommand(io))
     .addCommand(gitKeyCommand(io))
+    .addCommand(zonesCommand(io))
+    .addCommand(portsCommand(io))
+    .addCommand(shareCommand(io))
+    .addCommand(unshareCommand(io))
+    .addCommand(transferCommand(io))
     .addCommand(logsCommand(io))
     .addCommand(execCommand(io))
     .addCommand(shellCommand(io))
@@ -116,7 +124,7 @@ function createCommand(io: Io): Command {
     .argument("<NAME>", "letters, digits and hyphens")
     .requiredOption("--template <NAME>", "what it is made from: see knot templates list")
     .option("--description <TEXT>", "what it is for")
-    .option("--zone <ZONE>", "where it is to run; near the connected server where it is left out")
+    .option("--zone <ZONE>", `zone to run in, or "nearest" (default: the connected server's)`)
     .option("--set <FIELD=VALUE>", "a field that the template asks for; repeat it for more", collect, [])
     .option("--repo <URL>", "Git repository to clone; see knot spaces git-key for private ones")
     .option("--branch <NAME>", "branch or tag to check out")
@@ -130,6 +138,7 @@ function createCommand(io: Io): Command {
         name,
         template_id: await templateIdOf(remote, { name: template, tried }),
         ...given,
+        zone: await chooseZone(io, template, given.zone),
         custom_fields: set.map((text) => fieldIn(text)),
       };
       const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, tried });

@@ -13,15 +13,15 @@ import { type Complaint, complaintOf } from "../refusal.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { spaceViewer } from "../space_view.ts";
 import { itemsOf, textOf } from "../values.ts";
-import { answersIn, answersTo, Questions, SPACE_LABELS, usableTemplates } from "./new_space.tsx";
+import { CustomFields, declaredFields, fieldValuesIn, SPACE_LABELS, usableTemplates } from "./new_space.tsx";
 
-/** The form of a space. Changes of what its template asks for count from the next new container on. */
+/** Renders the form that edits a space. Custom field changes apply when its container is next recreated. */
 export function editSpacePage(c: Context<SignedIn>, site: Site, space: Space): Promise<Response> {
   const values = inputOf(site, space);
   return formPage(c, site, space, { values, base: encodeBase(values) });
 }
 
-/** Saves what was changed, unless somebody else changed the same meanwhile. */
+/** Saves the changed fields, unless another user has changed the same fields. */
 export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space): Promise<Response> {
   const { service } = site.spaces;
   const form = await readForm(c);
@@ -29,7 +29,7 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
   const space = service.get(principal, found.space_id) ?? found;
   const template_id = form.line("template_id");
   const template = templateOf(site, template_id);
-  const answers = answersIn(form);
+  const fieldValues = fieldValuesIn(form);
   const values = {
     name: form.line("name"),
     description: form.line("description"),
@@ -37,14 +37,14 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
     shell: form.line("shell"),
     selected_node_id: form.line("selected_node_id"),
     template_id,
-    custom_fields: answersTo(template, answers),
+    custom_fields: declaredFields(template, fieldValues),
   };
   const base = form.text("base");
   if (form.line("asked_for") !== template_id && (template?.custom_fields ?? []).length > 0) {
     const stored = service.customFieldsOf({ ...space, template_id }).map(({ name, value }) => [name, value]);
-    const custom_fields = Object.entries({ ...Object.fromEntries(stored), ...answers })
+    const custom_fields = Object.entries({ ...Object.fromEntries(stored), ...fieldValues })
       .map(([name, value]) => ({ name, value }));
-    const message = `Nothing is saved yet: “${template?.name}” has questions of its own.`;
+    const message = `Nothing is saved yet: “${template?.name}” has custom fields to fill in.`;
     const complaint = { status: 200, errors: {}, message } as const;
     return await formPage(c, site, space, { values: { ...values, custom_fields }, base, complaint });
   }
@@ -53,7 +53,7 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
   const names = contestedFields({ changes, read, now, sets: new Set() });
   if (names.length > 0) return await formPage(c, site, space, { values, ...contested({ names, encoded: base, now }) });
   const outcome = await service.update(principal, space.space_id, changes, { version: space.version });
-  if (outcome.kind === "changed") return await saveSpace(c, site, space); // In this very moment: perhaps the same.
+  if (outcome.kind === "changed") return await saveSpace(c, site, space); // Retry after a concurrent write.
   if (outcome.kind !== "updated") {
     return await formPage(c, site, space, { values, base, complaint: complaintOf(outcome, "space") });
   }
@@ -82,7 +82,7 @@ async function formPage(
   const template_id = textOf(values.template_id);
   const templates = await usableTemplates(site, principal);
   const errors = complaint?.errors ?? {};
-  const answers = itemsOf(values.custom_fields).map(({ name, value }) => [textOf(name), textOf(value)]);
+  const fieldValues = itemsOf(values.custom_fields).map(({ name, value }) => [textOf(name), textOf(value)]);
   const content = (
     <>
       <PageTitle title={`Edit ${space.name}`} up={{ label: space.name, path }} />
@@ -92,19 +92,23 @@ async function formPage(
         <TextField name="name" label="Name" value={textOf(values.name)} required errors={errors} />
         <TextField
           name="description"
-          label="What it is for"
+          label="Description"
           value={textOf(values.description)}
           errors={errors}
         />
         <input type="hidden" name="asked_for" value={template_id} />
         <Templates site={site} space={space} templates={templates} value={template_id} errors={errors} />
-        <Questions template={templateOf(site, template_id)} answers={Object.fromEntries(answers)} errors={errors} />
+        <CustomFields
+          template={templateOf(site, template_id)}
+          fieldValues={Object.fromEntries(fieldValues)}
+          errors={errors}
+        />
         <SelectField
           name="shell"
           label="Shell"
           value={textOf(values.shell)}
           options={[
-            { value: "", label: "As in my account" },
+            { value: "", label: "Account default" },
             ...(KINDS.users.fields.preferred_shell.choices ?? []).map((name) => ({ value: name, label: name })),
           ]}
           errors={errors}
@@ -128,7 +132,7 @@ async function formPage(
   return await page(c, site, { title: `Edit ${space.name}`, active: "/spaces", status: complaint?.status }, content);
 }
 
-/** What else it could be made from. */
+/** The template selector. */
 const Templates: FC<
   { site: Site; space: Space; templates: readonly Template[]; value: string; errors: Errors }
 > = ({ site, space, templates, value, errors }) => {
@@ -141,16 +145,16 @@ const Templates: FC<
       label="Template"
       value={value}
       options={[
-        { value: space.template_id, label: `${present}: as it is` },
+        { value: space.template_id, label: `${present} (current)` },
         ...others.map(({ id, name }) => ({ value: id, label: name })),
       ]}
-      hint="Another one counts from the next start on. Then the space gets a new container: volumes stay, and all else in it is lost."
+      hint="A new template recreates the container at the next start. Files outside volumes are lost."
       errors={errors}
     />
   );
 };
 
-/** Where else it could run. */
+/** The server selector. */
 const Servers: FC<{ site: Site; space: Space; templateId: string; value: string; errors: Errors }> = (
   { site, space, templateId, value, errors },
 ) => {
@@ -164,13 +168,13 @@ const Servers: FC<{ site: Site; space: Space; templateId: string; value: string;
       label="Server"
       value={value}
       options={[
-        { value: space.node_id, label: `${server.zone}, on ${server.name}: as it is` },
+        { value: space.node_id, label: `${server.zone}, on ${server.name} (current)` },
         ...others.map((host) => ({
           value: host.node_id,
           label: `${host.zone}, on ${host.hostname} (${distanceText(host)})`,
         })),
       ]}
-      hint="Its volumes do not move: on another server it begins with empty ones."
+      hint="The space starts with empty volumes on another server. To keep its files, use Move instead."
       errors={errors}
     />
   );

@@ -7,7 +7,7 @@ import { StarterTemplates } from "./starter_templates.tsx";
 /** Cards that fit without scrolling; the form has all. */
 const TEMPLATES_SHOWN_MAX = 8;
 
-/** In place of an empty list of spaces: the way to the first one. `templates`: those that the visitor may use. */
+/** The empty state of the list of spaces. `templates` are those that the user may use. */
 export const FirstSpace: FC<{ templates: readonly Template[]; principal: Principal }> = ({ templates, principal }) => {
   const addsTemplates = principal.can(Permission.ManageTemplates);
   return (
@@ -20,10 +20,10 @@ export const FirstSpace: FC<{ templates: readonly Template[]; principal: Princip
         <h2 class="big">Start your first space</h2>
         <p class="quiet">
           {templates.length > 0
-            ? "A machine of your own, close to you, with a terminal. Pick a template."
+            ? "A space is your own development environment, with a terminal, editors and web ports. Pick a template."
             : addsTemplates
-            ? "Spaces are made from templates, and there are none yet. Add one of these, or write your own."
-            : "Spaces are made from templates. Nobody has made one for your groups and this zone yet."}
+            ? "Spaces are created from templates, and there are none yet. Add one of these, or write your own."
+            : "Spaces are created from templates, and none is available to your groups yet. Ask an administrator."}
         </p>
       </div>
       {templates.length > 0

@@ -2,125 +2,134 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import type { Principal } from "../../accounts/mod.ts";
 import type { Template } from "../../resources/mod.ts";
-import { type Host, placementAdvice } from "../../spaces/mod.ts";
+import { placementAdvice, probeOrigins, type ZoneChoice, zoneChoices } from "../../spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { type FormBody, readForm } from "../form_body.ts";
 import { type Errors, ErrorSummary, labelOf, RequestKey, TextField } from "../parts/fields.tsx";
-import { Icon } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { notFoundPage } from "./not_found.tsx";
 import { LiveNews } from "../parts/live.tsx";
 import { Glyph } from "../parts/space_row.tsx";
-import { distanceText, signalOf } from "../parts/space_state.tsx";
+import { distanceText } from "../parts/space_state.tsx";
 import { type Complaint, complaintOf, complaintText } from "../refusal.ts";
+import { allowConnections } from "../security_headers.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { spaceViewer } from "../space_view.ts";
 
 /** Names of the fields in the summary of errors. */
 export const SPACE_LABELS: Readonly<Record<string, string>> = {
   name: "Name",
-  description: "What it is for",
+  description: "Description",
   template_id: "Template",
   zone: "Zone",
   selected_node_id: "Server",
   user_id: "Your account",
-  custom_fields: "What the template asks for",
+  custom_fields: "Custom fields",
 };
 
-/** It was deleted or made inactive while somebody filled in the form. */
+/** The template was deleted or deactivated while the form was open. */
 const TEMPLATE_GONE: Complaint = {
   status: 409,
-  errors: { template_id: "is not offered any more: choose another one" },
+  errors: { template_id: "is no longer available: choose another one" },
 };
 
-/** What somebody has filled in so far. */
-interface Wish {
+/** The form's current values. */
+interface Draft {
   readonly name: string;
-  /** The name that the page suggested: it follows the template for as long as nobody changes it. */
+  /** The suggested name, which follows the template until the user edits it. */
   readonly suggested: string;
   readonly description: string;
   readonly templateId: string;
   readonly zone: string;
-  /** What templates ask for, by name: also what another one asked before this was chosen. */
-  readonly answers: Readonly<Record<string, string>>;
+  /** Custom field values by name, including those of previously selected templates. */
+  readonly fieldValues: Readonly<Record<string, string>>;
 }
 
-/** The page `/spaces/create`. `?template=` chooses one. */
+/** Renders `/spaces/create`. Query parameters pre-fill the form. */
 export async function newSpacePage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const templateId = c.req.query("template") ?? "";
-  return await formPage(c, site, { name: "", suggested: "", description: "", templateId, zone: "", answers: {} });
+  return await formPage(c, site, {
+    name: "",
+    suggested: "",
+    description: "",
+    templateId,
+    zone: c.req.query("zone") ?? "",
+    fieldValues: {},
+  });
 }
 
-/** Makes the space and starts it, or shows what the form asks for after another template was chosen. */
+/** Creates and starts the space, or renders the form again with a newly selected template's fields. */
 export async function createSpace(c: Context<SignedIn>, site: Site): Promise<Response> {
   const { service } = site.spaces;
   const form = await readForm(c);
   const { principal } = c.var;
   const template = (await usableTemplates(site, principal)).find(({ id }) => id === form.line("template_id"));
-  const wish = wishOf(form, template);
-  const asksMore = form.line("asked_for") !== wish.templateId && (template?.custom_fields ?? []).length > 0;
-  if (form.text("intent") === "choose" || asksMore) return await formPage(c, site, wish);
-  if (template === undefined) return await formPage(c, site, wish, TEMPLATE_GONE);
+  const draft = draftOf(form, template);
+  const hasUnseenFields = form.line("asked_for") !== draft.templateId && (template?.custom_fields ?? []).length > 0;
+  if (form.text("intent") === "choose" || hasUnseenFields) return await formPage(c, site, draft);
+  if (template === undefined) return await formPage(c, site, draft, TEMPLATE_GONE);
   const input = {
-    name: wish.name,
-    description: wish.description,
-    template_id: wish.templateId,
-    zone: wish.zone === "" ? undefined : wish.zone,
-    custom_fields: answersTo(template, wish.answers),
+    name: draft.name,
+    description: draft.description,
+    template_id: draft.templateId,
+    zone: draft.zone === "" ? undefined : draft.zone,
+    custom_fields: declaredFields(template, draft.fieldValues),
   };
   const outcome = await service.create(principal, input, { key: form.text("request") });
-  if (outcome.kind !== "created") return await formPage(c, site, wish, complaintOf(outcome, "space"));
+  if (outcome.kind !== "created") return await formPage(c, site, draft, complaintOf(outcome, "space"));
   const started = await service.act(principal, outcome.id, "start");
   const space = service.get(principal, outcome.id);
-  // Two clicks: the first one has started it.
-  if (started.kind === "updated" || started.kind === "wrong_state") setFlash(c, `Created space “${wish.name}”.`);
+  // After a double click, the first request has started it.
+  if (started.kind === "updated" || started.kind === "wrong_state") setFlash(c, `Created space “${draft.name}”.`);
   else {
-    setFlash(c, `Created space “${wish.name}”, and did not start it. ${complaintText(started, "space")}`, {
+    setFlash(c, `Created space “${draft.name}”, but could not start it. ${complaintText(started, "space")}`, {
       problem: true,
     });
   }
   return c.redirect(space === undefined ? "/spaces" : spaceViewer(site, principal)(space).path, 303);
 }
 
-function wishOf(form: FormBody, template: Template | undefined): Wish {
+function draftOf(form: FormBody, template: Template | undefined): Draft {
   return {
     name: form.line("name"),
     suggested: form.line("suggested"),
     description: form.line("description"),
     templateId: template?.id ?? "",
     zone: form.line("zone"),
-    answers: answersIn(form),
+    fieldValues: fieldValuesIn(form),
   };
 }
 
-/** What was answered to templates' questions, by their names. */
-export function answersIn(form: FormBody): Record<string, string> {
+/** Reads a form's custom field values by name. */
+export function fieldValuesIn(form: FormBody): Record<string, string> {
   return form.textsBehind("field_");
 }
 
-/** Those of the answers that a template asks for. */
-export function answersTo(template: Template | undefined, answers: Readonly<Record<string, string>>) {
-  return (template?.custom_fields ?? []).map(({ name }) => ({ name, value: answers[name] ?? "" }));
+/** Returns the values of the custom fields that a template declares. */
+export function declaredFields(template: Template | undefined, fieldValues: Readonly<Record<string, string>>) {
+  return (template?.custom_fields ?? []).map(({ name }) => ({ name, value: fieldValues[name] ?? "" }));
 }
 
-/** Of which somebody can make a space. */
+/** Lists the templates that a user can create spaces from. */
 export async function usableTemplates(site: Site, principal: Principal): Promise<Template[]> {
   return (await site.resources.templates.list(principal)).filter(({ active }) => active);
 }
 
-async function formPage(c: Context<SignedIn>, site: Site, wish: Wish, complaint?: Complaint): Promise<Response> {
+async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complaint?: Complaint): Promise<Response> {
   const { principal } = c.var;
   const templates = await usableTemplates(site, principal);
-  const template = templates.find(({ id }) => id === wish.templateId) ?? templates[0];
+  const template = templates.find(({ id }) => id === draft.templateId) ?? templates[0];
   if (template === undefined) {
-    if (c.req.method === "POST") return await notFoundPage(c, site, "There is no template for you any more.");
-    return c.redirect("/spaces", 303); // Which says why there is nothing to make one of.
+    if (c.req.method === "POST") return await notFoundPage(c, site, "No template is available to you.");
+    return c.redirect("/spaces", 303); // That page explains why there is no template.
   }
   const errors = complaint?.errors ?? {};
-  const hosts = site.spaces.service.hostsFor(principal, template.id);
-  const host = hosts.find(({ zone }) => zone === wish.zone) ?? hosts.find(({ zone }) => zone === site.zone) ?? hosts[0];
+  const zones = zoneChoices(site, site.spaces.service.hostsFor(principal, template.id));
+  const zone = (zones.find(({ zone }) => zone === draft.zone) ?? zones.find(({ isDefault }) => isDefault))?.zone;
+  // Choosing another template updates the form in place, so the policy covers every server's zone.
+  allowConnections(c, [...probeOrigins(site).values()].map((origin) => `${origin}/healthz`));
   const suggested = suggestedName(template.name, site.spaces.service.list(principal, principal.userId));
-  const name = wish.name === wish.suggested ? suggested : wish.name;
+  const name = draft.name === draft.suggested ? suggested : draft.name;
   const content = (
     <>
       <PageTitle title="New space" up={{ label: "Spaces", path: "/spaces" }}>
@@ -145,27 +154,27 @@ async function formPage(c: Context<SignedIn>, site: Site, wish: Wish, complaint?
             />
             <TextField
               name="description"
-              label="What it is for"
-              value={wish.description}
+              label="Description"
+              value={draft.description}
               errors={errors}
             />
           </div>
-          <Zones template={template} hosts={hosts} chosen={host} hereId={site.node.status().nodeId} />
-          <Questions template={template} answers={wish.answers} errors={errors} />
+          <Zones template={template} zones={zones} selected={zone} isChosen={zone === draft.zone} />
+          <CustomFields template={template} fieldValues={draft.fieldValues} errors={errors} />
         </div>
-        <Summary site={site} principal={principal} template={template} host={host} />
+        <Summary site={site} principal={principal} template={template} zone={zone} />
       </form>
     </>
   );
   return await page(
     c,
     site,
-    { title: "New space", active: "/spaces", status: complaint?.status, scripts: ["live.js"] },
+    { title: "New space", active: "/spaces", status: complaint?.status, scripts: ["live.js", "nearest_zone.js"] },
     content,
   );
 }
 
-/** A name that is free, from that of the template: "node-js", then "node-js-2". */
+/** Derives an unused name from the template's: "node-js", then "node-js-2". */
 export function suggestedName(template: string, spaces: ReadonlyArray<{ readonly name: string }>): string {
   const words = template.toLowerCase().replace(/[^a-z\d]+/g, "-").replace(/^[^a-z]+|-+$/g, "").slice(0, 32);
   const begin = words.length < 2 ? "space" : words.replace(/-+$/, "");
@@ -193,62 +202,72 @@ const Templates: FC<{ templates: readonly Template[]; chosen: Template }> = ({ t
     {templates.length === 1 ? null : (
       <noscript>
         <button class="button" type="submit" name="intent" value="choose" formnovalidate>
-          Show what this template asks for
+          Show this template's fields
         </button>
       </noscript>
     )}
   </fieldset>
 );
 
-const Zones: FC<{ template: Template; hosts: readonly Host[]; chosen: Host | undefined; hereId: string }> = (
-  { template, hosts, chosen, hereId },
-) => {
-  const zones = [...Map.groupBy(hosts, ({ zone }) => zone).values()].map(([first]) => first);
-  if (chosen === undefined) {
+/** The zone selector. It shows latencies from this server until `nearest_zone.js` has measured the user's own. */
+const Zones: FC<{ template: Template; zones: readonly ZoneChoice[]; selected: string | undefined; isChosen: boolean }> =
+  (
+    { template, zones, selected, isChosen },
+  ) => {
+    if (zones.length === 0) {
+      return (
+        <p class="notice warn">
+          <strong>No server can run this template now.</strong> {placementAdvice(template)}
+        </p>
+      );
+    }
+    if (zones.length === 1) return null;
     return (
-      <p class="notice warn">
-        <strong>No server can run this template now.</strong> {placementAdvice(template)}
-      </p>
+      <fieldset id="zone" data-zone-chosen={isChosen ? "" : undefined}>
+        <legend>Zone</legend>
+        <div class="picks">
+          {zones.map(({ zone, url, roundTripMs, isDefault }) => (
+            <label class="pick" id={`zone-${encodeURIComponent(zone)}`}>
+              <input
+                type="radio"
+                name="zone"
+                value={zone}
+                checked={zone === selected}
+                data-url={url}
+                data-ms={roundTripMs}
+                data-default={isDefault ? "" : undefined}
+              />
+              <span class="grow">
+                <strong>{zone}</strong>{" "}
+                <span data-nearest="" hidden={!isDefault}>
+                  <span class="tag own">nearest</span>
+                </span>
+              </span>
+              <span class="quiet number" data-latency="">{distanceText({ roundTripMs })}</span>
+            </label>
+          ))}
+        </div>
+      </fieldset>
     );
-  }
-  if (zones.length === 1) return null;
-  return (
-    <fieldset id="zone">
-      <legend>Zone</legend>
-      <div class="picks">
-        {zones.map((host, at) => (
-          <label class="pick">
-            <input type="radio" name="zone" value={host.zone} checked={host.zone === chosen.zone} />
-            <span class="grow">
-              <strong>{host.zone}</strong> {at === 0 ? <span class="tag own">nearest</span> : null}
-            </span>
-            <span class="quiet number">
-              <Icon name={signalOf(host)} /> {distanceText({ ...host, isHere: host.node_id === hereId })}
-            </span>
-          </label>
-        ))}
-      </div>
-    </fieldset>
-  );
-};
+  };
 
-/** What a template asks of those who make a space of it. */
-export const Questions: FC<
-  { template: Template | undefined; answers: Readonly<Record<string, string>>; errors: Errors }
-> = ({ template, answers, errors }) => {
-  const asked = template?.custom_fields ?? [];
-  const others = Object.entries(answers).filter(([name]) => !asked.some((field) => field.name === name));
+/** The inputs for a template's custom fields. */
+export const CustomFields: FC<
+  { template: Template | undefined; fieldValues: Readonly<Record<string, string>>; errors: Errors }
+> = ({ template, fieldValues, errors }) => {
+  const declared = template?.custom_fields ?? [];
+  const others = Object.entries(fieldValues).filter(([name]) => !declared.some((field) => field.name === name));
   return (
     <>
-      {asked.length === 0 ? null : (
+      {declared.length === 0 ? null : (
         <fieldset id="custom_fields">
           <legend>{`For ${template?.name}`}</legend>
           <div class="fields">
-            {asked.map(({ name, description }) => (
+            {declared.map(({ name, description }) => (
               <TextField
                 name={`field_${name}`}
                 label={labelOf(name)}
-                value={answers[name] ?? ""}
+                value={fieldValues[name] ?? ""}
                 hint={description === "" ? undefined : description}
                 autocomplete="off"
                 errors={errors}
@@ -257,35 +276,24 @@ export const Questions: FC<
           </div>
         </fieldset>
       )}
-      {/* Who chose this template by mistake finds them again. */}
+      {/* Kept in case the user switches back to the previous template. */}
       {others.map(([name, value]) => <input type="hidden" name={`field_${name}`} value={value} />)}
     </>
   );
 };
 
-const Summary: FC<{ site: Site; principal: Principal; template: Template; host: Host | undefined }> = (
-  { site, principal, template, host },
+const Summary: FC<{ site: Site; principal: Principal; template: Template; zone: string | undefined }> = (
+  { site, principal, template, zone },
 ) => {
   const { limits, used } = site.spaces.service.quotaOf(principal.userId);
-  const isHere = host?.node_id === site.node.status().nodeId;
   return (
-    <aside class="card sticky" aria-label="What you get">
+    <aside class="card sticky" aria-label="Summary">
       {/* Without scripts, another choice may have been made since. */}
       <dl class="facts scripted">
         <dt>Template</dt>
         <dd>{template.name}</dd>
-        {host === undefined ? null : (
-          <>
-            <dt>Runs in</dt>
-            <dd>{`${host.zone}, on ${host.hostname}`}</dd>
-            {isHere ? null : (
-              <>
-                <dt>Round trip</dt>
-                <dd>{distanceText(host)}</dd>
-              </>
-            )}
-          </>
-        )}
+        {zone !== undefined && <dt>Zone</dt>}
+        {zone !== undefined && <dd id="chosen-zone">{zone}</dd>}
       </dl>
       {limits.max_spaces === 0 ? null : (
         <div>

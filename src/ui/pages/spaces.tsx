@@ -7,6 +7,7 @@ import type { DeletedSpace, Space } from "../../spaces/mod.ts";
 import { PAGE_ROWS_MAX, pageIn, searchIn } from "../listing.ts";
 import { Icon } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
+import { QuotaWarning } from "../parts/space_notice.tsx";
 import { SpaceRow } from "../parts/space_row.tsx";
 import { distanceText, signalOf } from "../parts/space_state.tsx";
 import { Pager } from "../parts/table.tsx";
@@ -16,12 +17,12 @@ import { type SpaceView, spaceViewer } from "../space_view.ts";
 import { FirstSpace } from "./first_space.tsx";
 import { usableTemplates } from "./new_space.tsx";
 
-/** Fewer are found by looking. */
+/** Shorter lists have no search field. */
 const SEARCHED_MIN = 12;
 
-/** How the list is looked at, as it stands in the address. */
-interface Look {
-  /** Everybody's, for those who may see them. */
+/** The list's filters, from the query string. */
+interface ListFilter {
+  /** Shows all users' spaces, which requires Manage Spaces. */
   readonly everybody: boolean;
   /** "" for all. */
   readonly zone: string;
@@ -32,28 +33,28 @@ interface Look {
 
 type Viewer = (space: Space) => SpaceView;
 
-/** The page `/spaces`: do they run, and how does one get in? */
+/** Renders `/spaces`: the user's own and shared spaces. */
 export async function spacesPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const { principal } = c.var;
-  const look = lookOf(c, principal);
-  const spaces = site.spaces.service.list(principal, look.everybody ? undefined : principal.userId);
+  const filter = filterOf(c, principal);
+  const spaces = site.spaces.service.list(principal, filter.everybody ? undefined : principal.userId);
   const view = spaceViewer(site, principal);
-  const matching = matchingIn(spaces, look, view);
+  const matching = matchingIn(spaces, filter, view);
   const templates = spaces.length === 0 ? await usableTemplates(site, principal) : [];
-  const list = <SpaceList {...{ site, principal, spaces, matching, templates, look, view }} />;
+  const list = <SpaceList {...{ site, principal, spaces, matching, templates, filter, view }} />;
   if (isPartWanted(c)) return await c.html(String(list));
   const content = (
     <>
       <PageTitle title="Spaces">
         <LiveNews />
-        <span class="quiet wide">{roomText(site, principal)}</span>
+        <span class="quiet wide">{quotaText(site, principal)}</span>
         {spaces.length === 0 ? null : (
           <a class="button primary" href="/spaces/create">
             <Icon name="plus" />New space
           </a>
         )}
       </PageTitle>
-      {spaces.length < SEARCHED_MIN ? null : <Search look={look} count={matching.length} total={spaces.length} />}
+      {spaces.length < SEARCHED_MIN ? null : <Search filter={filter} count={matching.length} total={spaces.length} />}
       {list}
     </>
   );
@@ -65,7 +66,7 @@ export async function spacesPage(c: Context<SignedIn>, site: Site): Promise<Resp
   );
 }
 
-function lookOf(c: Context, principal: Principal): Look {
+function filterOf(c: Context, principal: Principal): ListFilter {
   return {
     everybody: c.req.query("who") === "everybody" && principal.can(Permission.ManageSpaces),
     zone: c.req.query("zone") ?? "",
@@ -74,18 +75,18 @@ function lookOf(c: Context, principal: Principal): Look {
   };
 }
 
-function addressOf({ everybody, zone, search, page }: Look): string {
+function addressOf({ everybody, zone, search, page }: ListFilter): string {
   const values = { who: everybody ? "everybody" : "", zone, q: search, page: page > 1 ? String(page) : "" };
   const query = new URLSearchParams(Object.entries(values).filter(([, value]) => value !== "")).toString();
   return query === "" ? "/spaces" : `/spaces?${query}`;
 }
 
-function roomText(site: Site, { userId }: Principal): string {
+function quotaText(site: Site, { userId }: Principal): string {
   const { limits, used } = site.spaces.service.quotaOf(userId);
   return limits.max_spaces === 0 ? "" : `${used.spaces} of ${limits.max_spaces} in use`;
 }
 
-function matchingIn(spaces: readonly Space[], { everybody, zone, search }: Look, view: Viewer): Space[] {
+function matchingIn(spaces: readonly Space[], { everybody, zone, search }: ListFilter, view: Viewer): Space[] {
   const wanted = searchKey(search);
   const wordsOf = (space: Space) => [space.name, space.description, everybody ? view(space).owner : ""].join(" ");
   return spaces.filter((space) =>
@@ -99,35 +100,36 @@ const SpaceList: FC<{
   principal: Principal;
   spaces: readonly Space[];
   matching: readonly Space[];
-  /** Of which the first space can be made. */
+  /** Offered when the list is empty. */
   templates: readonly Template[];
-  look: Look;
+  filter: ListFilter;
   view: Viewer;
-}> = ({ site, principal, spaces, matching, templates, look, view }) => {
+}> = ({ site, principal, spaces, matching, templates, filter, view }) => {
   const pages = Math.max(1, Math.ceil(matching.length / PAGE_ROWS_MAX));
-  const page = Math.min(look.page, pages);
+  const page = Math.min(filter.page, pages);
   const shown = matching.slice((page - 1) * PAGE_ROWS_MAX, page * PAGE_ROWS_MAX).map(view);
   const editsTemplates = principal.can(Permission.ManageTemplates);
   return (
     <div id="results" class="stack tight" data-live={liveMs(shown)}>
-      <Zones spaces={spaces} look={look} view={view} seesAll={principal.can(Permission.ManageSpaces)} />
+      <QuotaWarning warning={site.spaces.service.quotaWarning(principal.userId)} />
+      <Zones spaces={spaces} filter={filter} view={view} seesAll={principal.can(Permission.ManageSpaces)} />
       {spaces.length === 0
         ? <FirstSpace templates={templates} principal={principal} />
         : matching.length === 0
         ? (
           <div class="card empty">
-            <h2>Nothing matches</h2>
+            <h2>No matching spaces</h2>
           </div>
         )
         : (
-          <ul class="sheet list" aria-label={look.everybody ? "Everybody's spaces" : "Your spaces"}>
+          <ul class="sheet list" aria-label={filter.everybody ? "All spaces" : "Your spaces"}>
             {shown.map((view) => <SpaceRow view={view} editsTemplates={editsTemplates} nowMs={site.clock.wallMs()} />)}
           </ul>
         )}
-      <Pager page={page} pages={pages} addressOf={(page) => addressOf({ ...look, page })} />
+      <Pager page={page} pages={pages} addressOf={(page) => addressOf({ ...filter, page })} />
       <Deleted
         spaces={site.spaces.service.deletedSpaces(principal).filter(({ space }) =>
-          look.everybody || space.user_id === principal.userId
+          filter.everybody || space.user_id === principal.userId
         )}
       />
       {spaces.length === 0 && !principal.can(Permission.ManageSpaces) ? null : (
@@ -157,7 +159,7 @@ const Deleted: FC<{ spaces: readonly DeletedSpace[] }> = ({ spaces }) =>
             </div>
             <form method="post" action={`/spaces/${id}/undelete`} data-act="">
               <button class="button" type="submit">
-                Bring back<span class="visually-hidden">{` ${name}`}</span>
+                Restore<span class="visually-hidden">{` ${name}`}</span>
               </button>
             </form>
           </li>
@@ -166,24 +168,24 @@ const Deleted: FC<{ spaces: readonly DeletedSpace[] }> = ({ spaces }) =>
     </details>
   );
 
-/** Where the spaces are, and whose are shown. */
-const Zones: FC<{ spaces: readonly Space[]; look: Look; view: Viewer; seesAll: boolean }> = (
-  { spaces, look, view, seesAll },
+/** The zone and owner filters. */
+const Zones: FC<{ spaces: readonly Space[]; filter: ListFilter; view: Viewer; seesAll: boolean }> = (
+  { spaces, filter, view, seesAll },
 ) => {
   const zones = Map.groupBy(spaces, ({ zone }) => zone);
   if (zones.size <= 1 && !seesAll) return null;
   const link = (zone: string, label: Child, count: number, title?: string) => (
     <a
       class="button plain"
-      href={addressOf({ ...look, zone, page: 1 })}
-      aria-current={zone === look.zone ? "page" : undefined}
+      href={addressOf({ ...filter, zone, page: 1 })}
+      aria-current={zone === filter.zone ? "page" : undefined}
       title={title}
     >
       {label} <span class="quiet">{count}</span>
     </a>
   );
   return (
-    <nav class="row" aria-label="Which spaces">
+    <nav class="row" aria-label="Filters">
       {zones.size <= 1 ? null : (
         <>
           {link("", "All", spaces.length)}
@@ -204,9 +206,9 @@ const Zones: FC<{ spaces: readonly Space[]; look: Look; view: Viewer; seesAll: b
         ? (
           <a
             class={zones.size <= 1 ? "button" : "button plain end"}
-            href={addressOf({ ...look, everybody: !look.everybody, zone: "", page: 1 })}
+            href={addressOf({ ...filter, everybody: !filter.everybody, zone: "", page: 1 })}
           >
-            {look.everybody ? "Only yours" : "Everybody's"}
+            {filter.everybody ? "My spaces" : "All users"}
           </a>
         )
         : null}
@@ -214,12 +216,12 @@ const Zones: FC<{ spaces: readonly Space[]; look: Look; view: Viewer; seesAll: b
   );
 };
 
-const Search: FC<{ look: Look; count: number; total: number }> = ({ look, count, total }) => (
+const Search: FC<{ filter: ListFilter; count: number; total: number }> = ({ filter, count, total }) => (
   <form class="row" method="get" action="/spaces" role="search" data-filter="">
-    {look.everybody ? <input type="hidden" name="who" value="everybody" /> : null}
-    {look.zone === "" ? null : <input type="hidden" name="zone" value={look.zone} />}
+    {filter.everybody ? <input type="hidden" name="who" value="everybody" /> : null}
+    {filter.zone === "" ? null : <input type="hidden" name="zone" value={filter.zone} />}
     <label class="visually-hidden" for="q">Search</label>
-    <input id="q" name="q" type="search" value={look.search} autocomplete="off" placeholder="Search spaces" />
+    <input id="q" name="q" type="search" value={filter.search} autocomplete="off" placeholder="Search spaces" />
     <noscript>
       <button class="button" type="submit">Search</button>
     </noscript>

@@ -57,9 +57,9 @@ Deno.test("an admin goes from nothing to a running space and back, without scrip
   assert.match(await text(`/spaces/${id}/delete`), new RegExp(`stay on this server for a week[\\s\\S]*>home<`));
   await root.post(`/spaces/${id}/delete`);
   assert.match(await text("/spaces"), /Deleted space “debian”[\s\S]*Start your first space/);
-  await until("its volumes are kept", async () => /Bring back/.test(await text("/spaces")));
+  await until("its volumes are kept", async () => /Restore/.test(await text("/spaces")));
   await root.post(`/spaces/${id}/undelete`);
-  assert.match(await text("/spaces"), /Brought the space back[\s\S]*>debian<\/a>/);
+  assert.match(await text("/spaces"), /Restored the space[\s\S]*>debian<\/a>/);
 });
 
 Deno.test("whoever manages nothing begins with their spaces, and sees no others", async () => {
@@ -124,7 +124,7 @@ Deno.test("a template that is taken away meanwhile is named, and what was typed 
   const form = formFields(await (await root.get(`/spaces/create?template=${box}`)).text());
   await bench.resources.templates.update(OPERATOR, box, { active: false });
   const html = await (await root.post("/spaces/create", { ...form, description: "typed" })).text();
-  assert.match(html, /#template_id">Template is not offered any more: choose another one</);
+  assert.match(html, /#template_id">Template is no longer available: choose another one</);
   assert.deepEqual(formFields(html).description, ["typed"]);
   await bench.resources.templates.update(OPERATOR, "Other", { active: false });
   const none = await (await root.post("/spaces/create", { ...form, description: "typed" })).text();
@@ -162,18 +162,21 @@ Deno.test("a space on a server that is not reached waits, and says for whom and 
   const visitor = await bench.visitor("ann");
   const page = async (path: string) => await (await visitor.get(path)).text();
   bench.node.setStatus({ members: [far] });
-  assert.match(await page("/spaces/web"), /href="https:\/\/gb\.example\/spaces\/web">Open it on knot-gb/);
   assert.match(await page("/spaces"), /knot-gb · 262 ms/);
   const tell = (phase: string, request: string) =>
     bench.node.write([{ op: "update", kind: "space", id, fields: { state: { server: far.id, request, phase } } }]);
   await tell("running", "");
+  assert.match(await page("/spaces/web"), /href="https:\/\/gb\.example\/spaces\/web">Open it on knot-gb/);
   bench.node.setStatus({ members: [{ ...far, state: "dead" }] });
-  assert.match(await page("/spaces"), /Not reached<\/span> <small>ran <time[^>]*>4 min ago/);
+  assert.match(await page("/spaces"), /Unreachable<\/span> <small>last seen <time[^>]*>4 min ago/);
   await tell("stopped", "");
   assert.equal((await visitor.post(`/spaces/${id}/start`)).status, 303);
-  assert.match(await page("/spaces"), /Waiting[\s\S]*knot-gb has not been reached for 4 min\.[\s\S]*starts by itself/);
+  assert.match(
+    await page("/spaces"),
+    /Waiting[\s\S]*knot-gb has been unreachable for 4 min\.[\s\S]*starts automatically/,
+  );
   bench.node.setStatus({ members: [] });
-  assert.match(await page("/spaces"), /Its server was removed from the cluster/);
+  assert.match(await page("/spaces"), /server was removed from the cluster/);
 });
 
 Deno.test("the script gets the parts that change alone, and leaves the message for the next page", async () => {
@@ -217,7 +220,7 @@ Deno.test("a changed template is offered, and says whom it reaches", async () =>
   assert.ok(!(await (await annes.get("/spaces")).text()).includes("Restart to update"));
   await bench.resources.templates.update(OPERATOR, template_id, { job: `${JOB}memory: 1G\n` });
   assert.match(await (await annes.get("/spaces")).text(), new RegExp(`/spaces/${id}/update">Restart to update`));
-  assert.match(await (await annes.get(`/spaces/${id}/update`)).text(), /All that is outside of its volumes is lost/);
+  assert.match(await (await annes.get(`/spaces/${id}/update`)).text(), /files outside volumes are lost/);
   assert.match(
     await (await roots.get(`/templates/${template_id}/edit`)).text(),
     /One space is using this template, 1 running/,
@@ -247,17 +250,17 @@ Deno.test("another template is chosen under Edit, and asks its questions", async
   await annes.submit(path, { note: "other" });
   assert.deepEqual(bench.spaces.service.get(ann, id)!.custom_fields, stored);
   const text = await (await annes.get(path)).text();
-  assert.match(text, /gets a new container: volumes stay, and all else in it is lost/);
+  assert.match(text, /recreates the container at the next start/);
   const asked = await annes.post(path, { ...formFields(text), template_id: shop, note: "typed", field_branch: "main" });
   const html = await asked.text();
-  assert.match(html, /Nothing is saved yet: “Web Shop” has questions of its own/);
+  assert.match(html, /Nothing is saved yet: “Web Shop” has custom fields to fill in/);
   const second = formFields(html);
   assert.deepEqual([second.note, second.field_branch, second.field_disk], [["typed"], ["main"], [""]]);
   assert.equal((await annes.post(path, { ...second, field_disk: "20G" })).status, 303);
   const { template_id: chosen, note, custom_fields } = bench.spaces.service.get(ann, id)!;
   const answers = [{ name: "branch", value: "main" }, { name: "disk", value: "20G" }];
   assert.deepEqual([chosen, note, custom_fields], [shop, "typed", answers]);
-  assert.match(await (await annes.get("/spaces/web")).text(), /Its next start makes a new container, from “Web Shop”/);
+  assert.match(await (await annes.get("/spaces/web")).text(), /The next start recreates the container from “Web Shop”/);
 });
 
 Deno.test("an update that fails is told, and the space runs on", async () => {
@@ -291,6 +294,6 @@ Deno.test("the log and what was done are on a space's page, for those who may se
   await until("the container has written", async () => /12:00:00 {2}hello/.test(await root()));
   assert.match(await root(), /ann started it[\s\S]*ann created it/);
   const html = await (await annes.get("/spaces/web")).text();
-  assert.ok(!/hello|Activity/.test(html));
-  assert.match(html, /needs the permission View Logs/);
+  assert.ok(!/hello|Audit Log/.test(html));
+  assert.match(html, /requires the View Logs permission/);
 });

@@ -7,7 +7,7 @@ import { authorize, SHELLS, type Space, type SpaceStatus, statusOf } from "../..
 import { takeFlash } from "../flash.ts";
 import { Icon } from "../parts/icon.tsx";
 import { barePage } from "../parts/layout.tsx";
-import { STANDINGS } from "../parts/space_state.tsx";
+import { STATUS_STYLES } from "../parts/space_state.tsx";
 import { State } from "../parts/state.tsx";
 import { asSentence } from "../refusal.ts";
 import { allowOwnStyles } from "../security_headers.ts";
@@ -17,9 +17,9 @@ import { forbiddenPage } from "./forbidden.tsx";
 import { notFoundPage } from "./not_found.tsx";
 
 /** A space stops within seconds; then the page offers to start it. */
-const LOOK_AGAIN_S = "1";
+const REFRESH_S = "1";
 
-/** Keys that a phone lacks: what stands on them, and their names. */
+/** Keys that a phone lacks: label and accessible name. */
 const KEYS = [
   ["Esc", "Escape"],
   ["Tab", "Tab"],
@@ -30,7 +30,7 @@ const KEYS = [
   ["→", "Right"],
 ] as const;
 
-/** The page `/spaces/ID/terminal`: a shell that fills the window, or why there is none. `static/terminal.js` does the rest. */
+/** Renders the full-window terminal that `static/terminal.js` drives, or the reason why it is unavailable. */
 export async function terminalPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const { principal } = c.var;
   const space = site.spaces.service.get(principal, c.req.param("id") ?? "");
@@ -39,14 +39,14 @@ export async function terminalPage(c: Context<SignedIn>, site: Site): Promise<Re
   }
   const access = authorize(site.node, principal, space, "terminal");
   if ("reason" in access) return await forbiddenPage(c, site, asSentence(access.reason));
-  const standing = statusOf(space);
-  if (standing !== "running" && standing !== "starting") return await offPage(c, site, { space, standing });
+  const status = statusOf(space);
+  if (status !== "running" && status !== "starting") return await offPage(c, site, { space, status });
   // A host that runs knot 0.2 accepts no forwarded connections.
   const host = outdatedMembers(site.node.status()).find(({ id, self }) => id === space.node_id && !self)?.metadata;
-  if (host === undefined) return await openPage(c, site, { space, standing });
+  if (host === undefined) return await openPage(c, site, { space, status });
   const address = webAddress(host.apiEndpoint);
   return await noTerminal(c, site, space, {
-    standing,
+    status,
     content: (
       <>
         <p>{`This space runs on ${host.hostname}, and its terminal can be opened there.`}</p>
@@ -58,17 +58,17 @@ export async function terminalPage(c: Context<SignedIn>, site: Site): Promise<Re
   });
 }
 
-function offPage(c: Context, site: Site, { space, standing }: { space: Space; standing: SpaceStatus }) {
-  if (standing === "stopping") c.header("Refresh", LOOK_AGAIN_S);
+function offPage(c: Context, site: Site, { space, status }: { space: Space; status: SpaceStatus }) {
+  if (status === "stopping") c.header("Refresh", REFRESH_S);
   const flash = takeFlash(c);
   const reason = space.state?.reason ?? "";
   return noTerminal(c, site, space, {
-    standing,
+    status,
     content: (
       <>
         {flash === undefined ? null : <p class="notice bad" role="alert">{flash.text}</p>}
-        <p>{reason === "" ? "A terminal needs a space that runs." : asSentence(reason)}</p>
-        {standing === "stopping" ? null : (
+        <p>{reason === "" ? "Start the space to open a terminal." : asSentence(reason)}</p>
+        {status === "stopping" ? null : (
           <form method="post" action={`/spaces/${space.space_id}/start`}>
             <button class="button primary" type="submit" autofocus>Start</button>
           </form>
@@ -78,18 +78,18 @@ function offPage(c: Context, site: Site, { space, standing }: { space: Space; st
   });
 }
 
-/** 409 tells the script of an open terminal to load the page anew. */
+/** 409 tells the script of an open terminal to reload the page. */
 function noTerminal(
   c: Context,
   site: Site,
   space: Space,
-  { standing, content }: { standing: SpaceStatus; content: Child },
+  { status, content }: { status: SpaceStatus; content: Child },
 ) {
   const head = { title: `Terminal of ${space.name}`, status: 409, styles: ["terminal.css"] } as const;
   const main = (
     <main class="screen full" id="main">
       <Head space={space}>
-        <State {...STANDINGS[standing]} />
+        <State {...STATUS_STYLES[status]} />
       </Head>
       <div class="body stack tight">{content}</div>
     </main>
@@ -97,7 +97,7 @@ function noTerminal(
   return barePage(c, site, head, main);
 }
 
-function openPage(c: Context, site: Site, { space, standing }: { space: Space; standing: "running" | "starting" }) {
+function openPage(c: Context, site: Site, { space, status }: { space: Space; status: "running" | "starting" }) {
   const nonce = Buffer.from(systemEntropy(16)).toString("hex");
   allowOwnStyles(c, nonce);
   const head = {
@@ -109,7 +109,7 @@ function openPage(c: Context, site: Site, { space, standing }: { space: Space; s
     <main class="screen full" id="main" nonce={nonce} data-terminal={`/proxy/spaces/${space.space_id}/terminal`}>
       <Head space={space}>
         <span id="state" role="status">
-          <State {...STANDINGS[standing]} />
+          <State {...STATUS_STYLES[status]} />
         </span>
         <span class="quiet wide">
           <span id="distance"></span>
@@ -131,7 +131,7 @@ function openPage(c: Context, site: Site, { space, standing }: { space: Space; s
       </Head>
       <div class="around">
         <button class="button skip" type="button" id="aloud" aria-pressed="false">
-          Let a screen reader read along
+          Screen reader mode
         </button>
         <form class="row find" id="search" role="search" hidden>
           <input type="search" aria-label="Search in the terminal" autocomplete="off" />
@@ -141,11 +141,11 @@ function openPage(c: Context, site: Site, { space, standing }: { space: Space; s
         <div id="terminal"></div>
         <noscript>
           <p class="body">
-            {`A terminal in the browser needs JavaScript. This does not: knot spaces shell ${space.name}`}
+            {`The browser terminal requires JavaScript. Use the CLI instead: knot spaces shell ${space.name}`}
           </p>
         </noscript>
       </div>
-      <div class="card-head touch" role="toolbar" aria-label="Keys that a phone lacks">
+      <div class="card-head touch" role="toolbar" aria-label="Special keys">
         {KEYS.map(([label, name]) => (
           <button class="button" type="button" aria-label={name} data-key={name}>{label}</button>
         ))}
@@ -155,11 +155,11 @@ function openPage(c: Context, site: Site, { space, standing }: { space: Space; s
   return barePage(c, site, head, content);
 }
 
-const Head: FC<{ space: Space; children?: Child }> = ({ space: { name }, children }) => (
+const Head: FC<{ space: Space; children?: Child }> = ({ space: { name, space_id }, children }) => (
   <>
     <h1 class="visually-hidden">{`Terminal of ${name}`}</h1>
     <header class="card-head">
-      <a class="button plain" href={`/spaces/${encodeURIComponent(name)}`} title="Back">
+      <a class="button plain" href={`/spaces/${space_id}`} title="Back">
         <Icon name="arrow-left" />
         <span class="visually-hidden">{`Back to ${name}`}</span>
       </a>

@@ -16,10 +16,10 @@ import { webAddress } from "../space_view.ts";
 import { forbiddenPage } from "./forbidden.tsx";
 
 const PATH = "/volumes";
-/** Nobody waits longer to see how large they are, in ms. */
+/** How long the page waits for volume sizes. */
 const SIZES_MS_MAX = 2_000;
 
-/** Pages under `/volumes`: what no space of this server uses. */
+/** Builds the pages under `/volumes`, which list the volumes that no space on this server uses. */
 export function unusedVolumeRoutes(site: Site): Hono<SignedIn> {
   const { unusedVolumes } = site.spaces;
   const routes = new Hono<SignedIn>();
@@ -43,9 +43,9 @@ export function unusedVolumeRoutes(site: Site): Hono<SignedIn> {
   return routes;
 }
 
-/** Most likely by the first of two clicks. */
+/** Responds for a volume that is already gone, most likely after a double click. */
 function gone(c: Context): Response {
-  setFlash(c, "There is no such unused volume any more.");
+  setFlash(c, "This unused volume no longer exists.");
   return c.redirect(PATH, 303);
 }
 
@@ -59,14 +59,16 @@ async function listPage(c: Context<SignedIn>, site: Site, complaint?: Complaint)
       <PageTitle
         title="Unused volumes"
         up={{ label: "Spaces", path: "/spaces" }}
-        lead="What spaces of this server have left behind. Nothing reads or writes it."
+        lead="Volumes on this server that no space mounts."
       />
       <ErrorSummary message={complaint?.message} errors={{}} />
       {shown.length === 0
         ? (
           <div class="card empty">
             <h2>
-              {drivers.available.length === 0 ? "No container engine answers on this server" : "None on this server"}
+              {drivers.available.length === 0
+                ? "No container engine is available on this server"
+                : "No unused volumes on this server"}
             </h2>
           </div>
         )
@@ -78,7 +80,7 @@ async function listPage(c: Context<SignedIn>, site: Site, complaint?: Complaint)
           </ul>
         )}
       {volumes.length > shown.length
-        ? <p class="quiet">{`These are ${shown.length} of ${volumes.length}. knot spaces volumes lists all.`}</p>
+        ? <p class="quiet">{`Showing ${shown.length} of ${volumes.length}. Run "knot spaces volumes" to list all.`}</p>
         : null}
       <Elsewhere servers={otherServers(site.node)} />
     </>
@@ -91,12 +93,12 @@ async function listPage(c: Context<SignedIn>, site: Site, complaint?: Complaint)
   }, content);
 }
 
-/** Without the space's id, which most have in front. */
+/** Strips the space ID that most names start with. */
 function shortName(name: string): string {
   return name.replace(/^[\da-f-]{36}-/, "");
 }
 
-/** "" for one's own. */
+/** Returns the owner's username, or "" for the viewer's own volume. */
 function ownerOf({ resources }: Site, { user_id }: UnusedVolume, ownId: string): string {
   return user_id === ownId ? "" : resources.users.nameOf(user_id) ?? "deleted user";
 }
@@ -104,16 +106,16 @@ function ownerOf({ resources }: Site, { user_id }: UnusedVolume, ownId: string):
 const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number }> = ({ volume, owner, nowMs }) => {
   const { name, space_id, space_name, is_deleted, size_bytes, seconds_left, engine } = volume;
   const size = size_bytes === undefined ? "size unknown" : bytesText(size_bytes);
-  const from = is_deleted ? `of deleted space ${space_name}` : `${space_name} does not use it any more`;
+  const from = is_deleted ? `of deleted space ${space_name}` : `no longer used by ${space_name}`;
   return (
     <li id={`volume-${name}`}>
       <div class="grow">
         {shortName(name)}
         <small>
           {[from, owner, engine, size].filter((text) => text !== "").join(" · ")} ·{" "}
-          {seconds_left === undefined ? "stays until somebody deletes it" : (
+          {seconds_left === undefined ? "kept until deleted" : (
             <>
-              goes <Moment atMs={nowMs + seconds_left * 1_000} nowMs={nowMs} />
+              expires <Moment atMs={nowMs + seconds_left * 1_000} nowMs={nowMs} />
             </>
           )}
         </small>
@@ -122,7 +124,7 @@ const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number }> = ({ volum
         ? (
           <form method="post" action={`/spaces/${space_id}/undelete`}>
             <button class="button" type="submit">
-              Bring back<span class="visually-hidden">{` ${space_name}`}</span>
+              Restore<span class="visually-hidden">{` ${space_name}`}</span>
             </button>
           </form>
         )
@@ -134,7 +136,7 @@ const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number }> = ({ volum
   );
 };
 
-/** Volumes do not travel, and neither does what is known of them. */
+/** Links to the other servers, each of which lists only its own volumes. */
 const Elsewhere: FC<{ servers: readonly OtherServer[] }> = ({ servers }) =>
   servers.length === 0 ? null : (
     <p class="quiet">
@@ -153,10 +155,8 @@ function deletePage(c: Context<SignedIn>, site: Site, volume: UnusedVolume): Res
     title: `Delete volume “${shortName(name)}” of ${space_name}?`,
     up: { label: "Unused volumes", path: PATH },
     active: "/spaces",
-    text: (
-      <p>{`All that it holds is lost, and cannot be brought back${is_deleted ? ", also not with its space" : ""}.`}</p>
-    ),
+    text: <p>{`Its contents are deleted permanently${is_deleted ? ", even if its space is restored" : ""}.`}</p>,
     yes: "Delete volume",
-    no: { label: "Keep it", path: PATH },
+    no: { label: "Cancel", path: PATH },
   });
 }

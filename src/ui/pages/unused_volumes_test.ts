@@ -20,16 +20,16 @@ Deno.test("unused volumes are shown to their owner, and deleted after a question
   const list = async (visitor: typeof annes) => await (await visitor.get("/volumes")).text();
   assert.match(
     await list(annes),
-    /old-home<small>of deleted space web · docker · 4 kB ·[\s\S]*in 7 days[\s\S]*Bring back/,
+    /old-home<small>of deleted space web · docker · 4 kB ·[\s\S]*in 7 days[\s\S]*Restore/,
   );
   assert.match(await list(roots), /of deleted space web · ann · docker/);
-  assert.match(await list(bens), /None on this server/);
+  assert.match(await list(bens), /No unused volumes on this server/);
   const path = `/volumes/${HOME}/delete`;
   assert.equal((await bens.post(path)).headers.get("Location"), "/volumes");
-  assert.match(await list(bens), /There is no such unused volume any more/);
-  assert.match(await (await annes.get(path)).text(), /cannot be brought back, also not with its space/);
+  assert.match(await list(bens), /This unused volume no longer exists/);
+  assert.match(await (await annes.get(path)).text(), /deleted permanently, even if its space is restored/);
   assert.equal((await annes.post(path)).headers.get("Location"), "/volumes");
-  assert.match(await list(annes), /Deleted volume “old-home”[\s\S]*None on this server/);
+  assert.match(await list(annes), /Deleted volume “old-home”[\s\S]*No unused volumes on this server/);
   assert.deepEqual(await bench.engine.volumes({}), []);
 });
 

@@ -2,20 +2,20 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import type { SpaceView } from "../space_view.ts";
 
-/** While something is on its way, people look every second; else round trips and times may grow old. */
+/** Refresh intervals while a space is starting or stopping, and otherwise. */
 const BUSY_MS = 1_000, CALM_MS = 30_000;
 
-/** Whether `live.js` asks for the part of the page that changes by itself. */
+/** Checks whether `live.js` is requesting only the live parts of a page. */
 export function isPartWanted(c: Context): boolean {
   return c.req.query("part") === "live";
 }
 
-/** How soon a part with these spaces is looked at again, in ms, when no event tells of news: for `data-live`. */
+/** Returns the `data-live` polling interval for a part that shows these spaces. */
 export function liveMs(views: readonly SpaceView[], calmMs = CALM_MS): number {
-  return views.some(({ standing }) => standing === "starting" || standing === "stopping") ? BUSY_MS : calmMs;
+  return views.some(({ status }) => status === "starting" || status === "stopping") ? BUSY_MS : calmMs;
 }
 
-/** Where `live.js` says that the line is lost, and reads out what has changed. */
+/** The live regions in which `live.js` announces a lost connection and status changes. */
 export const LiveNews: FC = () => (
   <>
     <span class="quiet" id="line" role="status"></span>

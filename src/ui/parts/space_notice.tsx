@@ -2,57 +2,56 @@ import type { FC } from "hono/jsx";
 import { hasNewTemplate, reasonOf } from "../../spaces/mod.ts";
 import { asSentence } from "../refusal.ts";
 import type { SpaceView } from "../space_view.ts";
-import { lengthText, lookOf } from "./space_state.tsx";
+import { lengthText, statusStyleOf } from "./space_state.tsx";
 
-/** What is wrong with a space or worth knowing, why, and the way out. */
+/** A space's most important problem or pending change, with its remedy. */
 export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: number }> = (
   { view, editsTemplates, nowMs },
 ) => {
-  const { space, standing, server, template } = view;
+  const { space, status, server, template } = view;
   const edit = `/spaces/${space.space_id}/edit`;
   if (space.in_conflict) {
     return (
       <p class="notice warn">
-        <strong>Another space of the same owner has this name.</strong>{" "}
-        Both got it while servers could not reach each other. <a href={`${edit}#name`}>Give this one another</a>
+        <strong>Another space of the same owner has this name.</strong> Both were named during a network partition.{" "}
+        <a href={`${edit}#name`}>Rename this space</a>
       </p>
     );
   }
   if (server.reach === "gone") {
     return (
       <p class="notice warn">
-        <strong>Its server was removed from the cluster.</strong>{" "}
+        <strong>The space's server was removed from the cluster.</strong>{" "}
         <a href={`${edit}#selected_node_id`}>Choose another server</a>
       </p>
     );
   }
-  if (standing === "waiting") {
+  if (status === "waiting") {
     return (
       <p class="notice warn">
         <strong>
           {server.lastContactMs === undefined
-            ? `${server.name} has not been reached yet.`
-            : `${server.name} has not been reached for ${lengthText(nowMs - server.lastContactMs)}.`}
+            ? `${server.name} is unreachable.`
+            : `${server.name} has been unreachable for ${lengthText(nowMs - server.lastContactMs)}.`}
         </strong>{" "}
-        {`The space ${space.wanted.run ? "starts" : "stops"} by itself when ${server.name} is back.`}
+        {`The space ${space.wanted.run ? "starts" : "stops"} automatically when ${server.name} is back.`}
       </p>
     );
   }
   const reason = reasonOf(space);
-  if (standing === "failed") {
+  if (status === "failed") {
     return (
       <p class="notice bad">
-        <strong>{asSentence(reason === "" ? "it could not be started" : reason)}</strong>{" "}
+        <strong>{asSentence(reason === "" ? "the space could not be started" : reason)}</strong>{" "}
         {editsTemplates && template !== undefined
           ? (
             <>
-              Look at <a href={`/templates/${template.id}/edit`}>its template</a>, then start it again.
+              Check <a href={`/templates/${template.id}/edit`}>its template</a>, then start it again.
             </>
           )
           : (
             <>
-              Start it again, choose something else under{" "}
-              <a href={edit}>Edit</a>, or tell whoever looks after the template.
+              Start it again, change its settings under <a href={edit}>Edit</a>, or contact the template's maintainer.
             </>
           )}
       </p>
@@ -61,14 +60,14 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
   if (reason === "" && hasNewTemplate(space)) {
     return (
       <p class="notice">
-        {`Its next start makes a new container, from “${template?.name ?? "a deleted template"}”. `}
-        Volumes stay, and all else in it is lost.
+        {`The next start recreates the container from “${template?.name ?? "a deleted template"}”. `}
+        Files outside volumes are lost.
       </p>
     );
   }
   return reason === "" ? null : (
     <p
-      class={standing === "running" && (lookOf(view).kind === "warn" || space.state?.update_failed !== "")
+      class={status === "running" && (statusStyleOf(view).kind === "warn" || space.state?.update_failed !== "")
         ? "notice warn"
         : "notice"}
     >
@@ -76,3 +75,7 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
     </p>
   );
 };
+
+/** A warning that a user exceeds a quota, if there is one. */
+export const QuotaWarning: FC<{ warning: string | undefined }> = ({ warning }) =>
+  warning === undefined ? null : <p class="notice warn">{asSentence(warning)}</p>;

@@ -1,15 +1,15 @@
 import type { FC } from "hono/jsx";
-import type { SpaceView } from "../space_view.ts";
+import { isConnectable, type SpaceView } from "../space_view.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { SpaceNotice } from "./space_notice.tsx";
-import { distanceText, ImageProgress, lookOf, signalOf, SpaceState } from "./space_state.tsx";
+import { distanceText, ImageProgress, signalOf, SpaceState, statusStyleOf } from "./space_state.tsx";
 
-/** One space in a list: how it stands, where it is, and the next step. */
+/** One space in a list: its status, location and actions. */
 export const SpaceRow: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: number }> = (props) => {
   const { space, path, template, owner, server } = props.view;
   const about = [owner, template?.name ?? "deleted template", space.description].filter((text) => text !== "");
   return (
-    <li class="space" id={`space-${space.space_id}`} data-said={`${space.name}: ${lookOf(props.view).label}`}>
+    <li class="space" id={`space-${space.space_id}`} data-said={`${space.name}: ${statusStyleOf(props.view).label}`}>
       <Glyph name={template?.name ?? "?"} id={space.template_id} />
       <div>
         <h2>
@@ -33,10 +33,10 @@ export const SpaceRow: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: num
   );
 };
 
-/** Tints that say nothing about a state that needs somebody. */
+/** Tints that do not suggest a warning or an error. */
 const TINTS = ["own", "busy", "good", ""];
 
-/** What a template is known by: the first letters of its words, on a tint of its own. */
+/** A template's initials, on a tint derived from its ID. */
 export const Glyph: FC<{ name: string; id: string }> = ({ name, id }) => (
   <span class={`glyph ${TINTS[(parseInt(id.slice(-1), 16) || 0) % TINTS.length]}`} aria-hidden="true">
     {(name.match(/[\p{L}\p{N}]+/gu) ?? []).slice(0, 2).map((word) =>
@@ -45,38 +45,25 @@ export const Glyph: FC<{ name: string; id: string }> = ({ name, id }) => (
   </span>
 );
 
-/** The next step as a word, and all others in a menu. Everything works without scripts. */
+/** A space's main actions as buttons, and the others in a menu. `isPrimary` is for its own page, which links the terminal elsewhere. */
 export const SpaceButtons: FC<{ view: SpaceView; isPrimary?: boolean }> = ({ view, isPrimary = false }) => {
-  const { space: { space_id: id, name }, path, standing, server, hasLog } = view;
-  const isOn = standing === "running" || standing === "starting";
-  const opensTerminal = standing === "running" && view.hasTerminal;
+  const { space: { space_id: id, name }, path, status, can } = view;
+  const isOn = status === "running" || status === "starting";
   return (
     <form class="row" method="post" action={`/spaces/${id}/start`} data-act="">
-      {opensTerminal
-        ? (
-          <a
-            class={isPrimary ? "button primary" : "button"}
-            href={`${server.isHere ? "" : server.url}${path}/terminal`}
-          >
-            <Icon name="square-terminal" />Terminal
-          </a>
-        )
-        : <NextStep view={view} isPrimary={isPrimary} />}
-      {opensTerminal
-        ? (
-          <button class="button" type="submit" formaction={`/spaces/${id}/stop`} title="Stop">
-            <Icon name="stop" />
-            <span class="visually-hidden">{`Stop ${name}`}</span>
-          </button>
-        )
-        : null}
+      {!isPrimary && isConnectable(view) && can("terminal") && (
+        <a class="button" href={`${path}/terminal`}>
+          <Icon name="square-terminal" />Terminal
+        </a>
+      )}
+      <StartOrStop view={view} isPrimary={isPrimary} />
       <details class="more" name="more">
         <summary class="button" title="More">
           <Icon name="ellipsis" />
           <span class="visually-hidden">{`More for ${name}`}</span>
         </summary>
         <div class="menu-list">
-          {hasLog ? <MenuLink path={`${path}#log`} icon="text-search" label="Log" /> : null}
+          {can("logs") ? <MenuLink path={`${path}#log`} icon="text-search" label="Log" /> : null}
           {isOn
             ? (
               <button type="submit" formaction={`/spaces/${id}/restart`}>
@@ -84,8 +71,10 @@ export const SpaceButtons: FC<{ view: SpaceView; isPrimary?: boolean }> = ({ vie
               </button>
             )
             : null}
-          <MenuLink path={`/spaces/${id}/edit`} icon="pencil" label="Edit" />
-          <MenuLink path={`/spaces/${id}/delete`} icon="trash-2" label="Delete" />
+          {can("manage") && <MenuLink path={`/spaces/${id}/edit`} icon="pencil" label="Edit" />}
+          {can("share") && <MenuLink path={`/spaces/${id}/share`} icon="users" label="Share" />}
+          {can("transfer") && <MenuLink path={`/spaces/${id}/transfer`} icon="user" label="Transfer" />}
+          {can("manage") && <MenuLink path={`/spaces/${id}/delete`} icon="trash-2" label="Delete" />}
         </div>
       </details>
     </form>
@@ -99,17 +88,17 @@ const MenuLink: FC<{ path: string; icon: IconName; label: string }> = ({ path, i
   </a>
 );
 
-const NextStep: FC<{ view: SpaceView; isPrimary: boolean }> = ({ view: { space, standing }, isPrimary }) => {
-  const isAsked = space.wanted.run && (standing === "starting" || standing === "waiting");
-  const [action, icon, label]: [string, IconName, string] = isAsked
+const StartOrStop: FC<{ view: SpaceView; isPrimary: boolean }> = ({ view: { space, status }, isPrimary }) => {
+  const isStarting = space.wanted.run && (status === "starting" || status === "waiting");
+  const [action, icon, label]: [string, IconName, string] = isStarting
     ? ["stop", "x", "Cancel"]
-    : standing === "running"
+    : status === "running"
     ? ["stop", "stop", "Stop"]
-    : ["start", "play", standing === "failed" ? "Start again" : "Start"];
+    : ["start", "play", status === "failed" ? "Start again" : "Start"];
   return (
     <button
       type="submit"
-      class={isPrimary && !isAsked ? "button primary" : "button"}
+      class={isPrimary && action === "start" ? "button primary" : "button"}
       formaction={`/spaces/${space.space_id}/${action}`}
     >
       <Icon name={icon} />

@@ -5,8 +5,8 @@ import type { IconName } from "./icon.tsx";
 import { Moment } from "./moment.tsx";
 import { State } from "./state.tsx";
 
-/** How each standing looks, and its word. */
-export const STANDINGS = {
+/** The tone and label of each status. */
+export const STATUS_STYLES = {
   running: { kind: "good", label: "Running" },
   starting: { kind: "busy", label: "Starting" },
   stopping: { kind: "busy", label: "Stopping" },
@@ -15,24 +15,24 @@ export const STANDINGS = {
   waiting: { kind: "warn", label: "Waiting" },
 } as const satisfies Record<SpaceStatus, object>;
 
-/** How the state of a space looks, and its word. */
-export function lookOf({ standing, space, server }: SpaceView) {
-  if (standing === "running" && server.reach !== "reached") return { kind: "warn", label: "Not reached" } as const;
-  if (standing === "running" && space.state?.health === "unhealthy") {
-    return { kind: "warn", label: "Not well" } as const;
+/** Returns the tone and label of a space's status, including its health and its host's reachability. */
+export function statusStyleOf({ status, space, server }: SpaceView) {
+  if (status === "running" && server.reach !== "reached") return { kind: "warn", label: "Unreachable" } as const;
+  if (status === "running" && space.state?.health === "unhealthy") {
+    return { kind: "warn", label: "Unhealthy" } as const;
   }
-  return STANDINGS[standing];
+  return STATUS_STYLES[status];
 }
 
 /** Round trips up to these, in ms, have three bars and two. */
 const NEAR_MS = 50, FAR_MS = 150;
 
-/** The state of a space, and since when, or what to do about it. */
+/** A space's status, with its duration or a link to an available update. */
 export const SpaceState: FC<{ view: SpaceView; nowMs: number }> = ({ view, nowMs }) => {
-  const { kind, label } = lookOf(view);
+  const { kind, label } = statusStyleOf(view);
   return (
     <>
-      <State kind={kind} label={label} /> {view.isOutdated
+      <State kind={kind} label={label} /> {view.isOutdated && view.can("manage")
         ? (
           <div>
             <a class="tag own" href={`/spaces/${view.space.space_id}/update`}>Restart to update</a>
@@ -43,24 +43,22 @@ export const SpaceState: FC<{ view: SpaceView; nowMs: number }> = ({ view, nowMs
   );
 };
 
-function sinceText({ space: { state }, standing, server, progress }: SpaceView, nowMs: number): Child {
-  if (standing === "waiting") return `for ${server.name}`;
-  if (progress !== undefined) return "fetches the image";
-  if (state === undefined) return standing === "stopped" ? "never started" : "";
-  if (standing === "running" && server.reach !== "reached") {
+function sinceText({ space: { state }, status, server, progress }: SpaceView, nowMs: number): Child {
+  if (status === "waiting") return `for ${server.name}`;
+  if (progress !== undefined) return "pulling the image";
+  if (state === undefined) return status === "stopped" ? "never started" : "";
+  if (status === "running" && server.reach !== "reached") {
     return (
       <>
-        ran <Moment atMs={server.lastContactMs} nowMs={nowMs} never="once" isPast />
+        last seen <Moment atMs={server.lastContactMs} nowMs={nowMs} never="earlier" isPast />
       </>
     );
   }
-  if (standing === "running") return `for ${lengthText(nowMs - state.since_ms)}`;
-  return standing === "starting" || standing === "stopping"
-    ? ""
-    : <Moment atMs={state.since_ms} nowMs={nowMs} isPast />;
+  if (status === "running") return `for ${lengthText(nowMs - state.since_ms)}`;
+  return status === "starting" || status === "stopping" ? "" : <Moment atMs={state.since_ms} nowMs={nowMs} isPast />;
 }
 
-/** A span of time in its two greatest units: "3 h 12 min". */
+/** Formats a duration in its two largest units: "3 h 12 min". */
 export function lengthText(ms: number): string {
   const seconds = Math.max(1, Math.floor(ms / 1_000));
   const [minutes, hours, days] = [60, 3_600, 86_400].map((length) => Math.floor(seconds / length));
@@ -69,20 +67,20 @@ export function lengthText(ms: number): string {
   return minutes > 0 ? `${minutes} min` : `${seconds} s`;
 }
 
-/** The drawing of a distance. */
+/** Returns the icon for a round-trip time. */
 export function signalOf({ reach = "reached", roundTripMs = 0 }: Partial<ServerView>): IconName {
   if (reach !== "reached") return "wifi-off";
   return roundTripMs <= NEAR_MS ? "signal-3" : roundTripMs <= FAR_MS ? "signal-2" : "signal-1";
 }
 
-/** How far it is: "3 ms". */
+/** Formats the round-trip time to a server: "3 ms". */
 export function distanceText({ isHere = false, reach = "reached", roundTripMs }: Partial<ServerView>): string {
   if (isHere) return "here";
-  if (reach !== "reached") return "not reached";
-  return roundTripMs === undefined ? "reached" : `${roundTripMs < 1 ? "<1" : Math.round(roundTripMs)} ms`;
+  if (reach !== "reached") return "unreachable";
+  return roundTripMs === undefined ? "reachable" : `${roundTripMs < 1 ? "<1" : Math.round(roundTripMs)} ms`;
 }
 
-/** How much of its image is there. */
+/** The progress bar of an image pull. */
 export const ImageProgress: FC<{ view: SpaceView }> = ({ view: { progress } }) => {
   if (progress === undefined || progress.totalBytes === 0) return null;
   const percent = Math.floor(100 * progress.doneBytes / progress.totalBytes);

@@ -8,7 +8,7 @@ import type { SpaceView } from "../space_view.ts";
 
 const UP = { label: "Spaces", path: "/spaces" } as const;
 
-/** Asks before a space is deleted, and says what stays. */
+/** Renders the confirmation for deleting a space. */
 export function deleteSpacePage(
   c: Context<SignedIn>,
   site: Site,
@@ -20,21 +20,21 @@ export function deleteSpacePage(
     title: `Delete space “${view.space.name}”?`,
     text: (
       <>
-        <p>It is stopped, and its container goes at once, with all that is outside of its volumes.</p>
+        <p>The space is stopped and its container is removed immediately. Files outside volumes are lost.</p>
         <Volumes
           site={site}
           view={view}
-          stay={`stay on ${serverOf(view)} for a week. Until then the space can be brought back there`}
+          stay={`stay on ${serverOf(view)} for a week. Until then the space can be restored there`}
         />
       </>
     ),
     yes: "Delete space",
-    no: { label: "Keep it", path: view.path },
+    no: { label: "Cancel", path: view.path },
   }, complaint);
 }
 
-/** Asks before a container is made anew, and says what is lost with the old one. */
-export function renewSpacePage(
+/** Renders the confirmation for recreating a space's container. */
+export function updateSpacePage(
   c: Context<SignedIn>,
   site: Site,
   view: SpaceView,
@@ -46,11 +46,10 @@ export function renewSpacePage(
     text: (
       <>
         <p>
-          It gets a new container, made from its template as it is now. All that is outside of its volumes is lost:
-          programs that you installed, and files in other folders. What runs in it ends. If the new container cannot be
-          made or does not stay up, the space goes on with the old one.
+          The container is recreated from the current template. Running processes end, and installed programs and other
+          files outside volumes are lost. If the new container fails to start, the space keeps the old one.
         </p>
-        <Volumes site={site} view={view} stay="stay as they are" />
+        <Volumes site={site} view={view} stay="are kept" />
       </>
     ),
     yes: "Restart to update",
@@ -63,7 +62,7 @@ function serverOf({ server }: SpaceView): string {
   return server.isHere ? "this server" : server.name;
 }
 
-/** Their names are known on the space's own server only. */
+/** Only the space's host knows the names of its volumes. */
 function Volumes({ site, view, stay }: { site: Site; view: SpaceView; stay: string }): Child {
   const { space_id: id } = view.space;
   const kept = site.spaces.ledger.get(id);

@@ -1,0 +1,76 @@
+import { Command } from "commander";
+import { printable } from "../../base/mod.ts";
+import { collect } from "../collect.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { printJson } from "../print_json.ts";
+import { remoteOf, rowsOf } from "../records/remote.ts";
+import { tableOf } from "../table.ts";
+import { addressOf } from "./space.ts";
+
+const SHARE_WARNING = "Warning: everyone this space is shared with can read all of its files and credentials, " +
+  "including your generated Git SSH key.\n";
+const TRANSFER_WARNING = "The new owner gets all files in the space's volumes, including any credentials. Files " +
+  "outside volumes are lost, shares end, and ports become private.\n";
+
+/** Builds `knot spaces share`. */
+export function shareCommand(io: Io): Command {
+  return new Command("share")
+    .description("share a space with users or groups, or list its shares")
+    .argument("<NAME>", "name or ID")
+    .argument("[USER...]", "username, email or ID")
+    .option("--group <GROUP>", "share with a group; repeatable", collect, [])
+    .option("--json", "print the shares as JSON")
+    .addHelpText("after", "\nExample:\n  knot spaces share web-shop ben chloe --group designers")
+    .action(async (name: string, users: string[], { group: groups, json }: { group: string[]; json?: true }) => {
+      const remote = remoteOf(io);
+      const path = `${addressOf(name)}/share`;
+      if (users.length + groups.length > 0) {
+        const tried = `Cannot share space "${name}"`;
+        await remote.call({ method: "POST", path, json: { shares: users, groups }, tried });
+        io.stderr(SHARE_WARNING);
+      }
+      const shares = rowsOf(await remote.read({ path, tried: `Cannot list the shares of space "${name}"` }));
+      if (json) return printJson(io, shares);
+      const rows = shares.map((share) => [String(share.name), String(share.kind)]);
+      io.stdout(rows.length === 0 ? `Space "${name}" is not shared\n` : tableOf([["SHARED WITH", "TYPE"], ...rows]));
+    });
+}
+
+/** Builds `knot spaces unshare`. */
+export function unshareCommand(io: Io): Command {
+  return new Command("unshare")
+    .description("remove shares of your space, or leave a space that is shared with you")
+    .argument("<NAME>", "name or ID")
+    .argument("[USER...]", "username, email or ID; without a user or group, all shares are removed")
+    .option("--group <GROUP>", "remove a group's share; repeatable", collect, [])
+    .action(async (name: string, users: string[], { group: groups }: { group: string[] }) => {
+      const query = new URLSearchParams([
+        ...users.map((user) => ["user_id", user]),
+        ...groups.map((group) => ["group_id", group]),
+      ]);
+      const tried = `Cannot unshare space "${name}"`;
+      await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/share?${query}`, tried });
+      io.stdout(`Stopped sharing space "${name}"${query.size > 0 ? ` with ${[...query.values()].join(", ")}` : ""}\n`);
+    });
+}
+
+/** Builds `knot spaces transfer`. */
+export function transferCommand(io: Io): Command {
+  return new Command("transfer")
+    .description("transfer a stopped space to another user")
+    .argument("<NAME>", "name or ID")
+    .argument("<USER>", "username, email or ID of the new owner")
+    .option("--yes", "skip the confirmation")
+    .action(async (name: string, user: string, { yes }: { yes?: true }) => {
+      const tried = `Cannot transfer space "${name}"`;
+      io.stderr(TRANSFER_WARNING);
+      if (!yes) {
+        if (!io.stdinIsTerminal) throw new CommandFailure(`${tried}: confirmation is required. Add --yes`, "usage");
+        io.stderr(printable(`Transfer space "${name}" to ${user}? [y/N] `));
+        if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Transfer cancelled");
+      }
+      await remoteOf(io).call({ method: "POST", path: `${addressOf(name)}/transfer`, json: { user_id: user }, tried });
+      io.stdout(`Transferred space "${name}" to ${user}\n`);
+    });
+}

@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { OPERATOR } from "../../accounts/mod.ts";
+import { desk } from "../records/records_fixture.ts";
+
+Deno.test("the CLI shares with a warning, opens ports, and transfers only after confirmation", async () => {
+  await using ann = await desk();
+  const { node, resources: { templates, users } } = ann.bench;
+  const ben = await ann.bench.user("ben");
+  await ann.bench.group("web & design");
+  await templates.create(OPERATOR, { name: "box", platform: "docker", job: "image: a", max_port_visibility: "public" });
+  const fields = { name: "shop", user_id: users.idOf("ann")!, template_id: templates.idOf("box")! };
+  await node.write([{ op: "create", kind: "space", id: "id", fields }]);
+  const run = (command: string, ...args: string[]) => ann.run(["spaces", command, "shop", ...args]);
+
+  const shared = await run("share", "ben", "--group", "web & design");
+  assert.match(shared.stdout, /ben +user\nweb & design +group/);
+  assert.match(shared.stderr, /generated Git SSH key/);
+  await run("unshare", "--group", "web & design");
+  assert.deepEqual(JSON.parse((await run("share", "--json")).stdout), [{ kind: "user", id: ben, name: "ben" }]);
+
+  assert.match((await run("ports", "--visibility", "public")).stderr, /requires a PORT/);
+  assert.match((await run("ports", "8080", "--visibility", "public")).stdout, /8080 .*no +public/);
+
+  assert.match((await run("transfer", "ben")).stderr, /Add --yes/);
+  assert.equal(node.get("space", "id")!.fields.user_id, fields.user_id);
+  assert.equal((await run("transfer", "ben", "--yes")).code, 0);
+  assert.equal(node.get("space", "id")!.fields.user_id, ben);
+});

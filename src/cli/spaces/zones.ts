@@ -1,0 +1,77 @@
+import { Command } from "commander";
+import { latencyText, measureZones, nearestZone, PROBE_TIMEOUT_MS } from "../../../static/zone_latency.js";
+import { printable } from "../../base/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { printJson } from "../print_json.ts";
+import { currentConnection } from "../records/connection.ts";
+import { remoteOf } from "../records/remote.ts";
+import { tableOf } from "../table.ts";
+
+/** The value of `--zone` that selects the nearest zone, unless a zone has this name. */
+const NEAREST = "nearest";
+
+/** An entry of `GET /api/templates/{id}/zones`. */
+interface ZoneRow {
+  readonly zone: string;
+  readonly url: string;
+  readonly round_trip_ms: number | null;
+  readonly is_default: boolean;
+}
+
+/** Builds `knot spaces zones`. */
+export function zonesCommand(io: Io): Command {
+  return new Command("zones")
+    .description("measure your latency to each zone that can run a template")
+    .requiredOption("--template <NAME>", "name or ID of the template")
+    .option("--json", "as a JSON array, nearest first")
+    .action(async ({ template, json }: { template: string; json?: true }) => {
+      const zones = await zonesFor(io, template);
+      if (zones.length === 0) throw new CommandFailure(`No zone can run template "${template}" now`);
+      const measured = await measure(io, zones);
+      if (json) {
+        return printJson(io, measured.map(({ zone, ms, isDirect }) => ({ zone, latency_ms: ms, direct: isDirect })));
+      }
+      io.stdout(tableOf([["ZONE", "LATENCY"], ...measured.map((one) => [one.zone, latencyText(one)])]));
+    });
+}
+
+/**
+ * Resolves `--zone` for a new space; undefined leaves the choice to the server. Without the option, a nearer zone than
+ * the default is offered on a terminal. Scripts only get a hint, so their placement stays predictable.
+ */
+export async function chooseZone(io: Io, template: string, requested: string | undefined): Promise<string | undefined> {
+  if (requested !== undefined && requested !== NEAREST) return requested;
+  const zones = await zonesFor(io, template).catch(() => undefined); // Older servers lack the route.
+  if (zones === undefined || zones.some(({ zone }) => zone === requested)) return requested;
+  if (zones.length < 2) return undefined;
+  const measured = await measure(io, zones);
+  const defaultZone = zones.find(({ is_default }) => is_default)?.zone;
+  const nearest = nearestZone(measured, defaultZone);
+  const latencies = measured.map((one) => `${one.zone} ${latencyText(one)}`).join(", ");
+  const finding = printable(`The nearest zone is ${nearest.zone} (${latencies}).`);
+  if (requested === NEAREST || nearest.zone === defaultZone) {
+    if (requested === NEAREST || io.stdoutIsTerminal) io.stderr(`${finding}\n`);
+    return nearest.zone;
+  }
+  if (!io.stdinIsTerminal || !io.stdoutIsTerminal) {
+    io.stderr(`${finding} Using the default zone; --zone nearest selects the nearest.\n`);
+    return undefined;
+  }
+  io.stderr(`${finding} Create the space there? [Y/n] `);
+  return /^(y|yes|)$/i.test((await io.readLine())?.trim() ?? "n") ? nearest.zone : undefined;
+}
+
+function zonesFor(io: Io, template: string): Promise<ZoneRow[]> {
+  const path = `/api/templates/${encodeURIComponent(template)}/zones`;
+  return remoteOf(io).read<ZoneRow[]>({ path, tried: `Cannot list the zones of template "${template}"` });
+}
+
+function measure(io: Io, zones: readonly ZoneRow[]): ReturnType<typeof measureZones> {
+  const { server: home, ca } = currentConnection(io);
+  const options = { caCerts: ca === undefined ? [] : [ca], timeoutMs: PROBE_TIMEOUT_MS };
+  return measureZones(
+    zones.map(({ zone, url, round_trip_ms }) => ({ zone, url, serverMs: round_trip_ms ?? undefined })),
+    { home, nowMs: io.nowMs, probe: async (url) => await (await io.fetch(url, options)).text() },
+  );
+}

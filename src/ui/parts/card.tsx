@@ -1,0 +1,22 @@
+import type { Child, FC } from "hono/jsx";
+
+/** A titled section of a page. `more` appears beside the title; `live.js` refreshes a `live` card. */
+export const Card: FC<{ id: string; title: string; more?: Child; live?: boolean; children?: Child }> = (
+  { id, title, more, live = false, children },
+) => (
+  <section class="sheet" id={id} aria-labelledby={`${id}-title`} data-live={live ? "" : undefined}>
+    <div class="card-head">
+      <h2 id={`${id}-title`} class="grow">{title}</h2>
+      {more === undefined ? null : <span class="quiet">{more}</span>}
+    </div>
+    {children}
+  </section>
+);
+
+/** A shell command with a button that copies it. The page must load `copy.js`. */
+export const CommandLine: FC<{ command: string }> = ({ command }) => (
+  <div class="row">
+    <code class="secret grow">{command}</code>
+    <button class="button scripted" type="button" data-copy="" aria-label={`Copy ${command}`}>Copy</button>
+  </div>
+);
