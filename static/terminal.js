@@ -1,10 +1,10 @@
-// A terminal that fills the page: xterm.js, and a line to a shell in the space.
+// A terminal that fills the page: xterm.js, and a connection to a shell in the space.
 
 import { FitAddon } from "./vendor/addon-fit.mjs";
 import { SearchAddon } from "./vendor/addon-search.mjs";
 import { Unicode11Addon } from "./vendor/addon-unicode11.mjs";
 import { WebLinksAddon } from "./vendor/addon-web-links.mjs";
-import { TerminalLine } from "./terminal_line.js";
+import { TerminalClient } from "./terminal_client.js";
 import { Terminal } from "./vendor/xterm.mjs";
 
 const main = document.querySelector("main");
@@ -60,9 +60,17 @@ terminal.open(host);
 fit.fit();
 terminal.focus();
 
-const line = new TerminalLine(main.dataset.terminal, () => [terminal.cols, terminal.rows]);
+const client = new TerminalClient({
+  openSocket(path) {
+    const url = new URL(`${main.dataset.terminal}/${path}`, location.href);
+    url.protocol = url.protocol.replace("http", "ws");
+    return new WebSocket(url);
+  },
+  size: () => ({ columns: terminal.cols, rows: terminal.rows }),
+});
+for (const event of ["online", "pageshow", "focus"]) addEventListener(event, () => client.probe());
 
-// The line
+// Connection
 
 function show(kind, label) {
   const mark = state.firstElementChild;
@@ -76,33 +84,33 @@ const remark = (text) => terminal.write(`\x1b[0m\r\n\x1b[2m${text}\x1b[0m\r\n`);
 /** The shell has ended: Enter goes on. */
 let again;
 
-line.addEventListener("opened", ({ detail: { goesOn, isSame, isReplaced } }) => {
-  sessionStorage.setItem("shell", line.name);
-  if (!goesOn && isSame) terminal.reset(); // More was written meanwhile than the server keeps.
+client.on("opened", ({ isContinuous, isSame, isReplaced }) => {
+  sessionStorage.setItem("shell", client.name);
+  if (!isContinuous && isSame) terminal.reset(); // More was written meanwhile than the server keeps.
   if (!isSame) terminal.write("\x1b[?1049l\x1b[!p"); // What a program that is gone has left.
   if (isReplaced) remark("Your shell has ended meanwhile, and with it what you typed last. This is a new one.");
 });
-line.addEventListener("output", ({ detail: { bytes, done } }) => {
+client.on("output", ({ bytes, done }) => {
   show("good", "Running");
   terminal.write(bytes, done);
 });
-line.addEventListener("started", ({ detail: names }) => {
+client.on("started", (names) => {
   show("good", "Running");
   shells.replaceChildren(
     ...names.toSorted().map((name) => new Option(name, name, name === names[0], name === names[0])),
   );
 });
-line.addEventListener("distance", ({ detail: ms }) => distance.textContent = `${Math.max(1, Math.round(ms))} ms · `);
-line.addEventListener("lost", ({ detail: failures }) => {
+client.on("latency", (ms) => distance.textContent = `${Math.max(1, Math.round(ms))} ms · `);
+client.on("lost", (failures) => {
   show("warn", "Connecting again");
   if (failures > 0) lookAtPage();
 });
-line.addEventListener("ended", ({ detail: { type, reason, exit_code: code } }) => {
+client.on("ended", ({ type, reason, exit_code: code }) => {
   show("off", "Ended");
   if (type === "taken") {
     remark("You have opened this shell in another window. Enter brings it back.");
-    const { name } = line;
-    again = () => line.open({ name });
+    const { name } = client;
+    again = () => client.open({ name });
     return;
   }
   remark(
@@ -110,7 +118,7 @@ line.addEventListener("ended", ({ detail: { type, reason, exit_code: code } }) =
       ? `The shell has ended${code ? ` with ${code}` : ""}. Enter opens a new one.`
       : `${reason}. Enter tries again.`,
   );
-  again = () => line.open();
+  again = () => client.open();
   lookAtPage();
 });
 
@@ -144,9 +152,9 @@ terminal.onData((data) => {
   // As terminals have it: Ctrl takes away all but the last five bits.
   const isLetter = isCtrlHeld && /^[@-~]$/.test(data);
   if (isCtrlHeld) holdCtrl(false);
-  line.type(isLetter ? String.fromCharCode(data.charCodeAt(0) & 31) : data);
+  client.type(isLetter ? String.fromCharCode(data.charCodeAt(0) & 31) : data);
 });
-terminal.onBinary((data) => line.type(Uint8Array.from(data, (letter) => letter.charCodeAt(0))));
+terminal.onBinary((data) => client.type(Uint8Array.from(data, (letter) => letter.charCodeAt(0))));
 
 terminal.attachCustomKeyEventHandler((event) => {
   if (event.type !== "keydown") return true;
@@ -186,7 +194,7 @@ for (const button of main.querySelectorAll("[data-key]")) {
 
 shells.addEventListener("change", () => {
   terminal.reset();
-  line.open({ program: shells.value });
+  client.open({ shell: shells.value });
   terminal.focus();
 });
 
@@ -229,10 +237,10 @@ readAloud(localStorage.getItem("terminal-aloud") === "yes");
 aloud.addEventListener("click", () => readAloud(!terminal.options.screenReaderMode));
 
 new ResizeObserver(() => fit.fit()).observe(host);
-terminal.onResize(() => line.resize());
+terminal.onResize(() => client.resize());
 // A phone's keyboard covers a part of the page.
 visualViewport?.addEventListener("resize", () => main.style.height = `${visualViewport.height}px`);
 
 // A page that is loaded anew has its shell; another window gets one that was left, or a new one.
 const isReloaded = performance.getEntriesByType("navigation")[0]?.type === "reload";
-line.open({ name: (isReloaded && sessionStorage.getItem("shell")) || "" });
+client.open({ name: (isReloaded && sessionStorage.getItem("shell")) || "" });

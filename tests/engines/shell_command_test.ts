@@ -25,7 +25,7 @@ Deno.test("knot spaces shell: a shell in a real terminal, on a real container", 
     await terminal.type("\x03");
     await terminal.shows(/\^C/);
     line.cut();
-    await terminal.shows(/The line is lost/);
+    await terminal.shows(/Connection lost/);
     await terminal.type("echo still $mark\r");
     line.mend();
     await terminal.shows(/still here/);

@@ -1,74 +1,95 @@
 import { Command } from "commander";
+import { TerminalClient } from "../../../static/terminal_client.js";
+import type { TerminalEnd } from "../../../static/terminal_protocol.js";
 import { printable } from "../../base/mod.ts";
 import { CommandFailure, ProgramEnded } from "../failure.ts";
 import type { Io } from "../io.ts";
 import type { RawTerminal } from "../raw_terminal.ts";
 import { currentConnection } from "../records/connection.ts";
 import { remoteOf } from "../records/remote.ts";
-import { ShellLine } from "./shell_line.ts";
 
-const RETRY_MS = 1_000;
 const CTRL_C = 3;
-/** What a program may have left on when the line was lost: its own screen, mouse, pasting, colours, no cursor. */
-const SET_BACK = "\x1b[?1049l\x1b[?1000;1002;1003;1006;2004l\x1b[0m\x1b[?25h\r\n";
+/** Resets modes that a program may have left on: alternate screen, mouse, bracketed paste, colors, hidden cursor. */
+const RESET_MODES = "\x1b[?1049l\x1b[?1000;1002;1003;1006;2004l\x1b[0m\x1b[?25h\r\n";
 
 /** `knot spaces shell`: a shell in a space, in this terminal. */
 export function shellCommand(io: Io): Command {
   return new Command("shell")
     .description("open a shell in a space; its exit code is this command's")
     .argument("<NAME>", "name or id")
-    .option("--shell <SHELL>", "bash, zsh, fish or sh; the one that you prefer where it is left out", "auto")
+    .option("--shell <SHELL>", "bash, zsh, fish or sh; auto uses your preferred shell", "auto")
     .addHelpText(
       "after",
-      "\nA lost line comes back by itself. A shell that you leave by closing the window stays for ten minutes: the same command\n" +
-        "leads back to it.\n\nExample:\n  knot spaces shell web-shop",
+      "\nA dropped connection is restored automatically. If you close the window, run the same command\n" +
+        "within ten minutes to reattach.\n\nExample:\n  knot spaces shell web-shop",
     )
     .action(async (name: string, { shell }: { shell: string }) => {
       const tried = `Cannot open a shell in space "${name}"`;
       if (!io.stdinIsTerminal || !io.stdoutIsTerminal) {
         throw new CommandFailure(`${tried}: that needs a terminal. Use knot spaces exec ${name} -- COMMAND`, "usage");
       }
-      const path = `/proxy/spaces/${encodeURIComponent(name)}/terminal/${encodeURIComponent(shell)}`;
+      const path = `/proxy/spaces/${encodeURIComponent(name)}/terminal`;
       const connection = currentConnection(io);
-      const server = await remoteOf(io, connection).serverFor({ path: `${path}?name=`, tried });
+      const server = await remoteOf(io, connection).serverFor({
+        path: `${path}/${encodeURIComponent(shell)}?name=`,
+        tried,
+      });
       using terminal = io.openTerminal();
-      const exitCode = await use(
-        terminal,
-        new ShellLine({ io, connection: { ...connection, server }, terminal, path }),
-        {
-          io,
-          tried,
-        },
-      );
-      throw new ProgramEnded(exitCode);
+      const options = {
+        headers: { Authorization: `Bearer ${connection.token}` },
+        caCerts: connection.ca === undefined ? [] : [connection.ca],
+      };
+      const client = new TerminalClient({
+        openSocket: (rest) => io.openSocket(`${server.replace(/^http/i, "ws")}${path}/${rest}`, options),
+        size: () => terminal.size,
+      });
+      throw new ProgramEnded(await runSession(terminal, client, { io, tried, shell }));
     });
 }
 
-/** Until the shell has ended, or somebody has given up. @throws {CommandFailure} for any other end */
-async function use(terminal: RawTerminal, line: ShellLine, { io, tried }: { io: Io; tried: string }): Promise<number> {
-  const givenUp = Promise.withResolvers<"given_up">();
-  const unsubscribe = [terminal.onResize(() => line.resize()), io.onStopSignal(() => givenUp.resolve("given_up"))];
-  const type = async () => {
+/**
+ * Connects the local terminal to the session until the shell exits, and returns its exit code.
+ *
+ * @throws {CommandFailure} if the session ends in another way or the user detaches
+ */
+async function runSession(
+  terminal: RawTerminal,
+  client: TerminalClient,
+  { io, tried, shell }: { io: Io; tried: string; shell: string },
+): Promise<number> {
+  const ended = Promise.withResolvers<TerminalEnd | undefined>();
+  const detach = () => ended.resolve(undefined);
+  const notify = (text: string) => io.stderr(`\r\n\x1b[2m${text}\x1b[0m\r\n`);
+  client.on("ended", ended.resolve);
+  client.on("lost", (failures) => failures === 0 && notify("Connection lost. Reconnecting; press Ctrl-C to give up."));
+  client.on(
+    "opened",
+    ({ isReplaced }) =>
+      isReplaced && notify("The previous session has ended, and unsent input was discarded. This is a new one."),
+  );
+  client.on("output", ({ bytes, done }) => {
+    io.writeBytes("stdout", bytes);
+    done();
+  });
+  const forwardInput = async () => {
+    const decoder = new TextDecoder();
     for (let bytes = await terminal.read(); bytes !== undefined; bytes = await terminal.read()) {
-      if (!line.isOpen && bytes.includes(CTRL_C)) givenUp.resolve("given_up");
-      line.type(bytes);
+      if (!client.isOpen && bytes.includes(CTRL_C)) return;
+      client.type(decoder.decode(bytes, { stream: true }));
     }
-    givenUp.resolve("given_up");
   };
-  type().catch(() => givenUp.resolve("given_up"));
+  const subscriptions = [terminal.onResize(() => client.resize()), io.onStopSignal(detach)];
   try {
-    while (true) {
-      const end = await Promise.race([line.connect(), givenUp.promise]);
-      if (end === "given_up") break;
-      if (end.type === "exited") return end.exit_code ?? 1;
-      if (end.type === "refused") throw new CommandFailure(printable(`${tried}: ${end.reason}`));
-      if (end.type === "taken") throw new CommandFailure("You have opened this shell elsewhere");
-      io.stderr("\r\n\x1b[2mThe line is lost. Connecting again; Ctrl-C gives up.\x1b[0m\r\n");
-      if (await Promise.race([io.pause(RETRY_MS), givenUp.promise]) === "given_up") break;
-    }
-    io.stdout(SET_BACK);
-    throw new CommandFailure("You have left the shell: the same command leads back to it within ten minutes");
+    client.open({ shell });
+    forwardInput().then(detach, detach);
+    const end = await ended.promise;
+    if (end?.type === "exited") return end.exit_code ?? 1;
+    if (end?.type === "refused") throw new CommandFailure(printable(`${tried}: ${end.reason}`));
+    if (end?.type === "taken") throw new CommandFailure("Another client has attached to this session");
+    io.stdout(RESET_MODES);
+    throw new CommandFailure("Detached. Run the same command within ten minutes to reattach");
   } finally {
-    for (const stop of unsubscribe) stop();
+    client.close();
+    for (const unsubscribe of subscriptions) unsubscribe();
   }
 }

@@ -8,7 +8,7 @@ export const SHIFT = Array.from({ length: 7 }, () => ({ enabled: true, from: "3:
 /** What a template of the simulation makes; its job is this as JSON. */
 export interface Plan {
   readonly platform: "docker" | "container";
-  /** `SPACE` stands for the space's id. */
+  /** `SPACE` stands for the space's ID, `NAME` for its name and `USER` for its owner's. */
   readonly volumes: readonly string[];
   /** Every image can be fetched. */
   readonly image?: string;
@@ -44,7 +44,9 @@ export const renderPlan: Resources["renderJob"] = ({ job }, { space, user }: Job
   if (isBroken) {
     return Promise.resolve({ kind: "broken", problems: [{ field: "job", line: 1, message: "makes no sense" }] });
   }
-  const names = volumes.map((name) => name.replace("SPACE", space.id));
+  const names = volumes.map((name) =>
+    name.replace("SPACE", space.id).replace("NAME", space.name).replace("USER", user.username)
+  );
   const container = {
     ...containerSpec(containerName ?? `${user.username}-${space.name}`),
     ...(image !== undefined && { image }),
@@ -53,8 +55,8 @@ export const renderPlan: Resources["renderJob"] = ({ job }, { space, user }: Job
   };
   const identified = volumes.map((volume, index): JobVolume => ({
     name: names[index],
-    key: volume.replace("SPACE", "{space.id}"),
-    owner: volume.includes("SPACE") ? "space" : "everybody",
+    key: volume.replace("SPACE", "{space.id}").replace("NAME", "{space.name}").replace("USER", "{user.username}"),
+    owner: /SPACE|NAME/.test(volume) ? "space" : volume.includes("USER") ? "user" : "everybody",
   }));
   return Promise.resolve({ kind: "ready", pull: "missing", container, volumes: identified });
 };

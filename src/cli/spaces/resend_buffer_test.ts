@@ -1,28 +1,28 @@
 import assert from "node:assert/strict";
-import { Unconfirmed } from "../../../static/unconfirmed.js";
+import { ResendBuffer } from "../../../static/resend_buffer.js";
 
 Deno.test("what a lost line has swallowed is sent again, and nothing twice", () => {
-  const typed = new Unconfirmed();
+  const typed = new ResendBuffer();
   for (const text of ["a", "b", "c"]) typed.add(text, true);
   typed.confirm(1);
   typed.add("d", false);
-  assert.deepEqual(typed.rest(2), ["c", "d"]);
+  assert.deepEqual(typed.unconfirmed(2), ["c", "d"]);
   typed.add("e", true);
-  assert.deepEqual(typed.rest(4), ["e"]);
-  assert.deepEqual(typed.rest(5), []);
+  assert.deepEqual(typed.unconfirmed(4), ["e"]);
+  assert.deepEqual(typed.unconfirmed(5), []);
   typed.add("f", false);
   typed.clear();
-  assert.deepEqual(typed.rest(0), [], "another shell gets nothing of it");
+  assert.deepEqual(typed.unconfirmed(0), [], "another shell gets nothing of it");
 });
 
 Deno.test("what is kept for a lost line has a bound, and never lacks its beginning", () => {
-  const typed = new Unconfirmed();
+  const typed = new ResendBuffer();
   const half = "x".repeat(50_000);
   for (const text of [half, half, "late"]) typed.add(text, false);
-  assert.deepEqual(typed.rest(0), [half, half]);
+  assert.deepEqual(typed.unconfirmed(0), [half, half]);
   typed.add("y", true); // The first one is forgotten.
-  assert.deepEqual(typed.rest(0), []);
+  assert.deepEqual(typed.unconfirmed(0), []);
   typed.add("z", true);
-  assert.deepEqual(typed.rest(0), ["z"]);
-  assert.deepEqual(typed.rest(1), []);
+  assert.deepEqual(typed.unconfirmed(0), ["z"]);
+  assert.deepEqual(typed.unconfirmed(1), []);
 });

@@ -1,0 +1,156 @@
+/** What developers expect of a container, on real engines. */
+import assert from "node:assert/strict";
+import { packTar, unpackTar } from "modern-tar";
+import { ADMIN, until } from "../e2e/mod.ts";
+import { TEST_IMAGE } from "./real_engine.ts";
+import { DEADLINE_MS, type HostedSpace, IDLE, type SpaceHost, WEB_JOB, withSpaceHost } from "./space_host.ts";
+import { loadImage } from "./test_images.ts";
+
+/** Users in the isolation test. Set KNOT_TEST_USERS=50 to exceed Docker's default address pools. */
+const USERS = Number(Deno.env.get("KNOT_TEST_USERS") ?? 2);
+const BUSYBOX = `image: ${TEST_IMAGE}`;
+
+async function authorization({ server }: SpaceHost): Promise<Record<string, string>> {
+  const { body } = await server.api.request("POST", "/api/auth", { email: ADMIN.email, password: ADMIN.password });
+  return { Authorization: `Bearer ${body.token}` };
+}
+
+/** Types a line into a new terminal, and waits for the output to match. */
+async function type(host: SpaceHost, space: HostedSpace, line: string, expected: RegExp): Promise<Disposable> {
+  const url = `${host.server.url.replace("http", "ws")}/proxy/spaces/${space.id}/terminal/auto`;
+  const socket = new WebSocket(url, { headers: await authorization(host) });
+  let screen = "";
+  socket.binaryType = "arraybuffer";
+  socket.onopen = () => socket.send(`${line}\n`);
+  socket.onmessage = ({ data }) => screen += typeof data === "string" ? data : new TextDecoder().decode(data);
+  await until("the terminal responds", DEADLINE_MS, () => (assert.match(screen, expected), true));
+  return { [Symbol.dispose]: () => socket.close() };
+}
+
+const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
+  async "a volume that the image declares survives an update and an undelete, and is exported"(host) {
+    const image = await loadImage(host.real, "database", { Volumes: { "/data/": {} } });
+    const space = await host.start(await host.template([`image: ${image}`, IDLE]));
+    await space.run("echo rows >/data/table; chown 12:34 /data/table");
+    await space.act("update");
+    assert.equal(await space.run("cat /data/table"), "rows");
+    const headers = await authorization(host);
+    const body = await (await fetch(`${host.server.url}${space.path}/volumes`, { headers })).bytes();
+    assert.ok((await unpackTar(body)).some(({ header }) => header.name === "data/table"));
+    await space.run("rm /data/table");
+    await (await fetch(`${host.server.url}${space.path}/files?path=/`, { method: "PUT", headers, body })).text();
+    await space.act("stop");
+    await host.api.request("DELETE", space.path);
+    const restored = host.space((await host.api.create(`${space.path}/undelete`, {})).space_id);
+    await restored.act("start");
+    assert.equal(await restored.run("stat -c %u:%g /data/table"), "12:34");
+  },
+
+  async "volumes, copied files and shells respect the image's user and environment"(host) {
+    const image = await loadImage(host.real, "developer", {
+      User: "dev",
+      WorkingDir: "/app",
+      Env: ["PATH=/opt/go/bin:/bin"],
+    });
+    const mounts = [
+      "${{ .space.id }}-work:/workspace",
+      "${{ .space.id }}-app:/app",
+      "${{ .space.id }}-cache:/workspace/cache",
+    ];
+    const space = await host.start(await host.template([`image: ${image}`, IDLE], mounts));
+    assert.equal(
+      await space.run("touch /workspace/a /workspace/cache/a /app/a; mkdir shop; echo $USER $LOGNAME $PWD"),
+      "dev dev /home/dev",
+    );
+    assert.equal(await space.run("pwd", "shop"), "/home/dev/shop");
+    assert.match(await space.run("pwd", "missing"), /^knot: cannot change to working directory "missing"/);
+    const body = (await packTar([{ header: { name: "copied", size: 1, uid: 501 }, body: "x" }])).slice();
+    const url = `${host.server.url}${space.path}/files?path=/tmp&owner=folder`;
+    await (await fetch(url, { method: "PUT", headers: await authorization(host), body })).text();
+    assert.equal(await space.run("stat -c %u:%g /tmp/copied"), "1000:1001");
+    using _ = await type(host, space, "echo $USER,$PWD,$FROM_PROFILE,$PATH", /dev,\/app,yes,\/opt\/go\/bin:/);
+  },
+
+  async "a restart signals terminal and background programs and waits for them"(host) {
+    const space = await host.start(await host.template([BUSYBOX, IDLE]));
+    const saveOn = (signal: string) =>
+      `sh -c 'trap "trap \\"\\" HUP; sleep 0.3; echo ${signal} >/${signal}; exit" ${signal}; echo ready$((6*7)); while :; do sleep 9 & wait; done'`;
+    await space.run(`${saveOn("TERM")} >/dev/null 2>&1 &`);
+    using _ = await type(host, space, saveOn("HUP"), /ready42/);
+    await space.act("restart");
+    assert.equal(await space.run("cat /HUP /TERM"), "HUP\nTERM");
+  },
+
+  async "an image without a long-running command stays up under an init process"(host) {
+    const image = await loadImage(host.real, "base", { Cmd: ["sh"] });
+    const jobs = [[[`image: ${image}`], /init/], [[BUSYBOX, "command: [sh]", "init: false"], /^sh$/]] as const;
+    for (const [job, firstProcess] of jobs) {
+      const space = await host.start(await host.template(job));
+      assert.match(await space.run("cat /proc/1/comm"), firstProcess);
+    }
+  },
+
+  async "running out of memory is reported with the limit"(host) {
+    const space = await host.create(
+      await host.template([BUSYBOX, "memory: 32M", "command: [dd, if=/dev/zero, of=/dev/null, bs=200M]"]),
+    );
+    assert.match((await space.act("start", "failed")).reason, /out of memory \(limit 3\d.*B\)/);
+  },
+
+  async "the assigned host port and the CPU usage are reported"(host) {
+    const space = await host.create(await host.template([BUSYBOX, IDLE, "cpus: 0.2", 'ports: ["0:3000"]']));
+    const { published_ports: [port, ...others] } = await space.act("start");
+    assert.deepEqual([port.container_port, port.host_port > 1023, others], [3000, true, []]);
+    await space.run("yes >/dev/null 2>&1 &");
+    await until("usage approaches the limit", DEADLINE_MS, async () => {
+      const { cpu_percent } = await host.api.get(`${space.path}/usage/current`);
+      return cpu_percent > 5 && cpu_percent < 40;
+    });
+    await space.act("stop");
+  },
+
+  async "a user's spaces reach each other by name, and no other user's by name or address"(host) {
+    const template = await host.template([WEB_JOB]);
+    const all = [];
+    for (let index = 0; index < USERS; index++) {
+      const fields = { name: `web${index}`, user_id: await host.user(`user${index}`) };
+      const space = await host.start(template, fields);
+      all.push({ ...fields, space, address: await space.address() });
+    }
+    const targets = all.flatMap(({ name, address }) => [name, address]);
+    for (const { user_id, name, address } of [all[0], all.at(-1)!]) {
+      const sibling = await host.start(template, { user_id });
+      await until(
+        "the sibling responds",
+        DEADLINE_MS,
+        async () => (await sibling.reachable([name, address])).length === 2,
+      );
+      assert.deepEqual(await sibling.reachable(targets.filter((target) => target !== name && target !== address)), []);
+    }
+  },
+
+  async "a space starts under its new name after its network was pruned"(host) {
+    const user_id = await host.user("pruned");
+    const space = await host.start(await host.template([WEB_JOB]), { user_id });
+    await space.act("stop");
+    // Podman keeps a network that a stopped container uses.
+    if (host.engine.name === "docker") await host.engine.removeNetwork(`knot-user-${user_id}`);
+    await host.put(space.path, { name: "renamed" });
+    await space.act("start");
+    await until("the name resolves", DEADLINE_MS, async () => (await space.reachable(["renamed"])).length === 1);
+    await space.act("stop");
+    await host.api.request("DELETE", space.path);
+    await until(
+      "the network is removed",
+      DEADLINE_MS,
+      async () => (await host.engine.networks()).every(({ name }) => !name.includes(user_id)),
+    );
+  },
+};
+
+for (const name of ["docker", "podman"] as const) {
+  Deno.test(`space behavior on ${name}`, (t) =>
+    withSpaceHost(name, async (host) => {
+      for (const [title, run] of Object.entries(CASES)) await t.step(title, () => run(host));
+    }));
+}
