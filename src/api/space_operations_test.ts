@@ -40,7 +40,7 @@ async function withSpace(use: (asked: Asked) => Promise<void>): Promise<void> {
   }
 }
 
-Deno.test("a command and a log that go on end with the right to them", () =>
+Deno.test("command and log streams end when the permission is removed", () =>
   withSpace(async ({ bench: { node, clock }, userId, ask }) => {
     const open = [
       await ask("exec?command=cat", { method: "POST", body: new ReadableStream() }), // Its input does not end.
@@ -53,7 +53,7 @@ Deno.test("a command and a log that go on end with the right to them", () =>
     for (const answer of await answers) assert.match(answer, /^{"error":"Your access to this space has ended"}$/m);
   }));
 
-Deno.test("a command in a space that does not run is told so", () =>
+Deno.test("exec in a stopped space returns 400", () =>
   withSpace(async ({ engine, ask }) => {
     for (const { id } of await engine.containers({})) await engine.stop(id);
     const response = await ask("exec?command=ls", { method: "POST" });
@@ -62,7 +62,7 @@ Deno.test("a command in a space that does not run is told so", () =>
     }]);
   }));
 
-Deno.test("a log is asked for as many of its last lines as somebody wants, and for no more than 10,000", () =>
+Deno.test("the log tail defaults to 1,000 lines and is capped at 10,000", () =>
   withSpace(async ({ engine, ask }) => {
     const tails: unknown[] = [];
     engine.logs = (_, { tail } = {}) => {

@@ -6,7 +6,7 @@ import { OPERATOR, Permission } from "../accounts/mod.ts";
 import { SESSION_COOKIE } from "../web/mod.ts";
 import { apiRoutes } from "./mod.ts";
 
-/** A client's end of a terminal's line. */
+/** A raw client of the terminal protocol. */
 class Client {
   readonly socket: WebSocket;
   readonly told: Array<Record<string, unknown>> = [];
@@ -96,7 +96,7 @@ async function bench() {
   };
 }
 
-Deno.test("the original's client types, resizes and reads, and its shell ends with the line", async () => {
+Deno.test("upstream's client can type and resize, and its shell ends with the connection", async () => {
   await using b = await bench();
   const client = b.open();
   assert.ok(await client.opened);
@@ -114,7 +114,7 @@ Deno.test("the original's client types, resizes and reads, and its shell ends wi
   next.socket.close();
 });
 
-Deno.test("a client comes back to its shell, and gets what it has missed", async () => {
+Deno.test("a reattaching client receives the output it missed", async () => {
   await using b = await bench();
   const first = b.open("?name=&cols=90&rows=30", { shell: "auto" });
   const { name } = await first.hears("opened");
@@ -135,7 +135,7 @@ Deno.test("a client comes back to its shell, and gets what it has missed", async
   await third.closed;
 });
 
-Deno.test("a client that comes back hears how many of its messages have arrived", async () => {
+Deno.test("a reattaching client learns how many input messages arrived", async () => {
   await using b = await bench();
   const first = b.open("?name=&writer=a");
   const { name } = await first.hears("opened");
@@ -146,14 +146,14 @@ Deno.test("a client that comes back hears how many of its messages have arrived"
   assert.equal((await other.hears("opened")).typed, 0);
   other.socket.send("three");
   await other.until(() => other.output === "one two three");
-  first.socket.send("late"); // By a line that was given up.
+  first.socket.send("late"); // From an abandoned connection.
   await first.closed;
   const again = b.open(`?name=${name}&writer=a`);
   assert.equal((await again.hears("opened")).typed, 2);
   await again.until(() => again.output === "one two three");
 });
 
-Deno.test("a client gets no more than it can show", async () => {
+Deno.test("output pauses until the client acknowledges it", async () => {
   await using b = await bench();
   const client = b.open("?name=");
   await client.hears("opened");
@@ -183,7 +183,7 @@ Deno.test("a cookie opens a terminal only for pages of this server", async () =>
   assert.equal(await opens({ Authorization: `Bearer ${b.sessionToken}` }), true);
 });
 
-Deno.test("who may not open a terminal is told why, before the upgrade", async () => {
+Deno.test("a rejected client gets the reason before the upgrade", async () => {
   await using b = await bench();
   const ask = async (path: string, token = b.sessionToken) => {
     const answer = await fetch(`http://${b.path.replace("web-shop/terminal", path)}`, {

@@ -57,7 +57,7 @@ Deno.test("a port is found behind thousands of connections", async () => {
 
 const FAILING = { health_check_type: "program", health_check_config: "echo no database; exit 1" };
 
-Deno.test("a space whose health check fails three times is ill, and says why", async () => {
+Deno.test("a space is unhealthy after three failed checks, with the reason", async () => {
   const server = new QuietServer();
   await server.begin(FAILING);
   const id = await server.ranOnce("web", "home");
@@ -66,7 +66,7 @@ Deno.test("a space whose health check fails three times is ill, and says why", a
   assert.deepEqual([phase, health, reason], ["running", "unhealthy", "The health check failed: no database"]);
 });
 
-Deno.test("a space that is ill is restarted, if its template says so", async () => {
+Deno.test("an unhealthy space is restarted if its template asks for it", async () => {
   const server = new QuietServer();
   await server.begin({ ...FAILING, health_check_auto_restart: true });
   const id = await server.create("web", "home");
@@ -76,7 +76,7 @@ Deno.test("a space that is ill is restarted, if its template says so", async () 
   assert.ok(server.space(id)!.state!.since_ms > sinceMs, "it was started again");
 });
 
-Deno.test("a space whose health check passes is well", async () => {
+Deno.test("a space whose check passes is healthy", async () => {
   const server = new QuietServer();
   await server.begin({ ...FAILING, health_check_config: "exit 0" });
   const id = await server.ranOnce("web", "home");

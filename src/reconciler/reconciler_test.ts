@@ -5,17 +5,17 @@ import { runSpacesSeed } from "../../tests/simulation/spaces/run_seed.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
 
-/** Enough to meet each kind of fault many times, few enough for a test: `deno task simulate spaces` runs thousands. */
+/** Enough to hit every kind of fault. `deno task simulate spaces` runs thousands. */
 const SEEDS = 100, SEEDS_A_TEST = 10;
 const SECOND_MS = 1_000, MINUTE_MS = 60 * SECOND_MS;
 
 for (let first = 1; first <= SEEDS; first += SEEDS_A_TEST) {
-  Deno.test(`spaces come out right through faults: seeds ${first} to ${first + SEEDS_A_TEST - 1}`, async () => {
+  Deno.test(`spaces converge despite faults: seeds ${first} to ${first + SEEDS_A_TEST - 1}`, async () => {
     for (let seed = first; seed < first + SEEDS_A_TEST; seed++) await runSpacesSeed(seed);
   });
 }
 
-Deno.test("a space is in the zone that its server has now", async () => {
+Deno.test("a space follows its host's zone", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.create("web", "home");
@@ -23,7 +23,7 @@ Deno.test("a space is in the zone that its server has now", async () => {
   assert.equal(server.space(id)?.zone, "", "the server has no other one");
 });
 
-Deno.test("a space runs again when its engine was away for an hour", async () => {
+Deno.test("a space runs again after an hour-long engine outage", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.ranOnce("web", "home");
@@ -32,13 +32,13 @@ Deno.test("a space runs again when its engine was away for an hour", async () =>
   server.host.silentEngines.add("docker");
   engine.restart();
   await server.clock.run(60 * MINUTE_MS);
-  assert.equal(server.space(id)?.state?.phase, "running", "nobody knows better");
+  assert.equal(server.space(id)?.state?.phase, "running", "the state is unchanged while it cannot be observed");
   server.host.silentEngines.clear();
   await server.clock.run(MINUTE_MS);
   assert.deepEqual((await server.during(engine.containers({}))).map(({ state }) => state), ["running"]);
 });
 
-Deno.test("a start fails after some minutes without an engine, and says why", async () => {
+Deno.test("a start without an engine fails after five minutes, with the reason", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.ranOnce("web", "home");
@@ -50,7 +50,7 @@ Deno.test("a start fails after some minutes without an engine, and says why", as
   assert.deepEqual([phase, reason], ["failed", "Docker is unreachable from the host server"]);
 });
 
-Deno.test("a start that is tried again says why, and is tried less and less often", async () => {
+Deno.test("a failing start reports its error and backs off", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.ranOnce("web", "home");
@@ -66,7 +66,7 @@ Deno.test("a start that is tried again says why, and is tried less and less ofte
   assert(tries < 10, `${tries} tries`);
 });
 
-Deno.test("a space that waits for its image does not hold up the others", async () => {
+Deno.test("image pulls do not block other spaces", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.ranOnce("web", "home");
@@ -81,10 +81,10 @@ Deno.test("a space that waits for its image does not hold up the others", async 
   await server.clock.run(20 * SECOND_MS);
   void server.spaces.service.act(OPERATOR, id, "start");
   await server.clock.run(20 * SECOND_MS);
-  assert.equal(server.space(id)?.state?.phase, "starting", "it is looked after");
+  assert.equal(server.space(id)?.state?.phase, "starting", "the request was accepted");
 });
 
-Deno.test("a stop that the engine does not carry out says why, and goes on", async () => {
+Deno.test("a failing stop reports its error and is retried", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.ranOnce("web", "home");
@@ -101,7 +101,7 @@ Deno.test("a stop that the engine does not carry out says why, and goes on", asy
   assert.equal(server.space(id)?.state?.phase, "stopped");
 });
 
-Deno.test("each click gives a container that ends at once three tries", async () => {
+Deno.test("a new start request resets the crash loop counter", async () => {
   const server = new QuietServer();
   await server.begin();
   const fields = { name: "web", template_id: "crashing", user_id: "ana", node_id: server.host.nodeId };
@@ -135,7 +135,7 @@ Deno.test("spaces stop when their owner is deactivated or deleted, and do not st
   }
 });
 
-Deno.test("a space starts beside somebody's own container of the same name", async () => {
+Deno.test("a space starts although an unmanaged container has its name", async () => {
   const server = new QuietServer();
   await server.begin();
   const [engine] = server.host.engines;
@@ -151,7 +151,7 @@ Deno.test("a space can be updated, stopped and started while the engine cannot r
   await server.run(id);
   const [engine] = server.host.engines;
   const works = engine.fault;
-  let tries = 0; // The first one leaves half of it: Docker calls that dead.
+  let tries = 0; // The first attempt leaves a dead container.
   engine.fault = (call) => {
     if (call.method !== "remove") return works(call);
     return tries++ === 0 ? "lose_answer" : new DriverError("transient", "device or resource busy");
@@ -169,7 +169,7 @@ Deno.test("a space can be updated, stopped and started while the engine cannot r
   await server.run(id);
 });
 
-Deno.test("a space is made again where the engine cannot remove its container to the end", async () => {
+Deno.test("a space is recreated if its container is stuck in removal", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.ranOnce("web", "home");

@@ -7,7 +7,7 @@ import { reasonOf } from "../spaces/space.ts";
 
 const MINUTE_MS = 60_000;
 
-/** A space that runs, and what its container is. */
+/** Creates a running space and returns its container. */
 async function running() {
   const server = new QuietServer();
   await server.begin();
@@ -24,17 +24,17 @@ async function running() {
   return { server, engine, id, containers, update, before: (await containers())[0] };
 }
 
-/** Why a new container may be impossible: by the template, or by what the engine refuses. */
+/** Ways for an update to fail: in the template, or in an engine call. */
 const FAILURES: ReadonlyArray<readonly [what: string, plan: Partial<Plan>, refused: string, reason: RegExp]> = [
   ["whose image is missing", { image: "box:2" }, "pull", /: cannot pull$/],
   ["whose job is wrong", { isBroken: true }, "", /makes no sense/],
   ["that the engine refuses", {}, "create", /: cannot create$/],
   ["that does not start", {}, "start", /: cannot start$/],
-  ["that ends at once", { command: "exit 3" }, "", /exited with code 3, 3 times/],
+  ["that exits immediately", { command: "exit 3" }, "", /exited with code 3, 3 times/],
 ];
 
 for (const [what, plan, refused, reason] of FAILURES) {
-  Deno.test(`a space whose update makes a container ${what} goes on as it was`, async () => {
+  Deno.test(`an update to a container ${what} is rolled back`, async () => {
     const { server, engine, id, containers, update, before } = await running();
     engine.fault = ({ method, subject }) =>
       method === refused && subject !== before.id ? new DriverError("rejected", `cannot ${method}`) : undefined;
@@ -46,7 +46,7 @@ for (const [what, plan, refused, reason] of FAILURES) {
   });
 }
 
-Deno.test("an update replaces the old container once the new one has lasted", async () => {
+Deno.test("an update removes the old container once the new one is stable", async () => {
   const { server, id, containers, update, before } = await running();
   await update({ volumes: [] });
   const [after, ...others] = await containers();
@@ -55,7 +55,7 @@ Deno.test("an update replaces the old container once the new one has lasted", as
   assert.equal(reasonOf(server.space(id)!), "");
 });
 
-Deno.test("a space whose template changes while its image comes can be updated", async () => {
+Deno.test("a template change during the image pull offers an update", async () => {
   const server = new QuietServer();
   await server.begin();
   const [engine] = server.host.engines;

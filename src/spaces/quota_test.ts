@@ -4,7 +4,7 @@ import { OPERATOR } from "../accounts/mod.ts";
 
 const MOMENT_MS = 100;
 
-Deno.test("a space that is stopping may start again: it does not need its compute units twice", async () => {
+Deno.test("starting a space that is stopping does not count its compute units twice", async () => {
   const server = new QuietServer();
   await server.begin({ compute_units: 1 });
   const id = await server.create("web", "home");
@@ -19,7 +19,7 @@ Deno.test("a space that is stopping may start again: it does not need its comput
   }
 });
 
-Deno.test("a space elsewhere may start when its own server says so: it may be another time of the day there", async () => {
+Deno.test("the schedule of a remote space is left to its host", async () => {
   const server = new QuietServer();
   const never = Array.from({ length: 7 }, () => ({ enabled: false, from: "9:00am", to: "5:00pm" }));
   await server.begin({ schedule_enabled: true, schedule: never });
@@ -30,7 +30,7 @@ Deno.test("a space elsewhere may start when its own server says so: it may be an
   assert.equal(await start(), "updated");
 });
 
-Deno.test("requests that come together do not go past a limit together", async () => {
+Deno.test("concurrent requests cannot exceed a quota", async () => {
   const server = new QuietServer();
   await server.begin({ compute_units: 1 });
   const fields = { compute_units: 1, max_spaces: 2 };

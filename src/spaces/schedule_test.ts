@@ -49,7 +49,7 @@ Deno.test("scheduleAt() reads a schedule in the server's time zone", () => {
   assert.equal(scheduleAt(week({ 2: OFFICE }), { nowMs, timezone: "UTC" }).isOpen, false);
 });
 
-Deno.test("minutesOf() reads the original's times, and nothing else", () => {
+Deno.test("minutesOf() only accepts upstream's time format", () => {
   const times = ["12:00am", "9:05am", "09:05am", "12:30pm", "11:59pm", "13:00pm", "9:5am", "9:00", ""];
   assert.deepEqual(times.map(minutesOf), [0, 545, 545, 750, 1439, undefined, undefined, undefined, undefined]);
 });

@@ -18,7 +18,7 @@ async function scene() {
   return { server, id, change, set };
 }
 
-Deno.test("another template counts from the next start on, and volumes stay", async () => {
+Deno.test("a template change takes effect at the next start and keeps the volumes", async () => {
   const { server, id, change } = await scene();
   const [engine] = server.host.engines;
   const mounted = async () => (await server.during(engine.containers({}))).map(({ labels }) => labels["knot.volumes"]);
@@ -34,7 +34,7 @@ Deno.test("another template counts from the next start on, and volumes stay", as
   assert.deepEqual(await server.volumes(), ["cache", "home-web-data", "home-web-home"]);
 });
 
-Deno.test("another template is rejection for the reasons for which a new space of it is", async () => {
+Deno.test("a template change is subject to the same checks as a new space", async () => {
   const { server, change, set } = await scene();
   assert.match(await change({ template_id: "none" }), /not a template that you may use/);
   await set("template", "shared", { active: false });
@@ -54,7 +54,7 @@ Deno.test("another template is rejection for the reasons for which a new space o
   assert.equal(await change({ template_id: "shared" }), "updated", "its one space does not count twice");
 });
 
-Deno.test("an answer to a question that the template asks no more holds no other answer up", async () => {
+Deno.test("a custom field that the template dropped does not block other changes", async () => {
   const { server, id } = await scene();
   const answer = async (...names: string[]) => {
     const custom_fields = names.map((name) => ({ name, value: "x" }));

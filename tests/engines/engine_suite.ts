@@ -1,4 +1,4 @@
-/** What every engine does alike: the simulated one, Docker and Podman. */
+/** The contract of the engine client, run against the simulated engine, Docker and Podman. */
 import assert from "node:assert/strict";
 import { type ContainerSpec, DriverError, type Engine, type OutputChunk, type Process } from "../../src/drivers/mod.ts";
 import { until } from "../e2e/deadline.ts";
@@ -40,12 +40,12 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
   });
   const test = engineTest(title, () => world);
 
-  test("says what it is", async ({ engine }) => {
+  test("reports its version and resources", async ({ engine }) => {
     const { version, cpus, memoryBytes } = await engine.info();
     assert.ok(version !== "" && cpus >= 1 && memoryBytes > 1e6, JSON.stringify({ version, cpus, memoryBytes }));
   });
 
-  test("takes a container through its life, and each step twice", async ({ engine, spec, name, labels }) => {
+  test("starts, stops and removes a container idempotently", async ({ engine, spec, name, labels }) => {
     const id = await engine.create(spec());
     const state = async () => (await engine.container(id))?.state;
     assert.partialDeepStrictEqual(await engine.container(id), { id, name, labels, state: "created", exitCode: 0 });
@@ -71,7 +71,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     assert.equal(await engine.container(name.slice(0, -1)), undefined);
   });
 
-  test("gives a container another name, and its old one to the next", async ({ engine, spec, started, name }) => {
+  test("renames a container and frees its old name", async ({ engine, spec, started, name }) => {
     const running = await started();
     await engine.rename(running, `${name}.replaced-0a`);
     const next = await engine.create(spec());
@@ -108,7 +108,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     await refuses(engine.run("0".repeat(64), { command: ["sh"] }), "rejected", /no such container/i);
   });
 
-  test("knows its images, and fails to pull from a registry that is away", async ({ engine, image, lostImage }) => {
+  test("finds local images, and fails to pull from an unreachable registry", async ({ engine, image, lostImage }) => {
     assert.equal(await engine.hasImage(image), true);
     assert.equal(await engine.hasImage(lostImage), false);
     await assert.rejects(engine.pull(lostImage, {}), DriverError);
@@ -159,7 +159,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     assert.equal(await shell.exitCode(), 5);
   });
 
-  test("lets go of a shell whose reader left", async ({ engine, started }) => {
+  test("closes a shell whose reader has cancelled", async ({ engine, started }) => {
     const shell = await engine.run(await started(), { command: ["sh"], terminal: { columns: 80, rows: 24 } });
     shell.close();
     shell.close();
@@ -192,7 +192,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
       const lines = await Array.fromAsync(engine.logs(id));
       return lines.length === 3 && lines;
     });
-    const byText = lines.toSorted((a, b) => a.text < b.text ? -1 : 1); // OutputChunk and errors are written side by side.
+    const byText = lines.toSorted((a, b) => a.text < b.text ? -1 : 1); // stdout and stderr are written concurrently.
     assert.deepEqual(byText.map(({ stream, text }) => [stream, text]), [
       ["stdout", "one"],
       ["stdout", "three four"],
@@ -231,13 +231,13 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     await refuses(engine.readFiles(id, "/nowhere"), "rejected", /no such file|could not find/i);
   });
 
-  test("tells when containers start, end and go", async ({ engine, spec, labels }) => {
+  test("emits start, exit and removal events", async ({ engine, spec, labels }) => {
     const leaving = new AbortController();
     const events = engine.events(labels, leaving.signal)[Symbol.asyncIterator]();
     let hasHeard = false;
     const first = events.next().finally(() => hasHeard = true);
     const id = await engine.create(spec());
-    // The line may be ready only after the first start.
+    // The stream may open after the first start.
     await until("the engine tells of a start", WITHIN_MS, async () => {
       await engine.start(id);
       await engine.stop(id, { graceSeconds: 0 });
@@ -251,7 +251,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     while (!(await events.next()).done);
   });
 
-  test("tells of an end when its list knows of it, too", async ({ engine, spec, labels }) => {
+  test("emits an exit only once the list reflects it", async ({ engine, spec, labels }) => {
     let hasHeard = false;
     const hasEnded = (async () => {
       for await (const _ of engine.events(labels, AbortSignal.timeout(WITHIN_MS))) {

@@ -30,7 +30,7 @@ export function testRealEngine(name: EngineName): EngineTest {
 
   testDriver(name, () => target);
 
-  test("gives a container and its commands what they were told", async ({ engine, started }) => {
+  test("applies hostname, environment, user and capabilities", async ({ engine, started }) => {
     const id = await started({
       hostname: "ana-web",
       environment: ["A=1"],
@@ -49,15 +49,15 @@ export function testRealEngine(name: EngineName): EngineTest {
     assert.deepEqual({ time: has(25), mknod: has(27), audit: has(29) }, { time: true, mknod: false, audit: true });
   });
 
-  test("puts no file in place of a folder, and no folder in place of a file", async ({ engine, spec }) => {
+  test("never replaces a directory with a file or the reverse", async ({ engine, spec }) => {
     const id = await engine.create(spec());
     const write = async (folder: string, name: string) => await engine.writeFiles(id, folder, await tarOf(name, "new"));
     await write("/tmp", "file");
     const paths = ["/tmp", "/tmp/", "/tmp/file", "/nowhere"];
-    assert.deepEqual(await Promise.all(paths.map((path) => engine.isFolder(id, path))), [true, true, false, false]);
+    assert.deepEqual(await Promise.all(paths.map((path) => engine.isDirectory(id, path))), [true, true, false, false]);
     await assert.rejects(write("/", "tmp"), DriverError); // Podman may lose the reason on the way.
     await refuses(write("/tmp/file", "file"), "rejected", /not a directory/);
-    assert.equal(await engine.isFolder(id, "/tmp"), true);
+    assert.equal(await engine.isDirectory(id, "/tmp"), true);
   });
 
   test("ends a program that does not exist with a reason", async ({ engine, started }) => {
@@ -67,14 +67,14 @@ export function testRealEngine(name: EngineName): EngineTest {
     assert.ok([126, 127].includes(await missing.exitCode() ?? 0));
   });
 
-  test("tells a terminal its size", async ({ engine, started }) => {
+  test("sets a terminal's size", async ({ engine, started }) => {
     const id = await started();
     const shell = await engine.run(id, { command: ["sh"], terminal: { columns: 91, rows: 33 } });
     await shell.write(bytes("stty size; exit\n"));
     assert.match((await outputOf(shell)).stdout, /33 91/);
   });
 
-  test("lets the server's port lead into a container", async ({ engine, started, name }) => {
+  test("publishes a port", async ({ engine, started, name }) => {
     const ports = [{ hostPort: 8099, containerPort: 80, protocol: "tcp" as const }];
     await started({ network: "", ports, command: ["sh", "-c", "echo hello >/tmp/index.html; httpd -f -h /tmp"] });
     // In the network of the server itself.
@@ -86,7 +86,7 @@ export function testRealEngine(name: EngineName): EngineTest {
     });
   });
 
-  test("slows a command down whose output nobody reads", async ({ engine, started }) => {
+  test("applies backpressure to unread output", async ({ engine, started }) => {
     const id = await started();
     const writer = await engine.run(id, { command: ["head", "-c", String(OUTPUT_BYTES), "/dev/zero"] });
     // Each of these takes longer than the writer would need.
@@ -98,7 +98,7 @@ export function testRealEngine(name: EngineName): EngineTest {
     assert.equal(await writer.exitCode(), 0);
   });
 
-  test("ends a container that does not want to", async ({ engine, started }) => {
+  test("kills a container that ignores SIGTERM", async ({ engine, started }) => {
     const id = await started({ command: ["sh", "-c", "trap '' TERM; while true; do sleep 1; done"] });
     await engine.stop(id, { graceSeconds: 1 });
     const container = await engine.container(id);

@@ -124,7 +124,11 @@ export class SimulatedEngine implements Engine {
   }
 
   info(): Promise<EngineInfo> {
-    return this.#call("info", "", () => ({ version: "0.0.0", cpus: 4, memoryBytes: 8 * 1024 ** 3, place: this.name }));
+    return this.#call(
+      "info",
+      "",
+      () => ({ version: "0.0.0", cpus: 4, memoryBytes: 8 * 1024 ** 3, identity: this.name }),
+    );
   }
 
   containers(labels: Readonly<Record<string, string>>): Promise<Container[]> {
@@ -333,8 +337,8 @@ export class SimulatedEngine implements Engine {
     });
   }
 
-  isFolder(id: string, path: string): Promise<boolean> {
-    return this.#call("isFolder", id, () => this.#found(id).archives.has(path));
+  isDirectory(id: string, path: string): Promise<boolean> {
+    return this.#call("isDirectory", id, () => this.#found(id).archives.has(path));
   }
 
   async writeFiles(id: string, folder: string, archive: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<void> {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ResendBuffer } from "../../../static/resend_buffer.js";
 
-Deno.test("what a lost line has swallowed is sent again, and nothing twice", () => {
+Deno.test("unconfirmed input is resent exactly once", () => {
   const typed = new ResendBuffer();
   for (const text of ["a", "b", "c"]) typed.add(text, true);
   typed.confirm(1);
@@ -15,7 +15,7 @@ Deno.test("what a lost line has swallowed is sent again, and nothing twice", () 
   assert.deepEqual(typed.unconfirmed(0), [], "another shell gets nothing of it");
 });
 
-Deno.test("what is kept for a lost line has a bound, and never lacks its beginning", () => {
+Deno.test("the buffer is bounded and never resends input without its beginning", () => {
   const typed = new ResendBuffer();
   const half = "x".repeat(50_000);
   for (const text of [half, half, "late"]) typed.add(text, false);

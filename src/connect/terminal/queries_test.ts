@@ -4,7 +4,7 @@ import { maskQueries } from "./queries.ts";
 const without = (text: string) =>
   new TextDecoder("latin1").decode(maskQueries(Uint8Array.from(text, (letter) => letter.charCodeAt(0))));
 
-Deno.test("old output asks the terminal nothing, and keeps its length", () => {
+Deno.test("masking removes terminal queries and preserves offsets", () => {
   const questions = [
     "\x1b[6n",
     "\x1b[?6n",
@@ -24,7 +24,7 @@ Deno.test("old output asks the terminal nothing, and keeps its length", () => {
   }
 });
 
-Deno.test("what colours, moves and names stays in old output", () => {
+Deno.test("masking keeps colors, cursor movement and titles", () => {
   const told = "\x1b[1;31mred\x1b[0m \x1b[2 q\x1b[?1049h\x1b[u\x1b[10;5H\x1b[K\x1b]0;title\x07\x1b(B when?\x07";
   assert.equal(without(told), told);
 });

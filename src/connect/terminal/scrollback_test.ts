@@ -4,7 +4,7 @@ import { Scrollback, SCROLLBACK_BYTES } from "./scrollback.ts";
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
-Deno.test("since() goes on exactly where somebody stopped to look", () => {
+Deno.test("since() resumes at the given position", () => {
   const tail = new Scrollback();
   tail.add(bytes("one\ntwo\n"));
   const { from, bytes: seen } = tail.since();
@@ -13,7 +13,7 @@ Deno.test("since() goes on exactly where somebody stopped to look", () => {
   assert.deepEqual([tail.end, text(tail.since(8).bytes), text(tail.since(14).bytes)], [14, "three\n", ""]);
 });
 
-Deno.test("the last lines are whole, and bounded", () => {
+Deno.test("the replay is bounded and starts at a line boundary", () => {
   const tail = new Scrollback();
   const line = `${"x".repeat(99)}\n`;
   const lines = 10 * SCROLLBACK_BYTES / line.length;
@@ -26,7 +26,7 @@ Deno.test("the last lines are whole, and bounded", () => {
   }
 });
 
-Deno.test("a piece that is longer than all that is kept leaves its end", () => {
+Deno.test("an oversized chunk keeps its end", () => {
   const tail = new Scrollback();
   tail.add(bytes("before\n"));
   tail.add(bytes(`${"x".repeat(3 * SCROLLBACK_BYTES)}\nlast`));

@@ -12,21 +12,21 @@ export interface Endpoint {
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string };
 }
 
-/** The two ways to an engine: requests, and raw connections for what runs in a terminal. */
+/** Access to an engine: an HTTP client, and raw connections for exec. */
 export interface EngineAddress extends Disposable {
-  /** What paths are appended to. */
+  /** Base URL. */
   readonly url: string;
   readonly client: Deno.HttpClient;
   connect(signal: AbortSignal): Promise<Deno.Conn>;
 }
 
 /**
- * Reads `unix:///path`, `tcp://host:port`, `http://…` and `https://…`. Opens nothing yet.
+ * Parses `unix:///path`, `tcp://host:port`, `http://…` or `https://…` without connecting.
  *
- * @throws {TypeError} for anything else
+ * @throws {TypeError} for any other address
  */
 export function engineAddress({ host, tls }: Endpoint): EngineAddress {
-  // A kept connection may have died with the engine's last restart. New ones cost next to nothing on one machine.
+  // A pooled connection may not have survived an engine restart, and local connections are cheap.
   const options = { poolMaxIdlePerHost: 0 };
   const path = /^unix:\/\/(\/.+)$/.exec(host)?.[1];
   if (path !== undefined) {

@@ -1,23 +1,23 @@
 import { z } from "zod";
 import { printable } from "../../base/mod.ts";
-import { DriverError } from "../driver.ts";
+import { DRIVER_TITLES, DriverError } from "../driver.ts";
 import { type Endpoint, type EngineAddress, engineAddress } from "./address.ts";
-import { ENGINE_TITLES, type EngineName } from "./engine.ts";
-import { type RawLine, upgrade } from "./upgrade.ts";
+import type { EngineName } from "./engine.ts";
+import { type RawConnection, upgrade } from "./upgrade.ts";
 
-/** Most answers take milliseconds. An engine that starts many containers at once is slower. */
-const ANSWER_MS_MAX = 60_000;
-/** What `/version` says is known by heart. */
+/** Most requests take milliseconds, but an engine that starts many containers is slower. */
+const TIMEOUT_MS = 60_000;
+/** `/version` involves no work. */
 const VERSION_MS_MAX = 10_000;
-/** 500 containers with long labels are a tenth of this. */
-const ANSWER_BYTES_MAX = 32 * 1024 * 1024;
-/** Longer reasons are no help to people. */
+/** Ten times the size of a list of 500 containers. */
+const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
+/** Limit of the engine's message in an error. */
 const REASON_LENGTH_MAX = 1_000;
-/** We are written for version 1.41 to this one. */
+/** The client supports API versions from 1.41 to this one. */
 const API_MINOR_MAX = 44;
 
-/** What engines, runtimes and registries say of mistakes. All else may pass: full disks, lines that are down, limits of a registry. */
-const LASTING = new RegExp(
+/** Messages of errors that a retry cannot fix. Engines return most errors as status 500 without a code. */
+const PERMANENT = new RegExp(
   [
     "not found|no such file|denied|unauthorized|invalid reference|manifest unknown|name unknown|no matching manifest",
     "must be lowercase|unknown capability|invalid volume|invalid mount|duplicate mount|unable to set memory limit",
@@ -30,28 +30,28 @@ const LASTING = new RegExp(
 );
 
 const VERSION = z.object({ ApiVersion: z.string(), MinAPIVersion: z.string().optional() });
-const REFUSAL = z.object({ message: z.string() });
+const ERROR_BODY = z.object({ message: z.string() });
 
 /** One request to an engine. */
 export interface Call {
   /** Completes "Docker cannot …". */
   readonly aim: string;
   readonly method?: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
-  /** Below the version. */
+  /** Relative to the API version prefix. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   /** A stream is sent as it is, anything else as JSON. */
   readonly body?: unknown;
-  /** Until the answer begins; with {@link EngineClient.json} and {@link EngineClient.done} until it is complete. */
-  readonly answerMsMax?: number;
-  /** From then on until the end, with {@link EngineClient.open}. Left out where the answer has no end. */
+  /** Timeout for the response: its headers with {@link EngineClient.open}, otherwise all of it. */
+  readonly timeoutMs?: number;
+  /** Timeout for the body with {@link EngineClient.open}. Omitted for endless streams. */
   readonly bodyMsMax?: number;
   readonly signal?: AbortSignal;
 }
 
-/** What an engine said no to. */
-export class Refusal extends DriverError {
+/** An error response of an engine. */
+export class ResponseError extends DriverError {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -60,23 +60,23 @@ export class Refusal extends DriverError {
   }
 }
 
-/** 409 is about what a container does just now. 5xx can be anything, with Podman above all: there the words decide. */
+/** Classifies an error response. 409 concerns a container's momentary state. */
 function kindOf(status: number, message: string): DriverError["kind"] {
-  if (status >= 500) return LASTING.test(message) ? "rejected" : "transient";
+  if (status >= 500) return PERMANENT.test(message) ? "rejected" : "transient";
   return status === 409 || status === 429 ? "transient" : "rejected";
 }
 
-/** Undefined where the engine refuses `task` with one of `statuses`: then things are already as they should be. */
+/** Resolves to undefined if `task` fails with one of `statuses`. */
 export async function unless<T>(statuses: readonly number[], task: Promise<T>): Promise<T | undefined> {
   try {
     return await task;
   } catch (error) {
-    if (error instanceof Refusal && statuses.includes(error.status)) return undefined;
+    if (error instanceof ResponseError && statuses.includes(error.status)) return undefined;
     throw error;
   }
 }
 
-/** Speaks Docker's REST API. Every method throws {@link DriverError} and nothing else. */
+/** An HTTP client for Docker's API. All methods fail with {@link DriverError}. */
 export class EngineClient implements Disposable {
   readonly name: EngineName;
   readonly #findEndpoints: () => readonly Endpoint[];
@@ -85,7 +85,7 @@ export class EngineClient implements Disposable {
   /** An endpoint has responded. The client keeps it, because another engine would have different containers. */
   #isPinned = false;
   #prefix: Promise<string> | undefined;
-  /** Of open streams. Deno forgets the signal of a `fetch` whose response was collected as garbage: nothing could end the line then. */
+  /** Keeps responses alive, because Deno drops the abort signal of a `fetch` whose response was garbage collected. */
   readonly #responses = new WeakMap<ReadableStream, Response>();
 
   constructor(name: EngineName, findEndpoints: () => readonly Endpoint[]) {
@@ -93,12 +93,12 @@ export class EngineClient implements Disposable {
     this.#findEndpoints = findEndpoints;
   }
 
-  /** Takes no notice of what a successful answer holds. */
+  /** Sends a request and discards the response body. */
   async done(call: Call): Promise<void> {
     await this.#exchange(await this.#path(call), call, (response) => response.body?.cancel() ?? Promise.resolve());
   }
 
-  /** What an answer says of itself. */
+  /** Returns the response headers. */
   async head(call: Call): Promise<Headers> {
     return await this.#exchange(await this.#path(call), call, ({ headers }) => Promise.resolve(headers));
   }
@@ -108,7 +108,7 @@ export class EngineClient implements Disposable {
     return this.parse(schema, text, call);
   }
 
-  /** The bytes of an answer. Who reads slowly slows the engine down. Breaks off with an error, never quietly. */
+  /** Streams the response body with backpressure. A truncated body is an error. */
   async open(call: Call): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
     const overdue = new AbortController();
     const signal = call.signal ? AbortSignal.any([call.signal, overdue.signal]) : overdue.signal;
@@ -116,7 +116,7 @@ export class EngineClient implements Disposable {
     const reader = (response.body ?? ReadableStream.from([])).getReader();
     const { bodyMsMax } = call;
     if (bodyMsMax !== undefined) {
-      const timer = setTimeout(() => overdue.abort(tookTooLong(bodyMsMax)), bodyMsMax);
+      const timer = setTimeout(() => overdue.abort(timeoutError(bodyMsMax)), bodyMsMax);
       reader.closed.catch(() => {}).finally(() => clearTimeout(timer));
     }
     const stream = new ReadableStream<Uint8Array<ArrayBuffer>>({
@@ -136,47 +136,50 @@ export class EngineClient implements Disposable {
     return stream;
   }
 
-  /** Makes a raw connection of a request. */
-  async upgrade(call: Call): Promise<RawLine> {
+  /** Upgrades a request to a raw connection. */
+  async upgrade(call: Call): Promise<RawConnection> {
     const path = await this.#path(call);
     return await this.#within(call, async (signal) => {
       const outcome = await upgrade(this.#address, { path, body: JSON.stringify(call.body ?? {}), signal });
-      if (outcome.kind === "upgraded") return outcome.line;
-      throw this.#refusal(call, outcome.status, outcome.body);
+      if (outcome.kind === "upgraded") return outcome.raw;
+      throw this.#responseError(call, outcome.status, outcome.body);
     });
   }
 
-  /** Reads JSON that should have a certain form. */
+  /** Parses and validates JSON. */
   parse<Schema extends z.ZodType>(schema: Schema, text: string, call: Call): z.output<Schema> {
     let value: unknown;
     try {
       value = JSON.parse(text);
     } catch {
-      throw this.nonsense(call, "it is not JSON");
+      throw this.invalidResponse(call, "it is not JSON");
     }
     const result = schema.safeParse(value);
     if (result.success) return result.data;
     const { path, message } = result.error.issues[0];
-    throw this.nonsense(call, `${path.join(".") || "it"}: ${message}`);
+    throw this.invalidResponse(call, `${path.join(".") || "it"}: ${message}`);
   }
 
-  /** An answer that no engine gives. */
-  nonsense(call: Call, why: string): DriverError {
-    return new DriverError("unavailable", `${this.#place} answers nonsense when asked to ${call.aim}: ${why}`);
+  /** Creates the error for a malformed response. */
+  invalidResponse(call: Call, why: string): DriverError {
+    return new DriverError(
+      "unavailable",
+      `${this.#description} sent an invalid response to the request to ${call.aim}: ${why}`,
+    );
   }
 
-  /** For an error that came inside an answer which began as a success. */
+  /** Creates the error for a failure reported inside a successful response. */
   refused(call: Call, why: string): DriverError {
-    return new Refusal(500, `${ENGINE_TITLES[this.name]} cannot ${call.aim}: ${shown(why)}`);
+    return new ResponseError(500, `${DRIVER_TITLES[this.name]} cannot ${call.aim}: ${sanitize(why)}`);
   }
 
   [Symbol.dispose](): void {
     this.#current?.address[Symbol.dispose]();
   }
 
-  get #place(): string {
+  get #description(): string {
     const { host, source } = this.#current!.endpoint;
-    return `${ENGINE_TITLES[this.name]} at ${host}${source ? ` (${source})` : ""}`;
+    return `${DRIVER_TITLES[this.name]} at ${host}${source ? ` (${source})` : ""}`;
   }
 
   get #address(): EngineAddress {
@@ -185,14 +188,14 @@ export class EngineClient implements Disposable {
 
   /** Finds the endpoint and returns the API's path prefix. The error names every endpoint that was tried. */
   async #connect(): Promise<string> {
-    if (this.#isPinned) return await this.#askVersion();
+    if (this.#isPinned) return await this.#negotiateVersion();
     const failures: DriverError[] = [];
     for (const endpoint of this.#configure(this.#findEndpoints)) {
       const address = this.#configure(() => engineAddress(endpoint), ` at ${endpoint.host}`);
       this.#current?.address[Symbol.dispose]();
       this.#current = { endpoint, address };
       try {
-        const prefix = await this.#askVersion();
+        const prefix = await this.#negotiateVersion();
         this.#isPinned = true;
         return prefix;
       } catch (error) {
@@ -210,7 +213,7 @@ export class EngineClient implements Disposable {
     } catch (cause) {
       throw new DriverError(
         "unavailable",
-        `Cannot connect to ${ENGINE_TITLES[this.name]}${location}: ${reasonOf(cause)}`,
+        `Cannot connect to ${DRIVER_TITLES[this.name]}${location}: ${reasonOf(cause)}`,
         { cause },
       );
     }
@@ -225,9 +228,9 @@ export class EngineClient implements Disposable {
     return `${await this.#prefix}${path}${search === "" ? "" : `?${search}`}`;
   }
 
-  /** New engines refuse old versions (Docker 29 those before 1.44), and old engines new ones. */
-  async #askVersion(): Promise<string> {
-    const call = { aim: "tell its version", path: "/version", answerMsMax: VERSION_MS_MAX };
+  /** Negotiates the API version. Docker 29 rejects versions before 1.44, and old engines reject newer ones. */
+  async #negotiateVersion(): Promise<string> {
+    const call = { aim: "report its version", path: "/version", timeoutMs: VERSION_MS_MAX };
     const { ApiVersion, MinAPIVersion = "" } = this.parse(
       VERSION,
       await this.#exchange(call.path, call, textOf),
@@ -248,14 +251,14 @@ export class EngineClient implements Disposable {
         signal,
       });
       if (response.ok) return await read(response);
-      throw this.#refusal(call, response.status, await textOf(response));
+      throw this.#responseError(call, response.status, await textOf(response));
     });
   }
 
   async #within<T>(call: Call, task: (signal: AbortSignal) => Promise<T>): Promise<T> {
-    const { answerMsMax = ANSWER_MS_MAX, signal } = call;
+    const { timeoutMs = TIMEOUT_MS, signal } = call;
     const overdue = new AbortController();
-    const timer = setTimeout(() => overdue.abort(tookTooLong(answerMsMax)), answerMsMax);
+    const timer = setTimeout(() => overdue.abort(timeoutError(timeoutMs)), timeoutMs);
     try {
       return await task(signal ? AbortSignal.any([signal, overdue.signal]) : overdue.signal);
     } catch (error) {
@@ -265,27 +268,27 @@ export class EngineClient implements Disposable {
     }
   }
 
-  #refusal(call: Call, status: number, body: string): Refusal {
-    if (status === 400) this.#prefix = undefined; // Perhaps the engine was replaced by one that refuses our version.
+  #responseError(call: Call, status: number, body: string): ResponseError {
+    if (status === 400) this.#prefix = undefined; // The engine may have been upgraded.
     let reason = body.trim();
     try {
-      reason = REFUSAL.parse(JSON.parse(body)).message;
+      reason = ERROR_BODY.parse(JSON.parse(body)).message;
     } catch {
-      // Something in between, such as a proxy, answers with text or a page.
+      // A proxy in between may respond with text or HTML.
     }
-    return new Refusal(
+    return new ResponseError(
       status,
-      `${ENGINE_TITLES[this.name]} cannot ${call.aim}: ${shown(reason) || `status ${status}`}`,
+      `${DRIVER_TITLES[this.name]} cannot ${call.aim}: ${sanitize(reason) || `status ${status}`}`,
     );
   }
 
   #failure(call: Call, error: unknown): DriverError {
     if (error instanceof DriverError) return error;
     if (call.signal?.aborted && !isTimeout(call.signal.reason)) {
-      return new DriverError("transient", `${ENGINE_TITLES[this.name]} was asked to ${call.aim}, and then to leave it`);
+      return new DriverError("transient", `The request to ${call.aim} was cancelled`);
     }
-    if (this.#isPinned) this.#prefix = undefined; // The engine that comes back may be another one.
-    return new DriverError("unavailable", `${this.#place} does not answer: ${shown(reasonOf(error))}`, {
+    if (this.#isPinned) this.#prefix = undefined; // The engine may return with another version.
+    return new DriverError("unavailable", `${this.#description} is unreachable: ${sanitize(reasonOf(error))}`, {
       cause: error,
     });
   }
@@ -295,32 +298,32 @@ async function textOf(response: Response): Promise<string> {
   const decoder = new TextDecoder();
   let text = "";
   let bytes = 0;
-  for await (const piece of response.body ?? []) {
-    bytes += piece.length;
-    if (bytes > ANSWER_BYTES_MAX) throw new Error(`its answer has more than ${ANSWER_BYTES_MAX} bytes`);
-    text += decoder.decode(piece, { stream: true });
+  for await (const chunk of response.body ?? []) {
+    bytes += chunk.length;
+    if (bytes > RESPONSE_BYTES_MAX) throw new Error(`the response has more than ${RESPONSE_BYTES_MAX} bytes`);
+    text += decoder.decode(chunk, { stream: true });
   }
   return text + decoder.decode();
 }
 
-/** The innermost cause, without the URL of our own making that the runtime puts in front. */
+/** Returns the innermost cause, without the placeholder URL that Deno prepends. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error.cause instanceof Error) return reasonOf(error.cause);
   return error.message.replace(/^error sending request for url \([^)]*\): /, "").replace(/^client error \(\w+\): /, "");
 }
 
-function tookTooLong(ms: number): DOMException {
-  return new DOMException(`it took more than ${ms / 1000} s`, "TimeoutError");
+function timeoutError(ms: number): DOMException {
+  return new DOMException(`timed out after ${ms / 1000} s`, "TimeoutError");
 }
 
 function isTimeout(reason: unknown): boolean {
   return reason instanceof DOMException && reason.name === "TimeoutError";
 }
 
-/** Of no help to people: the options of a copy, as Podman tells them, and Docker's ids of a container in its network. */
+/** Details that do not help users: Podman's copy options and Docker's endpoint IDs. */
 const NOISE = / for copier\.request\{.*\}| on endpoint \S+ \([\da-f]+\)/s;
 
-function shown(reason: string): string {
+function sanitize(reason: string): string {
   return printable(reason.replace(NOISE, "").trim().slice(0, REASON_LENGTH_MAX));
 }

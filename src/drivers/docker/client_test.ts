@@ -6,13 +6,13 @@ import { containerSpec } from "../../../tests/fakes/container_spec.ts";
 import { EngineClient } from "./client.ts";
 import { DriverError, openEngine } from "../mod.ts";
 
-/** An engine that answers `/version`, and everything else as `handler` says. */
+/** Runs a mock engine that serves `/version` and passes other requests to `handler`. */
 async function withEngine(
   handler: (request: Request) => Response | Promise<Response>,
   use: (host: string) => Promise<void>,
 ) {
-  const folder = await Deno.makeTempDir();
-  const path = `${folder}/engine.sock`;
+  const directory = await Deno.makeTempDir();
+  const path = `${directory}/engine.sock`;
   const server = Deno.serve(
     { path, onListen() {} },
     (request) =>
@@ -22,13 +22,13 @@ async function withEngine(
     await use(`unix://${path}`);
   } finally {
     await server.shutdown();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }
 
-/** An engine that says its version, then these bytes to every request, and then closes the connection or keeps it open. */
+/** Runs a mock engine that sends raw bytes for every request but `/version`. */
 async function withRawEngine(
-  { answer, isOpen }: { answer: string; isOpen: boolean },
+  { reply, isOpen }: { reply: string; isOpen: boolean },
   use: (host: string) => Promise<void>,
 ) {
   const version = 'HTTP/1.1 200 OK\r\nContent-Length: 21\r\n\r\n{"ApiVersion":"1.41"}';
@@ -41,7 +41,7 @@ async function withRawEngine(
       const request = new Uint8Array(4096);
       const length = await connection.read(request) ?? 0;
       const isVersion = new TextDecoder().decode(request.subarray(0, length)).includes("/version ");
-      await connection.write(new TextEncoder().encode(isVersion ? version : answer));
+      await connection.write(new TextEncoder().encode(isVersion ? version : reply));
       if (isOpen) connections.push(connection);
       else connection.close();
     }
@@ -64,9 +64,9 @@ async function fails(task: Promise<unknown>, kind: DriverError["kind"], message:
   });
 }
 
-Deno.test("an engine that does not run is named with its address", async () => {
+Deno.test("the error for an unreachable engine names its address", async () => {
   using engine = openEngine({ name: "podman", host: "unix:///nowhere/podman.sock" });
-  const message = /^Podman at unix:\/\/\/nowhere\/podman\.sock does not answer: .*no such file/i;
+  const message = /^Podman at unix:\/\/\/nowhere\/podman\.sock is unreachable: .*no such file/i;
   await fails(engine.info(), "unavailable", message);
   await fails(engine.run("a", { command: ["sh"] }), "unavailable", message);
   await fails(Array.fromAsync(engine.logs("a")), "unavailable", message);
@@ -74,27 +74,27 @@ Deno.test("an engine that does not run is named with its address", async () => {
   listener.close();
   const host = `tcp://127.0.0.1:${listener.addr.port}`;
   using elsewhere = openEngine({ name: "docker", host });
-  await fails(elsewhere.info(), "unavailable", new RegExp(`^Docker at ${host} does not answer: .*refused`, "i"));
+  await fails(elsewhere.info(), "unavailable", new RegExp(`^Docker at ${host} is unreachable: .*refused`, "i"));
 });
 
-Deno.test("an engine's refusal is passed on with what was asked for", async () => {
-  const answers: Record<string, Response> = {};
-  await withEngine((request) => answers[new URL(request.url).pathname].clone(), async (host) => {
+Deno.test("an error response names the operation and is classified", async () => {
+  const replies: Record<string, Response> = {};
+  await withEngine((request) => replies[new URL(request.url).pathname].clone(), async (host) => {
     using engine = openEngine({ name: "docker", host });
-    answers["/v1.41/containers/a/start"] = Response.json({ message: "no space\u001b[2J left" }, { status: 500 });
+    replies["/v1.41/containers/a/start"] = Response.json({ message: "no space\u001b[2J left" }, { status: 500 });
     await fails(engine.start("a"), "transient", /^Docker cannot start container "a": no space\\u001b\[2J left$/);
-    answers["/v1.41/containers/a/start"] = new Response("<h1>Not here</h1>", { status: 404 });
+    replies["/v1.41/containers/a/start"] = new Response("<h1>Not here</h1>", { status: 404 });
     await fails(engine.start("a"), "rejected", /: <h1>Not here<\/h1>$/);
-    answers["/v1.41/containers/a/start"] = new Response(null, { status: 502 });
+    replies["/v1.41/containers/a/start"] = new Response(null, { status: 502 });
     await fails(engine.start("a"), "transient", /: status 502$/);
     const taken = "driver failed on endpoint ann-web (0d5f): listen tcp4 0.0.0.0:80: bind: address already in use";
-    answers["/v1.41/containers/a/start"] = Response.json({ message: taken }, { status: 500 });
+    replies["/v1.41/containers/a/start"] = Response.json({ message: taken }, { status: 500 });
     await fails(
       engine.start("a"),
       "rejected",
       /: driver failed: listen tcp4 0\.0\.0\.0:80: bind: address already in use$/,
     );
-    // Podman's words for a template's mistakes: to try again would not help.
+    // Podman's messages for template errors, which a retry cannot fix.
     for (
       const message of [
         "normalizing name for compat API: repository name must be lowercase",
@@ -106,15 +106,15 @@ Deno.test("an engine's refusal is passed on with what was asked for", async () =
         "cannot listen on the TCP port: listen tcp4 :3000: bind: address already in use",
       ]
     ) {
-      answers["/v1.41/containers/a/start"] = Response.json({ message }, { status: 500 });
+      replies["/v1.41/containers/a/start"] = Response.json({ message }, { status: 500 });
       await fails(engine.start("a"), "rejected", /cannot start container "a"/);
     }
   });
 });
 
-Deno.test("a container that ran before a power cut is no new one, though Podman lists it as created", async () => {
+Deno.test("a container that Podman lists as created after a power loss is reported as stopped", async () => {
   const startedAt: Record<string, string> = { new: "0001-01-01T00:00:00Z", ran: "2026-12-24T19:58:03.693265011Z" };
-  const answer = ({ url }: Request) => {
+  const reply = ({ url }: Request) => {
     const [, , , id] = new URL(url).pathname.split("/");
     if (id === "json") {
       return Response.json(
@@ -124,34 +124,34 @@ Deno.test("a container that ran before a power cut is no new one, though Podman 
     const State = { Status: "created", ExitCode: 0, StartedAt: startedAt[id] };
     return Response.json({ Id: id, Name: id, State, Config: { Labels: {} } });
   };
-  await withEngine(answer, async (host) => {
+  await withEngine(reply, async (host) => {
     using engine = openEngine({ name: "podman", host });
     const states = (await engine.containers({})).map(({ id, state }) => [id, state]);
     assert.deepEqual(states, [["new", "created"], ["ran", "stopped"]]);
   });
 });
 
-Deno.test("a container that somebody has paused can be stopped", async () => {
+Deno.test("a paused container can be stopped", async () => {
   let isPaused = true;
-  const answer = ({ url }: Request) => {
+  const reply = ({ url }: Request) => {
     if (url.includes("/unpause")) isPaused = false;
     return isPaused ? Response.json({ message: "container state improper" }, { status: 500 }) : new Response();
   };
-  await withEngine(answer, async (host) => {
+  await withEngine(reply, async (host) => {
     using engine = openEngine({ name: "podman", host });
     await engine.stop("a", { graceSeconds: 1 });
   });
 });
 
-Deno.test("the log of a container has a bound where Docker has none; other logs are the admin's", async () => {
+Deno.test("only Docker's json-file log gets a size limit", async () => {
   const configs: unknown[] = [];
   for (const LoggingDriver of ["json-file", "journald"]) {
-    const answer = async (request: Request) => {
+    const reply = async (request: Request) => {
       const { pathname } = new URL(request.url);
       if (pathname.endsWith("/create")) configs.push((await request.json()).HostConfig.LogConfig);
       return Response.json({ LoggingDriver, Id: "a" });
     };
-    await withEngine(answer, async (host) => {
+    await withEngine(reply, async (host) => {
       using engine = openEngine({ name: "docker", host });
       await engine.create(containerSpec("web"));
     });
@@ -159,71 +159,75 @@ Deno.test("the log of a container has a bound where Docker has none; other logs 
   assert.deepEqual(configs, [{ Type: "json-file", Config: { "max-size": "50m", "max-file": "2" } }, undefined]);
 });
 
-Deno.test("nonsense is an error, whatever it looks like", async () => {
-  const nonsense = ["", "<html>", "[]", "null", '{"ServerVersion":1}', '{"ServerVersion":"1","NCPU":"x"}'];
-  for (const text of nonsense) {
+Deno.test("a malformed response is an error", async () => {
+  const malformed = ["", "<html>", "[]", "null", '{"ServerVersion":1}', '{"ServerVersion":"1","NCPU":"x"}'];
+  for (const text of malformed) {
     await withEngine(() => new Response(text), async (host) => {
       using engine = openEngine({ name: "docker", host });
-      await fails(engine.info(), "unavailable", /^Docker at .* answers nonsense when asked to tell of itself: /);
+      await fails(
+        engine.info(),
+        "unavailable",
+        /^Docker at .* sent an invalid response to the request to report its status: /,
+      );
     });
   }
   const frames = [[9, 0, 0, 0, 0, 0, 0, 1, 65], [1, 0, 0, 0, 255, 255, 255, 255], [1, 0, 0, 0, 0, 0, 0, 9, 65], [1, 0]];
   for (const frame of frames) {
     await withEngine(() => new Response(Uint8Array.from(frame)), async (host) => {
       using engine = openEngine({ name: "docker", host });
-      await fails(Array.fromAsync(engine.logs("a")), "unavailable", /nonsense/);
+      await fails(Array.fromAsync(engine.logs("a")), "unavailable", /invalid response/);
     });
   }
 });
 
-Deno.test("an engine that dies in the middle of an answer is an error", async () => {
+Deno.test("a truncated response is an error", async () => {
   const half = 'HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"status":"Pulling"}\n{"sta';
-  await withRawEngine({ answer: half, isOpen: false }, async (host) => {
+  await withRawEngine({ reply: half, isOpen: false }, async (host) => {
     using engine = openEngine({ name: "docker", host });
-    await fails(engine.pull("a", {}), "unavailable", /does not answer: /);
-    await fails(engine.info(), "unavailable", /does not answer: /);
+    await fails(engine.pull("a", {}), "unavailable", /is unreachable: /);
+    await fails(engine.info(), "unavailable", /is unreachable: /);
   });
-  await withRawEngine({ answer: "HTTP/1.1 101 Upg", isOpen: false }, async (host) => {
+  await withRawEngine({ reply: "HTTP/1.1 101 Upg", isOpen: false }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
     await fails(
       client.upgrade({ aim: "think", path: "/think" }),
       "unavailable",
-      /does not answer: it closed the connection/,
+      /is unreachable: it closed the connection/,
     );
   });
 });
 
-Deno.test("an engine that hangs is given up", async () => {
-  await withRawEngine({ answer: "HTTP/1.1 ", isOpen: true }, async (host) => {
+Deno.test("a request to a hanging engine times out", async () => {
+  await withRawEngine({ reply: "HTTP/1.1 ", isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
-    const call = { aim: "think", path: "/think", answerMsMax: 50 };
-    await fails(client.json(z.unknown(), call), "unavailable", /does not answer: it took more than 0\.05 s/);
-    await fails(client.upgrade(call), "unavailable", /does not answer: it took more than 0\.05 s/);
+    const call = { aim: "think", path: "/think", timeoutMs: 50 };
+    await fails(client.json(z.unknown(), call), "unavailable", /is unreachable: timed out after 0\.05 s/);
+    await fails(client.upgrade(call), "unavailable", /is unreachable: timed out after 0\.05 s/);
   });
-  await withRawEngine({ answer: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", isOpen: true }, async (host) => {
+  await withRawEngine({ reply: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
     const body = await client.open({ aim: "think", path: "/think", bodyMsMax: 50 });
-    await fails(Array.fromAsync(body), "unavailable", /does not answer: it took more than 0\.05 s/);
+    await fails(Array.fromAsync(body), "unavailable", /is unreachable: timed out after 0\.05 s/);
   });
 });
 
-Deno.test("a line that has been open for long ends when it is told to", async () => {
+Deno.test("a stream can be aborted after garbage collection", async () => {
   setFlagsFromString("--expose-gc");
   const collectGarbage: () => void = runInNewContext("gc");
-  const answer = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
-  await withRawEngine({ answer, isOpen: true }, async (host) => {
+  const reply = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+  await withRawEngine({ reply, isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
     const leaving = new AbortController();
-    const pieces = await client.open({ aim: "tell of changes", path: "/events", signal: leaving.signal });
-    const next = pieces.getReader().read();
-    await new Promise((resolve) => setTimeout(resolve)); // What this turn still holds is no garbage.
+    const chunks = await client.open({ aim: "stream events", path: "/events", signal: leaving.signal });
+    const next = chunks.getReader().read();
+    await new Promise((resolve) => setTimeout(resolve)); // Objects of the current task are not collectable yet.
     collectGarbage();
     leaving.abort();
     await assert.rejects(next, DriverError);
   });
 });
 
-Deno.test("pull() asks for one tag, signs in, adds up the layers, and finds the error inside the answer", async () => {
+Deno.test("pull() requests one tag, authenticates, sums the layers and detects an error in the body", async () => {
   const requests: Array<{ search: string; auth: string | null }> = [];
   const lines = [
     { status: "Pulling from a", id: "1" },
@@ -233,11 +237,11 @@ Deno.test("pull() asks for one tag, signs in, adds up the layers, and finds the 
     { status: "Extracting", id: "l1", progressDetail: { current: 1, total: 10 } },
     { error: "manifest unknown" },
   ];
-  const answer = (request: Request) => {
+  const reply = (request: Request) => {
     requests.push({ search: new URL(request.url).search, auth: request.headers.get("x-registry-auth") });
     return new Response(lines.map((line) => `${JSON.stringify(line)}\r\n`).join(""));
   };
-  await withEngine(answer, async (host) => {
+  await withEngine(reply, async (host) => {
     using engine = openEngine({ name: "docker", host });
     const seen: string[] = [];
     const login = { username: "ana", password: "pä>?" };
@@ -264,9 +268,9 @@ Deno.test("pull() asks for one tag, signs in, adds up the layers, and finds the 
   });
 });
 
-Deno.test("the client speaks the newest version that both know, and asks again after a refusal", async () => {
-  const folder = await Deno.makeTempDir();
-  const path = `${folder}/engine.sock`;
+Deno.test("the client negotiates the API version, and again after a rejection", async () => {
+  const directory = await Deno.makeTempDir();
+  const path = `${directory}/engine.sock`;
   let version = { ApiVersion: "1.30", MinAPIVersion: "1.12" };
   const asked: string[] = [];
   const server = Deno.serve({ path, onListen() {} }, (request) => {
@@ -285,6 +289,6 @@ Deno.test("the client speaks the newest version that both know, and asks again a
     assert.deepEqual(asked, ["v1.30", "v1.44", "v1.50"]);
   } finally {
     await server.shutdown();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

@@ -5,7 +5,7 @@ import { createBody } from "./create_body.ts";
 import type { Container, ContainerDetails, CreateSettings, Engine } from "./engine.ts";
 import { localName } from "./images.ts";
 
-/** Beyond the grace: engines kill, unmount and tidy up. */
+/** Time beyond the grace period for killing and unmounting. */
 const STOP_MS_MAX = 60_000;
 
 const LABELS = z.record(z.string(), z.string()).nullish().transform((labels) => labels ?? {});
@@ -31,7 +31,7 @@ const LISTED = z.array(z.object({
   Mounts: VOLUMES,
   Ports: z.array(PORT).nullish(),
 }));
-/** As engines write the time of what has not happened. */
+/** The engines' timestamp for an event that has not happened. */
 const NEVER = "0001-01-01T00:00:00Z";
 const INSPECTED = z.object({
   Id: z.string(),
@@ -60,7 +60,7 @@ const LOGGING = z.object({ LoggingDriver: z.string().nullish() });
 
 type ContainerCalls = Pick<Engine, "containers" | "container" | "create" | "rename" | "start" | "stop" | "remove">;
 
-/** Makes and unmakes containers, and says which there are. */
+/** Implements the engine's container endpoints. */
 export function containerCalls(client: EngineClient): ContainerCalls {
   const container = (id: string) => inspectContainer(client, id);
   return {
@@ -78,7 +78,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
         ...stateOf(State, Number(/^Exited \((\d+)\)/.exec(Status)?.[1] ?? 0)),
       }));
       if (client.name !== "podman") return found;
-      // After a power cut it lists as created what ran before, and knows better when asked for the container itself.
+      // After a power loss, Podman lists containers that have run as created. Inspecting them shows the truth.
       const known = async (one: Container): Promise<Container> =>
         await container(one.id).catch(() => ({ ...one, state: "stopped" as const })) ?? one;
       return await Promise.all(found.map((one) => one.state === "created" ? known(one) : one));
@@ -97,9 +97,9 @@ export function containerCalls(client: EngineClient): ContainerCalls {
     },
 
     async stop(id, { graceSeconds }) {
-      if (client.name === "podman") { // It stops no container that is paused. To others this says no.
+      if (client.name === "podman") { // Podman cannot stop a paused container. For any other, unpausing fails harmlessly.
         const path = `/containers/${id}/unpause`;
-        await client.done({ aim: `go on with container ${named(id)}`, method: "POST", path }).catch(() => {});
+        await client.done({ aim: `unpause container ${named(id)}`, method: "POST", path }).catch(() => {});
       }
       await unless(
         [304, 404],
@@ -108,7 +108,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
           method: "POST",
           path: `/containers/${id}/stop`,
           query: { t: String(graceSeconds) },
-          answerMsMax: graceSeconds * 1000 + STOP_MS_MAX,
+          timeoutMs: graceSeconds * 1000 + STOP_MS_MAX,
         }),
       );
     },
@@ -189,12 +189,12 @@ async function createContainer(
   );
 }
 
-/** As engines want labels in their filters. */
+/** Formats labels for a filter parameter. */
 export function labelFilter(labels: Readonly<Record<string, string>>): string[] {
   return Object.entries(labels).map(([name, value]) => `${name}=${value}`);
 }
 
-/** For messages: ids are long, and their beginning is what engines' own tools show. */
+/** Formats a container's name or short ID for messages. */
 export function named(id: string): string {
   return /^[0-9a-f]{64}$/.test(id) ? id.slice(0, 12) : `"${id}"`;
 }
@@ -217,7 +217,7 @@ function plainName(name: string): string {
   return name.replace(/^\//, "");
 }
 
-/** Podman has more words than Docker. A paused container runs on when it is told to. */
+/** Normalizes the states of both engines. A paused container counts as running. */
 function stateOf(status: string, exitCode: number): Pick<Container, "state" | "exitCode"> {
   switch (status.toLowerCase()) {
     case "created":

@@ -61,13 +61,13 @@ export class DockerDriver implements Driver {
     this.files = {
       read: ({ id }, path) => engine.readFiles(id, path),
       write: ({ id }, directory, archive) => engine.writeFiles(id, directory, archive),
-      isDirectory: ({ id }, path) => engine.isFolder(id, path),
+      isDirectory: ({ id }, path) => engine.isDirectory(id, path),
     };
   }
 
   async probe(): Promise<void> {
-    const { place } = await this.#engine.info();
-    if (place !== "" && (await this.#deps.aliasOf?.info().catch(() => undefined))?.place === place) {
+    const { identity } = await this.#engine.info();
+    if (identity !== "" && (await this.#deps.aliasOf?.info().catch(() => undefined))?.identity === identity) {
       throw new DriverError("rejected", "Docker's address leads to Podman, which is already in use");
     }
   }

@@ -1,29 +1,26 @@
 import type { ContainerSpec, PublishedPort, RegistryLogin } from "../container_spec.ts";
 import type { LogLine, LogOptions, MountedVolume, PullProgress, ToolArchive, Usage } from "../driver.ts";
 import type { Command, Process } from "../process.ts";
-/** The engines whose API we speak. Both speak Docker's. */
+/** The engines that implement Docker's API. */
 export type EngineName = "docker" | "podman";
 
-/** As people write them. */
-export const ENGINE_TITLES: Readonly<Record<EngineName, string>> = { docker: "Docker", podman: "Podman" };
-
-/** What an engine says of itself. */
+/** An engine's description of itself. */
 export interface EngineInfo {
   readonly version: string;
   readonly cpus: number;
   readonly memoryBytes: number;
-  /** Its server and folder: two addresses may lead to one engine. "" where it does not say. */
-  readonly place: string;
+  /** Host name and data directory, which reveal two addresses of one engine. "" if unknown. */
+  readonly identity: string;
 }
 
-/** A container as the engine has it. */
+/** A container as the engine lists it. */
 export interface Container {
   readonly id: string;
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** `removing`: that has begun, or was broken off when the engine died. It never runs again. */
+  /** `removing`: removal has begun or was interrupted. The container never runs again. */
   readonly state: "created" | "running" | "stopping" | "stopped" | "removing";
-  /** Of a stopped one that ran; else 0. */
+  /** 0 unless it ran and has stopped. */
   readonly exitCode: number;
   readonly volumes: readonly MountedVolume[];
   /** Empty unless it is running. */
@@ -80,22 +77,22 @@ export interface Volume {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** A container has started, stopped or gone. */
+/** A notification that a container started, stopped or was removed. */
 export interface ContainerEvent {
   readonly containerId: string;
   readonly labels: Readonly<Record<string, string>>;
 }
 
 /**
- * A container engine on this server. Each call ends in bounded time, or by its `signal`, and rejects with {@link DriverError}. Whatever is already
- * as it should be is no error: a container that is gone has been removed.
+ * The part of Docker's API that the driver uses. Every call ends in bounded time or by its signal, and fails with a
+ * `DriverError`. Starting, stopping and removing are idempotent.
  */
 export interface Engine {
   readonly name: EngineName;
   info(): Promise<EngineInfo>;
-  /** All that carry these labels, whether they run or not. */
+  /** Lists the containers that have all of these labels, running or not. */
   containers(labels: Readonly<Record<string, string>>): Promise<Container[]>;
-  /** By id or name. */
+  /** Inspects a container by its full ID or name. */
   container(id: string): Promise<ContainerDetails | undefined>;
   /** Inspects a local image. */
   image(name: string): Promise<Image>;
@@ -104,27 +101,26 @@ export interface Engine {
     image: string,
     options: { login?: RegistryLogin; onProgress?: (progress: PullProgress) => void; signal?: AbortSignal },
   ): Promise<void>;
-  /** Gives the container's id. */
+  /** Returns the container's ID. */
   create(spec: ContainerSpec, settings?: CreateSettings): Promise<string>;
-  /** Also one that runs. */
   rename(id: string, name: string): Promise<void>;
   start(id: string): Promise<void>;
-  /** Asks the container to end, and makes it end after `graceSeconds`. */
+  /** Sends the stop signal, then SIGKILL after `graceSeconds`. */
   stop(id: string, options: { graceSeconds: number }): Promise<void>;
-  /** Also one that runs. Its named volumes stay; those that only the image asked for go with it. */
+  /** Removes a container, even a running one. Its anonymous volumes are deleted unless `keepVolumes` is set. */
   remove(id: string, options?: { keepVolumes?: boolean }): Promise<void>;
   /** Extracts a tool into the container's `/.knot`. */
   installTool(id: string, tool: ToolArchive): Promise<void>;
   volumes(labels: Readonly<Record<string, string>>): Promise<Volume[]>;
-  /** Leaves one that exists as it is. */
+  /** Leaves an existing volume unchanged. */
   createVolume(volume: Volume): Promise<void>;
-  /** With all that it holds. */
+  /** Deletes a volume and its contents. */
   removeVolume(name: string): Promise<void>;
   /** Archives a volume as tar. Entry names start with `volume/`. */
   readVolume(transfer: VolumeTransfer): Promise<ReadableStream<Uint8Array>>;
   /** Extracts an archive from `readVolume` into an existing volume, and flushes it to disk. */
   writeVolume(transfer: VolumeTransfer, archive: ReadableStream<Uint8Array>): Promise<void>;
-  /** Bytes on the disk by volume; volumes whose size the engine does not know are missing. Takes long with much data. */
+  /** Measures volumes in bytes, omitting those of unknown size. Can take minutes. */
   volumeSizes(): Promise<ReadonlyMap<string, number>>;
   networks(): Promise<Network[]>;
   /** Creates a bridge network that is isolated from the others. */
@@ -132,16 +128,16 @@ export interface Engine {
   removeNetwork(name: string): Promise<void>;
   connectNetwork(id: string, network: string, aliases: readonly string[]): Promise<void>;
   disconnectNetwork(id: string, network: string): Promise<void>;
-  /** A program that does not exist ends with 126 or 127. The reason is in its output. */
+  /** Executes a command. A missing program exits with 126 or 127 and prints the reason. */
   run(id: string, command: Command): Promise<Process>;
   logs(id: string, options?: LogOptions): AsyncIterable<LogLine>;
   usage(id: string): Promise<Usage>;
-  /** A tar archive of a file or folder in a container, which need not run. */
+  /** Archives a file or directory as tar. The container need not be running. */
   readFiles(id: string, path: string): Promise<ReadableStream<Uint8Array>>;
-  /** Whether a path in a container leads to a folder. The container need not run. */
-  isFolder(id: string, path: string): Promise<boolean>;
-  /** Unpacks a tar archive in a folder of a container, which need not run. Never puts a file in place of a folder, nor a folder in place of a file. */
-  writeFiles(id: string, folder: string, archive: ReadableStream<Uint8Array>): Promise<void>;
-  /** Until `signal`, or until the line to the engine breaks. */
+  /** Checks whether a path resolves to a directory. */
+  isDirectory(id: string, path: string): Promise<boolean>;
+  /** Extracts a tar archive. Never replaces a directory with a file or the reverse. */
+  writeFiles(id: string, directory: string, archive: ReadableStream<Uint8Array>): Promise<void>;
+  /** Streams events until `signal` aborts or the connection drops. */
   events(labels: Readonly<Record<string, string>>, signal: AbortSignal): AsyncIterable<ContainerEvent>;
 }

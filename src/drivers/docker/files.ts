@@ -9,46 +9,46 @@ import type { Engine } from "./engine.ts";
 /** 10 GB at 3 MB/s. */
 const TRANSFER_MS_MAX = 60 * 60 * 1000;
 
-/** Go's `os.FileMode`: the bit of a folder. Podman has that of a link here, and says `isDir`. */
-const FOLDER_BIT = 2 ** 31;
+/** The directory bit of Go's `os.FileMode`. Podman reports a link's own mode, and adds `isDir`. */
+const DIRECTORY_BIT = 2 ** 31;
 const STAT = z.object({ mode: z.number(), isDir: z.boolean().optional() });
 const MOUNTED = z.object({
   State: z.object({ Running: z.boolean() }),
   Mounts: z.array(z.object({ Destination: z.string() })),
 });
 
-/** Moves files into and out of containers. */
-export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isFolder" | "writeFiles"> {
+/** Implements the engine's archive endpoints. */
+export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isDirectory" | "writeFiles"> {
   return {
     async readFiles(id, path) {
       const aim = `read "${path}" in container ${named(id)}`;
-      await reachVolumes(client, { id, path, aim });
+      await requireReachableVolumes(client, { id, path, aim });
       return await client.open({ aim, path: `/containers/${id}/archive`, query: { path }, bodyMsMax: TRANSFER_MS_MAX });
     },
 
-    async isFolder(id, path) {
-      const aim = `look at "${path}" in container ${named(id)}`;
+    async isDirectory(id, path) {
+      const aim = `inspect "${path}" in container ${named(id)}`;
       const call = { aim, method: "HEAD", path: `/containers/${id}/archive`, query: { path: `${path}/` } } as const;
-      const headers = await unless([404, 500], client.head(call)); // 500: it is a file, says Docker.
+      const headers = await unless([404, 500], client.head(call)); // Docker responds with 500 for a file.
       const stat = headers?.get("X-Docker-Container-Path-Stat");
       if (!stat) return false;
-      const { mode, isDir = mode >= FOLDER_BIT } = client.parse(STAT, Buffer.from(stat, "base64").toString(), call);
+      const { mode, isDir = mode >= DIRECTORY_BIT } = client.parse(STAT, Buffer.from(stat, "base64").toString(), call);
       return isDir;
     },
 
-    async writeFiles(id, folder, archive) {
-      const aim = `write to "${folder}" in container ${named(id)}`;
-      await reachVolumes(client, { id, path: folder, aim });
+    async writeFiles(id, directory, archive) {
+      const aim = `write to "${directory}" in container ${named(id)}`;
+      await requireReachableVolumes(client, { id, path: directory, aim });
       const path = `/containers/${id}/archive`;
       // Unlike Docker, Podman replaces the archive's owners unless `copyUIDGID` is false.
-      const query = { path: folder, noOverwriteDirNonDir: "true", copyUIDGID: "false" };
-      await client.done({ aim, method: "PUT", path, query, body: archive, answerMsMax: TRANSFER_MS_MAX });
+      const query = { path: directory, noOverwriteDirNonDir: "true", copyUIDGID: "false" };
+      await client.done({ aim, method: "PUT", path, query, body: archive, timeoutMs: TRANSFER_MS_MAX });
     },
   };
 }
 
-/** While a container does not run, Podman passes over the volumes below a path: what is read lacks them, and what is written lies under them. */
-async function reachVolumes(
+/** Rejects paths above a volume of a stopped Podman container, where Podman would silently skip the volume. */
+async function requireReachableVolumes(
   client: EngineClient,
   { id, path, aim }: { id: string; path: string; aim: string },
 ): Promise<void> {

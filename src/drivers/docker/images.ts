@@ -5,10 +5,10 @@ import type { Engine } from "./engine.ts";
 import { LayerProgress } from "./layer_progress.ts";
 import { jsonLines } from "./stream.ts";
 
-/** 10 GB over a line of 20 Mbit/s take an hour. */
+/** 10 GB take about an hour at 20 Mbit/s. */
 const PULL_MS_MAX = 2 * 60 * 60 * 1000;
-/** An engine answers after it has found the image in the registry. */
-const PULL_ANSWER_MS_MAX = 5 * 60 * 1000;
+/** The engine only responds once it has found the image in the registry. */
+const PULL_RESPONSE_MS_MAX = 5 * 60 * 1000;
 
 const WORDS = z.array(z.string()).nullish();
 const INSPECTED = z.object({
@@ -21,7 +21,7 @@ const PROGRESS = z.object({
   error: z.string().optional(),
 });
 
-/** Looks for images and gets them. */
+/** Implements the engine's image endpoints. */
 export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasImage" | "pull"> {
   return {
     async image(name) {
@@ -45,13 +45,13 @@ export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasIma
         path: "/images/create",
         query: reference(image),
         headers: login === undefined ? {} : { "x-registry-auth": registryAuth(login) },
-        answerMsMax: PULL_ANSWER_MS_MAX,
+        timeoutMs: PULL_RESPONSE_MS_MAX,
         bodyMsMax: PULL_MS_MAX,
         signal,
       };
       const layers = new LayerProgress();
       for await (const line of jsonLines(await client.open(call), PROGRESS, client, call)) {
-        // The status was 200 long before.
+        // Errors arrive inside the 200 response.
         if (line.error) throw client.refused(call, line.error);
         if (layers.add(line)) onProgress?.(layers.sum());
       }
@@ -60,15 +60,15 @@ export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasIma
 }
 
 /**
- * The name under which the engine has an image; undefined where it has none. Podman puts `localhost/` before the names of images that were
- * made on the server, and its API looks for names without a registry on docker.io alone.
+ * Returns the name under which the engine stores an image, if it has it. Podman prefixes local builds with
+ * `localhost/`, but its API resolves short names against docker.io only.
  */
 export async function localName(client: EngineClient, image: string): Promise<string | undefined> {
   const hasRegistry = /^(localhost|[^/]*[.:][^/]*)\//.test(image);
   const names = client.name === "podman" && !hasRegistry ? [image, `localhost/${image}`] : [image];
   for (const name of names) {
     const path = imagePath(name);
-    const found = client.done({ aim: `look for image "${image}"`, path }).then(() => true);
+    const found = client.done({ aim: `find image "${image}"`, path }).then(() => true);
     if (await unless([404], found)) return name;
   }
 }
@@ -77,16 +77,16 @@ function imagePath(name: string): string {
   return `/images/${name.split("/").map(encodeURIComponent).join("/")}/json`;
 }
 
-/** Without a tag, Docker would pull all that there are. A digest goes where the tag goes. */
+/** Splits an image reference. Without a tag Docker would pull all tags; a digest takes the tag's place. */
 function reference(image: string): { fromImage: string; tag: string } {
   const [named, digest] = image.split("@");
   const colon = named.lastIndexOf(":");
-  const hasTag = colon > named.lastIndexOf("/"); // Else it is the registry's port.
+  const hasTag = colon > named.lastIndexOf("/"); // Otherwise the colon precedes the registry's port.
   const tag = digest ?? (hasTag ? named.slice(colon + 1) : "latest");
   return { fromImage: hasTag ? named.slice(0, colon) : named, tag };
 }
 
-/** Base64 for URLs, with its padding: without it Docker passes over the whole header, and pulls as nobody. */
+/** Encodes credentials as padded base64url. Without padding, Docker ignores the header and pulls anonymously. */
 function registryAuth({ username, password }: RegistryLogin): string {
   const bytes = new TextEncoder().encode(JSON.stringify({ username, password }));
   return btoa(String.fromCharCode(...bytes)).replaceAll("+", "-").replaceAll("/", "_");

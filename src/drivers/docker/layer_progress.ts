@@ -3,18 +3,18 @@ import type { PullProgress } from "../driver.ts";
 /** Images have 127 layers at most. */
 const LAYERS_MAX = 1_000;
 
-/** A line of a pull's progress. Unpacking is counted again from 0 by the engine, and is not counted here. */
+/** A progress message of a pull. Extraction restarts at 0 and is not counted. */
 interface ProgressLine {
   readonly id?: string;
   readonly status?: string;
   readonly progressDetail?: { readonly current?: number; readonly total?: number } | null;
 }
 
-/** Adds up what an engine says of each layer. */
+/** Sums the download progress of an image's layers. */
 export class LayerProgress {
   readonly #layers = new Map<string, PullProgress>();
 
-  /** Whether the sum is another one now. */
+  /** Records a message and returns whether the sum changed. */
   add({ id, status, progressDetail }: ProgressLine): boolean {
     if (id === undefined || (!this.#layers.has(id) && this.#layers.size >= LAYERS_MAX)) return false;
     const known = this.#layers.get(id);

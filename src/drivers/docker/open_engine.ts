@@ -14,7 +14,7 @@ import { usageCalls } from "./usage.ts";
 import { volumeArchiveCalls } from "./volume_archives.ts";
 import { volumeCalls } from "./volumes.ts";
 
-/** Asked to find out whether the engine is there at all. */
+/** `/info` serves as the availability probe. */
 const INFO_MS_MAX = 10_000;
 
 const INFO = z.object({
@@ -25,16 +25,7 @@ const INFO = z.object({
   DockerRootDir: z.string().optional(),
 });
 
-/**
- * The engine at `host`: `unix:///path`, `tcp://host:port`, `http://…` or `https://…`. It need not run yet: each call finds out anew.
- *
- * @example
- * ```ts
- * using engine = openEngine({ name: "podman", host: "unix:///run/podman/podman.sock" });
- * console.log((await engine.info()).version);
- * ```
- * @throws {TypeError} if `host` has another form
- */
+/** Creates a client for an engine, which need not be running yet. Discovery happens on first use. */
 export function openEngine(settings: EngineSettings): Engine & Disposable {
   const { name } = settings;
   const client = new EngineClient(name, () => findEndpoints(settings, systemEnvironment()));
@@ -42,15 +33,15 @@ export function openEngine(settings: EngineSettings): Engine & Disposable {
     name,
     async info() {
       const { ServerVersion, NCPU, MemTotal, Name = "", DockerRootDir = "" } = await client.json(INFO, {
-        aim: "tell of itself",
+        aim: "report its status",
         path: "/info",
-        answerMsMax: INFO_MS_MAX,
+        timeoutMs: INFO_MS_MAX,
       });
       return {
         version: ServerVersion,
         cpus: NCPU,
         memoryBytes: MemTotal,
-        place: DockerRootDir && `${Name}:${DockerRootDir}`,
+        identity: DockerRootDir && `${Name}:${DockerRootDir}`,
       };
     },
     ...containerCalls(client),

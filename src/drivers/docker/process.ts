@@ -5,17 +5,17 @@ import { type Call, type EngineClient, unless } from "./client.ts";
 import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 import { frames } from "./stream.ts";
-import { closeQuietly, type RawLine, writeAll } from "./upgrade.ts";
+import { closeQuietly, type RawConnection, writeAll } from "./upgrade.ts";
 
 const READ_BYTES = 32 * 1024;
-/** The output ends a moment before an engine knows the exit code. A command that only closed its output runs on. */
+/** The engine learns the exit code shortly after the output ends, unless the command only closed its output. */
 const EXIT_MS_MAX = 5_000;
 const EXIT_POLL_MS = 20;
 
 const CREATED = z.object({ Id: z.string() });
 const INSPECTED = z.object({ Running: z.boolean(), ExitCode: z.number().nullish() });
 
-/** Runs commands in containers. */
+/** Implements the engine's exec endpoints. */
 export function commandCalls(client: EngineClient): Pick<Engine, "run"> {
   return {
     async run(id, { command, terminal, environment = [], user = "", workdir = "" }) {
@@ -54,21 +54,19 @@ class EngineProcess implements Process {
   readonly output: AsyncIterable<OutputChunk>;
   readonly #client: EngineClient;
   readonly #path: string;
-  readonly #call: Call;
   readonly #connection: Deno.Conn;
   readonly #isTerminal: boolean;
   /** Writes keep their order. */
   #written: Promise<void> = Promise.resolve();
   #hasEnded = false;
 
-  constructor(client: EngineClient, id: string, call: Call, { connection, first }: RawLine, isTerminal: boolean) {
+  constructor(client: EngineClient, id: string, call: Call, { connection, first }: RawConnection, isTerminal: boolean) {
     this.#client = client;
     this.#path = `/exec/${id}`;
-    this.#call = call;
     this.#connection = connection;
     this.#isTerminal = isTerminal;
-    const pieces = this.#pieces(first);
-    this.output = isTerminal ? asOutput(pieces) : frames(pieces, client, call);
+    const chunks = this.#chunks(first);
+    this.output = isTerminal ? asOutput(chunks) : frames(chunks, client, call);
   }
 
   write(bytes: Uint8Array): Promise<void> {
@@ -77,7 +75,7 @@ class EngineProcess implements Process {
 
   async closeInput(): Promise<void> {
     if (this.#hasEnded) return;
-    // A terminal has no end of its own: Ctrl-D says it.
+    // A PTY cannot be half-closed, so Ctrl-D signals the end.
     await this.#inOrder(() =>
       this.#isTerminal ? writeAll(this.#connection, Uint8Array.of(4)) : this.#connection.closeWrite()
     );
@@ -92,7 +90,7 @@ class EngineProcess implements Process {
   async exitCode(): Promise<number | undefined> {
     const end = performance.now() + EXIT_MS_MAX;
     while (true) {
-      const call = { aim: "tell how a command ended", path: `${this.#path}/json` };
+      const call = { aim: "report a command's exit code", path: `${this.#path}/json` };
       const found = await unless([404], this.#client.json(INSPECTED, call));
       if (!found?.Running) return found?.ExitCode ?? undefined;
       if (!this.#hasEnded || performance.now() > end) return undefined;
@@ -111,19 +109,19 @@ class EngineProcess implements Process {
     try {
       await done;
     } catch (cause) {
-      throw new DriverError("rejected", `The command that was asked to ${this.#call.aim} takes no input any more`, {
+      throw new DriverError("rejected", `The command no longer accepts input`, {
         cause,
       });
     }
   }
 
-  /** Reads only when asked to, so that a slow reader slows the command down. */
-  async *#pieces(first: Uint8Array<ArrayBuffer>): AsyncGenerator<Uint8Array<ArrayBuffer>> {
+  /** Reads on demand, which applies backpressure. */
+  async *#chunks(first: Uint8Array<ArrayBuffer>): AsyncGenerator<Uint8Array<ArrayBuffer>> {
     try {
       if (first.length > 0) yield first;
       while (true) {
         const buffer = new Uint8Array(READ_BYTES);
-        const count = await this.#connection.read(buffer).catch(() => null); // A broken line is the end, too.
+        const count = await this.#connection.read(buffer).catch(() => null); // A dropped connection ends the output.
         if (count === null) return;
         yield buffer.subarray(0, count);
       }
@@ -133,6 +131,6 @@ class EngineProcess implements Process {
   }
 }
 
-async function* asOutput(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<OutputChunk> {
-  for await (const bytes of pieces) yield { stream: "stdout", bytes };
+async function* asOutput(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<OutputChunk> {
+  for await (const bytes of chunks) yield { stream: "stdout", bytes };
 }

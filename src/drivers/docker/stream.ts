@@ -2,25 +2,29 @@ import type { z } from "zod";
 import type { OutputChunk } from "../process.ts";
 import type { Call, EngineClient } from "./client.ts";
 
-/** Engines cut output into frames of 32 KiB at most, and events and progress are some hundred bytes. */
+/** Output frames have at most 32 KiB; events and progress lines a few hundred bytes. */
 const ITEM_BYTES_MAX = 1024 * 1024;
 const FRAME_HEADER_BYTES = 8;
-/** The stream in which an engine tells why it breaks off. */
+/** The stream on which an engine reports why it aborted. */
 const ENGINE_ERRORS = 3;
 
-/** Reads frames: a byte for the stream (1 output, 2 errors), three zeros, the length (big endian), then so many bytes. */
+/**
+ * Parses multiplexed output: a stream byte (1 stdout, 2 stderr), three zeros, a big-endian length, then the payload.
+ */
 export async function* frames(
-  pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
+  chunks: AsyncIterable<Uint8Array<ArrayBuffer>>,
   client: EngineClient,
   call: Call,
 ): AsyncGenerator<OutputChunk> {
   let rest = new Uint8Array();
-  for await (const piece of pieces) {
-    rest = joined(rest, piece);
+  for await (const chunk of chunks) {
+    rest = joined(rest, chunk);
     while (rest.length >= FRAME_HEADER_BYTES) {
       const length = new DataView(rest.buffer, rest.byteOffset).getUint32(4);
       const stream = rest[0];
-      if (stream > ENGINE_ERRORS || length > ITEM_BYTES_MAX) throw client.nonsense(call, "its output has no frames");
+      if (stream > ENGINE_ERRORS || length > ITEM_BYTES_MAX) {
+        throw client.invalidResponse(call, "its output has no frames");
+      }
       if (rest.length < FRAME_HEADER_BYTES + length) break;
       const bytes = rest.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + length);
       rest = rest.subarray(FRAME_HEADER_BYTES + length);
@@ -28,22 +32,22 @@ export async function* frames(
       yield { stream: stream === 2 ? "stderr" : "stdout", bytes };
     }
   }
-  if (rest.length > 0) throw client.nonsense(call, "its output ends in the middle of a frame");
+  if (rest.length > 0) throw client.invalidResponse(call, "its output ends in the middle of a frame");
 }
 
-/** Reads one JSON value a line. */
+/** Parses newline-delimited JSON. */
 export async function* jsonLines<Schema extends z.ZodType>(
-  pieces: AsyncIterable<Uint8Array<ArrayBuffer>>,
+  chunks: AsyncIterable<Uint8Array<ArrayBuffer>>,
   schema: Schema,
   client: EngineClient,
   call: Call,
 ): AsyncGenerator<z.output<Schema>> {
   const decoder = new TextDecoder();
   let rest = "";
-  for await (const piece of pieces) {
-    const lines = (rest + decoder.decode(piece, { stream: true })).split("\n");
+  for await (const chunk of chunks) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
     rest = lines.pop() ?? "";
-    if (rest.length > ITEM_BYTES_MAX) throw client.nonsense(call, "a line does not end");
+    if (rest.length > ITEM_BYTES_MAX) throw client.invalidResponse(call, "a line does not end");
     for (const line of lines) if (line.trim() !== "") yield client.parse(schema, line, call);
   }
   if (rest.trim() !== "") yield client.parse(schema, rest, call);

@@ -25,7 +25,7 @@ export function toolInstaller(client: EngineClient): (containerId: string, tool:
     const body = { Image: image, Cmd: ["true"], User: "0", HostConfig };
     const { Id } = await client.json(CREATED, { aim, method: "POST", path: "/containers/create", body });
     try {
-      if (!await files.isFolder(Id, `${mountPoint}/${marker}`)) await files.writeFiles(Id, mountPoint, pack("."));
+      if (!await files.isDirectory(Id, `${mountPoint}/${marker}`)) await files.writeFiles(Id, mountPoint, pack("."));
     } finally {
       await client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query: { v: "true" } });
     }

@@ -1,26 +1,26 @@
 import type { EngineAddress } from "./address.ts";
 
-/** The heads of engines have some 200 bytes. */
+/** Engines send about 200 bytes of headers. */
 const HEAD_BYTES_MAX = 16 * 1024;
-/** A refusal is one sentence in JSON. */
-const REFUSAL_BYTES_MAX = 64 * 1024;
+/** An error body is one sentence in JSON. */
+const ERROR_BYTES_MAX = 64 * 1024;
 const READ_BYTES = 32 * 1024;
 
 /** A connection that no longer speaks HTTP. */
-export interface RawLine {
+export interface RawConnection {
   readonly connection: Deno.Conn;
-  /** What came right behind the head. */
+  /** Bytes that arrived together with the headers. */
   readonly first: Uint8Array<ArrayBuffer>;
 }
 
-/** What became of an upgrade. */
+/** The outcome of an upgrade. */
 export type Upgraded =
-  | { readonly kind: "upgraded"; readonly line: RawLine }
+  | { readonly kind: "upgraded"; readonly raw: RawConnection }
   | { readonly kind: "refused"; readonly status: number; readonly body: string };
 
 /**
- * Posts JSON and asks for a raw connection in return (`Upgrade: tcp`), which `fetch` cannot do. Engines answer 101, old ones 200.
- * `signal` counts until the answer is there.
+ * Posts JSON with `Upgrade: tcp`, which `fetch` cannot do. Engines respond with 101, old ones with 200. `signal`
+ * applies until the response has arrived.
  */
 export async function upgrade(
   address: EngineAddress,
@@ -29,7 +29,7 @@ export async function upgrade(
   const connection = await address.connect(signal);
   const close = () => closeQuietly(connection);
   signal.addEventListener("abort", close);
-  let isOurs = true;
+  let mustClose = true;
   try {
     signal.throwIfAborted();
     const url = new URL(`${address.url}${path}`);
@@ -43,29 +43,29 @@ export async function upgrade(
     );
     const { status, headers, rest } = await readHead(connection);
     if (status === 101 || status === 200) {
-      isOurs = false;
-      return { kind: "upgraded", line: { connection, first: rest } };
+      mustClose = false;
+      return { kind: "upgraded", raw: { connection, first: rest } };
     }
-    const bytes = Math.min(Number(/^content-length: *(\d+)/im.exec(headers)?.[1] ?? 0), REFUSAL_BYTES_MAX);
-    const refusal = await readUntil(connection, rest, (read) => read.length >= bytes);
-    return { kind: "refused", status, body: new TextDecoder().decode(refusal) };
+    const bytes = Math.min(Number(/^content-length: *(\d+)/im.exec(headers)?.[1] ?? 0), ERROR_BYTES_MAX);
+    const errorBody = await readUntil(connection, rest, (read) => read.length >= bytes);
+    return { kind: "refused", status, body: new TextDecoder().decode(errorBody) };
   } finally {
     signal.removeEventListener("abort", close);
-    if (isOurs) close();
+    if (mustClose) close();
   }
 }
 
-/** Writes every byte; a `write` of the runtime may take only some. */
+/** Writes all bytes, retrying partial writes. */
 export async function writeAll(connection: Deno.Conn, bytes: Uint8Array): Promise<void> {
   for (let written = 0; written < bytes.length;) written += await connection.write(bytes.subarray(written));
 }
 
-/** Also one that is closed already. */
+/** Closes a connection. Idempotent. */
 export function closeQuietly(connection: Deno.Conn): void {
   try {
     connection.close();
   } catch {
-    // It was closed from another side.
+    // Already closed.
   }
 }
 
@@ -100,7 +100,7 @@ async function readUntil(
   return read;
 }
 
-/** Where the body begins; -1 while the head is incomplete. */
+/** Returns the offset of the body, or -1 if the headers are incomplete. */
 function endOfHead(bytes: Uint8Array): number {
   const end = new TextDecoder("latin1").decode(bytes).indexOf("\r\n\r\n");
   return end < 0 ? -1 : end + 4;

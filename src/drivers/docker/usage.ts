@@ -23,7 +23,7 @@ const STATS = z.object({
 });
 const LIMITS = z.object({ HostConfig: z.object({ Memory: z.number() }) });
 
-/** Measures containers. */
+/** Implements the engine's stats endpoint. A measurement takes one or two seconds. */
 export function usageCalls(client: EngineClient): Pick<Engine, "usage"> {
   return {
     async usage(id) {
@@ -38,7 +38,7 @@ export function usageCalls(client: EngineClient): Pick<Engine, "usage"> {
           ? cpuPercent(stats)
           : cpuPercentBetween(stats, await pause(systemClock, SAMPLE_INTERVAL_MS).then(sample)),
         memoryBytes: memoryBytes(stats),
-        // The statistics have the machine's memory where there is no limit.
+        // Without a limit, the stats report the machine's memory.
         memoryLimitBytes: HostConfig.Memory,
       };
     },
@@ -58,8 +58,8 @@ function cpuPercent({ cpu_stats: now, precpu_stats: before }: z.output<typeof ST
   return passed > 0 && used > 0 ? used / passed * (now.online_cpus ?? 1) * 100 : 0;
 }
 
-/** Without files that the kernel keeps at hand and gives up when memory is short: as `docker stats` has it. */
+/** Excludes the reclaimable page cache, as `docker stats` does. */
 function memoryBytes({ memory_stats: { usage = 0, stats } }: z.output<typeof STATS>): number {
-  const atHand = stats?.total_inactive_file ?? stats?.inactive_file ?? 0;
-  return atHand < usage ? usage - atHand : usage;
+  const cache = stats?.total_inactive_file ?? stats?.inactive_file ?? 0;
+  return cache < usage ? usage - cache : usage;
 }

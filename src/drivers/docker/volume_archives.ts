@@ -48,7 +48,7 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
         path: `/containers/${id}/archive`,
         query,
         body: archive,
-        answerMsMax: TRANSFER_TIMEOUT_MS,
+        timeoutMs: TRANSFER_TIMEOUT_MS,
         signal: transfer.signal,
       });
       const command = ["sh", "-c", `(sync -f ${MOUNT_POINT} || sync) && echo flushed`];

@@ -4,7 +4,7 @@ import { labelFilter } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 import { removeVolumeHelpers } from "./volume_archives.ts";
 
-/** An engine counts the bytes of all files. */
+/** The engine walks every file. */
 const SIZES_MS_MAX = 10 * 60 * 1000;
 
 const LISTED = z.object({
@@ -16,7 +16,7 @@ const SIZES = z.object({
 
 type VolumeCalls = Pick<Engine, "volumes" | "createVolume" | "removeVolume" | "volumeSizes">;
 
-/** Keeps data beyond the life of a container. */
+/** Implements the engine's volume endpoints. */
 export function volumeCalls(client: EngineClient): VolumeCalls {
   return {
     async volumes(labels) {
@@ -38,9 +38,9 @@ export function volumeCalls(client: EngineClient): VolumeCalls {
     },
 
     async volumeSizes() {
-      const aim = "tell the sizes of volumes";
-      const query = { type: "volume" }; // Old engines count images and containers all the same.
-      const { Volumes } = await client.json(SIZES, { aim, path: "/system/df", query, answerMsMax: SIZES_MS_MAX });
+      const aim = "measure volumes";
+      const query = { type: "volume" }; // Old engines ignore this and measure everything.
+      const { Volumes } = await client.json(SIZES, { aim, path: "/system/df", query, timeoutMs: SIZES_MS_MAX });
       const known = (Volumes ?? []).flatMap(({ Name, UsageData }) =>
         UsageData && UsageData.Size >= 0 ? [[Name, UsageData.Size] as const] : []
       );

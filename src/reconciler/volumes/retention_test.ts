@@ -24,7 +24,7 @@ Deno.test("a deletion can be undone, and undone again, with the same volumes", a
   assert.equal((await server.during(server.spaces.service.undelete(OPERATOR, first))).kind, "not_found");
 });
 
-Deno.test("volumes of a deleted space go after a week, those that others have stay", async () => {
+Deno.test("a deleted space's volumes expire after a week unless another space has them", async () => {
   const server = new QuietServer();
   await server.begin();
   const [gone] = [await server.ranOnce("a1", "shared"), await server.ranOnce("a2", "shared")];
@@ -36,7 +36,7 @@ Deno.test("volumes of a deleted space go after a week, those that others have st
   assert.deepEqual(server.spaces.service.deletedSpaces(OPERATOR), []);
 });
 
-Deno.test("a week counts only while the server runs", async () => {
+Deno.test("retention time only elapses while the server runs", async () => {
   const server = new QuietServer();
   await server.begin();
   await server.delete(await server.ranOnce("web", "home"));
@@ -47,13 +47,13 @@ Deno.test("a week counts only while the server runs", async () => {
   assert.deepEqual(await server.volumes(), ["home-web-home"]);
 });
 
-Deno.test("a space that is deleted after a week in which the engine was ill has its own week", async () => {
+Deno.test("an earlier engine outage does not shorten the retention time", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const [engine] = server.host.engines;
   const works = engine.fault;
-  engine.fault = (call) => call.method === "containers" ? new DriverError("transient", "it is ill") : works(call);
+  engine.fault = (call) => call.method === "containers" ? new DriverError("transient", "overloaded") : works(call);
   await server.clock.run(8 * DAY_MS);
   engine.fault = works;
   await server.delete(id);
@@ -61,7 +61,7 @@ Deno.test("a space that is deleted after a week in which the engine was ill has 
   assert.deepEqual(await server.volumes(), ["home-web-home"]);
 });
 
-Deno.test("volumes of a space that the server has lost sight of stay: nobody has deleted it", async () => {
+Deno.test("the volumes of a space without record or tombstone never expire", async () => {
   const server = new QuietServer();
   await server.begin();
   const id = "lost";

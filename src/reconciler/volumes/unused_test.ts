@@ -38,7 +38,7 @@ Deno.test("unused volumes are listed with their owner, and can be removed", asyn
   assert.notEqual(server.space(kept), undefined);
 });
 
-Deno.test("people see unused volumes of their own spaces alone", async () => {
+Deno.test("users only see and delete their own unused volumes", async () => {
   const server = new QuietServer();
   await server.begin();
   await server.delete(await server.ranOnce("web", "home"));
