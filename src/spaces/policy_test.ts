@@ -16,12 +16,12 @@ Deno.test("a clock that is a day ahead at boot stops nothing until peers confirm
   };
   host.kill();
   host.clockOffsetMs = DAY_MS;
-  host.disk.isClockSure = () => false;
+  host.disk.isClockConfirmed = () => false;
   host.start();
   assert.equal(await phaseAfter(3), "running", "no peer has responded yet");
   host.disk.setStatus({ members: [...host.disk.status().members, memberOf("peer", { self: false })] });
   assert.equal(await phaseAfter(20), "running", "the only peer disagrees");
-  Object.assign(host.disk, { isClockSure: () => true, agreedWallMs: () => clock.wallMs() });
+  Object.assign(host.disk, { isClockConfirmed: () => true, agreedWallMs: () => clock.wallMs() });
   assert.equal(await phaseAfter(20), "running", "the majority disagrees");
   host.disk.agreedWallMs = () => host.wallMs;
   assert.equal(await phaseAfter(3), "stopped");
