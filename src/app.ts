@@ -16,7 +16,7 @@ import { BackupSchedule, createBackup } from "./backup/mod.ts";
 import { type CertificateFiles, startAcme, watchCertificate } from "./certificates/mod.ts";
 import { clusterMode, type KnotConfig, parseHostPort } from "./config/mod.ts";
 import { Agents, connectOverLinks, serveSpaceConnections } from "./connect/mod.ts";
-import { openEngine, openSchedulers } from "./drivers/mod.ts";
+import { hostRoutes, openEngine, openSchedulers } from "./drivers/mod.ts";
 import { Editors } from "./editor/mod.ts";
 import { createSpaces } from "./hosting/mod.ts";
 import { LinkEndpoint, Links } from "./links/mod.ts";
@@ -151,6 +151,7 @@ export async function startServer(
     resources,
     accounts,
     engines: containerEngines(config),
+    network: { ranges: config.server.localContainers.networkRanges, hostRoutes },
     schedulers: openSchedulers(server, { clusterId: () => node.status().clusterId, clock }).map((driver) =>
       parts.use(driver)
     ),
@@ -308,9 +309,9 @@ export async function checkOffline(config: KnotConfig): Promise<{ faults: string
 
 /** Those that are configured, the preferred one first; none of them has to run. */
 function containerEngines({ server: { docker, podman, localContainers } }: KnotConfig) {
-  const hosts = { docker: docker.host, podman: podman.host };
+  const settings = { docker, podman };
   const names = [...new Set([...localContainers.runtimePref, "docker", "podman"] as const)];
-  return names.filter((name) => hosts[name] !== "").map((name) => openEngine({ name, host: hosts[name] }));
+  return names.filter((name) => settings[name].host !== "").map((name) => openEngine({ name, ...settings[name] }));
 }
 
 function services(config: KnotConfig, { node, url, store }: { node: ClusterNode; url: string; store: RecordStore }) {

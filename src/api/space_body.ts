@@ -1,6 +1,6 @@
 import { timeText } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
-import { idleStatusOf, reasonOf, setupOf, type Space, statusOf } from "../spaces/mod.ts";
+import { detailsOf, idleStatusOf, reasonOf, setupOf, type Space, statusOf } from "../spaces/mod.ts";
 import type { ApiParts } from "./parts.ts";
 import { accessFields } from "./space_access_fields.ts";
 
@@ -75,6 +75,8 @@ function commonBody(parts: ApiParts, space: Space) {
     reason: reasonOf(space) || (isReached ? "" : "Its server is not reached."),
     /** Why its last update could not be made; it goes on with its container from before then. */
     update_failed: space.state?.update_failed ?? "",
+    published_ports: (isRunning && detailsOf(space)?.ports) || [],
+    quota_warning: spaces.service.quotaWarning(space.user_id) ?? "",
   };
 }
 

@@ -9,7 +9,14 @@ import {
   SpaceConnector,
   TerminalSessions,
 } from "../connect/mod.ts";
-import { dockerDrivers, type Driver, type DriverName, DriverRegistry, type Engine } from "../drivers/mod.ts";
+import {
+  dockerDrivers,
+  type Driver,
+  type DriverName,
+  DriverRegistry,
+  type Engine,
+  type NetworkSettings,
+} from "../drivers/mod.ts";
 import { createMoves, type MoveLinks, type MoveService, VolumeCopies } from "../moves/mod.ts";
 import type { Node } from "../node/mod.ts";
 import {
@@ -43,6 +50,8 @@ export interface SpacesDeps extends Pick<ConnectorDeps, "remote" | "agent" | "ed
   readonly accounts: Accounts;
   /** Container engines in order of preference. They need not be running. */
   readonly engines: readonly Engine[];
+  /** Enables a private network per user in the engines. */
+  readonly network?: NetworkSettings;
   /** Further drivers, ranked after the engines. */
   readonly schedulers?: readonly Driver[];
   readonly links?: MoveLinks;
@@ -82,7 +91,10 @@ export function createSpaces(deps: SpacesDeps): Spaces {
   const isMember = (serverId: string) => node.status().members.some(({ id }) => id === serverId);
   const drivers: DriverRegistry = new DriverRegistry({
     ...deps,
-    drivers: [...dockerDrivers(deps.engines, { serverId: nodeId, isMember }), ...deps.schedulers ?? []],
+    drivers: [
+      ...dockerDrivers(deps.engines, { serverId: nodeId, isMember, network: deps.network }),
+      ...deps.schedulers ?? [],
+    ],
     onAvailabilityChange: deps.announce,
     onConnect: () => reconciler.resync(),
     onInstanceChange: (spaceId) => reconciler.enqueue(spaceId),

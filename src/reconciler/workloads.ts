@@ -218,7 +218,10 @@ export class Workloads {
 
 /** Returns what a driver needs to know about a space at every start. */
 export function identityOf(space: Space): SpaceIdentity {
-  return { spaceId: space.space_id, spaceName: space.name, userId: space.user_id };
+  const { upstream_container_id: containerId, volume_data } = space;
+  const volumes = Object.values(volume_data).filter(({ type }) => type === "volume").map(({ id }) => id);
+  const predecessor = containerId !== "" || volumes.length > 0 ? { containerId, volumes } : undefined;
+  return { spaceId: space.space_id, spaceName: space.name, userId: space.user_id, predecessor };
 }
 
 /** Hashes a job independently of key order. The default container name is not part of the job. */

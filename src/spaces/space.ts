@@ -128,6 +128,8 @@ export interface Space extends MoveFields, Readonly<z.output<typeof SpaceFields>
   readonly state: ObservedState | undefined;
   /** May describe an earlier instance; see {@link detailsOf}. */
   readonly details: InstanceDetails | undefined;
+  /** The container that a migrated space had in upstream knot; otherwise "". */
+  readonly upstream_container_id: string;
   readonly shares: readonly Share[];
   /** Visibility that the owner chose, by port. `portVisibility()` applies the template's maximum. */
   readonly port_visibility: Readonly<Record<string, PortVisibility>>;
@@ -171,6 +173,7 @@ function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
     ...MoveFields.parse(record.fields),
     state: StateFields.safeParse(record.fields.state).data,
     details: DetailsFields.safeParse(record.fields.details).data,
+    upstream_container_id: text.parse(record.fields.upstream_container_id),
     shares: readShares(record),
     port_visibility: PortVisibilities.parse(record.fields.port_visibility),
     created_at_ms: record.createdAtMs,
