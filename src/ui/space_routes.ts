@@ -1,5 +1,5 @@
 import { type Context, Hono } from "hono";
-import { authorize, type LifecycleAction, type SpaceAction } from "../spaces/mod.ts";
+import { authorize, type LifecycleAction, retrySetup, type SpaceAction } from "../spaces/mod.ts";
 import { setFlash } from "./flash.ts";
 import { usesSpaces } from "./menu.ts";
 import { pageBefore } from "./page_before.ts";
@@ -57,6 +57,7 @@ export function spaceRoutes(base: Site): Hono<SignedIn> {
   }
   routes.get("/:id/update", withSpace("manage", updateSpacePage));
   routes.post("/:id/update", withSpace("manage", updateSpace));
+  routes.post("/:id/setup", withSpace("operate", runSetup));
   routes.get("/:id/editor", withSpace("editor", openEditor));
   routes.post("/:id/ports/:port", withSpace("manage", setPortVisibility));
   routes.get("/:id/share", withSpace("share", sharePage));
@@ -81,6 +82,12 @@ function lifecycleHandler(action: Exclude<LifecycleAction, "update">): SpaceHand
     return c.redirect(pageBefore(c), 303);
   };
 }
+
+const runSetup: SpaceHandler = async (c, site, { space, path }) => {
+  const outcome = await retrySetup(site, c.var.principal, space);
+  if (outcome.kind !== "updated") setFlash(c, complaintText(outcome, "space"), { problem: true });
+  return c.redirect(path, 303);
+};
 
 const updateSpace: SpaceHandler = async (c, site, view) => {
   const outcome = await site.spaces.service.act(c.var.principal, view.space.space_id, "update");

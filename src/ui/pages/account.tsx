@@ -11,11 +11,12 @@ import { RecoveryCodes } from "../parts/recovery_codes.tsx";
 import { type Complaint, complaintOf } from "../refusal.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf } from "../values.ts";
+import { GitKeyCard, gitKeyRoutes } from "./account_git_key.tsx";
 import { endSession, SessionsCard } from "./account_sessions.tsx";
 import { SshKeysCard } from "./account_ssh_keys.tsx";
 import { tokenRoutes, TokensCard } from "./account_tokens.tsx";
 import { notFoundPage } from "./not_found.tsx";
-import { Preferences, readPreferences, USER_LABELS, userInput } from "./user_form.tsx";
+import { PREFERENCES, Preferences, readPreferences, USER_LABELS, userInput } from "./user_form.tsx";
 import { authorizeCliRoutes } from "./authorize_cli.tsx";
 import { beginLinking } from "./sso.tsx";
 
@@ -100,6 +101,7 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
   });
   routes.post("/sso", (c) => linkAccount(c, site));
   routes.route("/cli", authorizeCliRoutes(site));
+  routes.route("/git-key", gitKeyRoutes(site));
   routes.route("/tokens", tokenRoutes(site));
   routes.post("/sessions/:session/delete", (c) => endSession(c, site, "/account"));
   return routes;
@@ -168,6 +170,7 @@ function accountPage(
           ? <CodesCard attempt={attempt?.form === "codes" ? attempt : undefined} codes={recoveryCodes} />
           : null}
         <SshKeysCard keys={site.accounts.sshKeys.list(user.id)} />
+        <GitKeyCard />
         <TokensCard tokens={site.resources.tokens.owned(principal)} nowMs={site.node.agreedWallMs()} />
         <SessionsCard
           sessions={site.accounts.sessions.list(principal)}
@@ -181,8 +184,11 @@ function accountPage(
 }
 
 function ProfileCard({ user, attempt }: { user: User; attempt?: Attempt }) {
-  const { email, ssh_public_key, github_username, preferred_shell, timezone } = userInput(user);
-  const stored = { id: user.id, email, ssh_public_key, github_username, preferred_shell, timezone };
+  const stored = {
+    id: user.id,
+    email: user.email,
+    ...Object.fromEntries(PREFERENCES.map((name) => [name, user[name]])),
+  };
   const values = attempt?.values ?? stored;
   const errors = attempt?.complaint.errors ?? {};
   return (

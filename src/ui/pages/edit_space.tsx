@@ -8,6 +8,7 @@ import { setFlash } from "../flash.ts";
 import { applyBase, encodeBase, type Input, readForm } from "../form_body.ts";
 import { type Errors, ErrorSummary, SelectField, TextArea, TextField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
+import { RepositoryFields } from "../parts/space_setup.tsx";
 import { distanceText } from "../parts/space_state.tsx";
 import { type Complaint, complaintOf } from "../refusal.ts";
 import type { SignedIn, Site } from "../site.ts";
@@ -33,6 +34,8 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
   const values = {
     name: form.line("name"),
     description: form.line("description"),
+    repo: form.line("repo"),
+    branch: form.line("branch"),
     note: form.text("note"),
     shell: form.line("shell"),
     selected_node_id: form.line("selected_node_id"),
@@ -66,9 +69,9 @@ function templateOf(site: Site, id: string): Template | undefined {
 }
 
 function inputOf(site: Site, space: Space): Input {
-  const { name, description, note, shell, template_id, node_id: selected_node_id } = space;
+  const { name, description, repo, branch, note, shell, template_id, node_id: selected_node_id } = space;
   const custom_fields = site.spaces.service.customFieldsOf(space);
-  return { name, description, note, shell, selected_node_id, template_id, custom_fields };
+  return { name, description, repo, branch, note, shell, selected_node_id, template_id, custom_fields };
 }
 
 async function formPage(
@@ -120,6 +123,7 @@ async function formPage(
           value={textOf(values.selected_node_id)}
           errors={errors}
         />
+        <RepositoryFields repo={textOf(values.repo)} branch={textOf(values.branch)} errors={errors} />
         <TextArea name="note" label="Note" value={textOf(values.note)} errors={errors} />
         <div class="row">
           <button class="button primary" type="submit">Save</button>

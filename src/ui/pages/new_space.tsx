@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import type { Principal } from "../../accounts/mod.ts";
-import type { Template } from "../../resources/mod.ts";
+import { repositoryName, type Template } from "../../resources/mod.ts";
 import { placementAdvice, probeOrigins, type ZoneChoice, zoneChoices } from "../../spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { type FormBody, readForm } from "../form_body.ts";
@@ -9,6 +9,7 @@ import { type Errors, ErrorSummary, labelOf, RequestKey, TextField } from "../pa
 import { page, PageTitle } from "../parts/layout.tsx";
 import { notFoundPage } from "./not_found.tsx";
 import { LiveNews } from "../parts/live.tsx";
+import { RepositoryFields } from "../parts/space_setup.tsx";
 import { Glyph } from "../parts/space_row.tsx";
 import { distanceText } from "../parts/space_state.tsx";
 import { type Complaint, complaintOf, complaintText } from "../refusal.ts";
@@ -21,6 +22,8 @@ export const SPACE_LABELS: Readonly<Record<string, string>> = {
   name: "Name",
   description: "Description",
   template_id: "Template",
+  repo: "Repository",
+  branch: "Branch",
   zone: "Zone",
   selected_node_id: "Server",
   user_id: "Your account",
@@ -39,6 +42,8 @@ interface Draft {
   /** The suggested name, which follows the template until the user edits it. */
   readonly suggested: string;
   readonly description: string;
+  readonly repo: string;
+  readonly branch: string;
   readonly templateId: string;
   readonly zone: string;
   /** Custom field values by name, including those of previously selected templates. */
@@ -47,15 +52,22 @@ interface Draft {
 
 /** Renders `/spaces/create`. Query parameters pre-fill the form. */
 export async function newSpacePage(c: Context<SignedIn>, site: Site): Promise<Response> {
-  const templateId = c.req.query("template") ?? "";
-  return await formPage(c, site, {
-    name: "",
-    suggested: "",
-    description: "",
-    templateId,
-    zone: c.req.query("zone") ?? "",
-    fieldValues: {},
-  });
+  const query = c.req.query(),
+    { template: requested, name = "", description = "", zone = "", repo = "", branch = "" } = query;
+  const template = (await usableTemplates(site, c.var.principal))
+    .find(({ id, name }) => id === requested || name.toLowerCase() === requested?.toLowerCase());
+  const fieldValues = Object.fromEntries(
+    Object.entries(query).filter(([key]) => key.startsWith("field_")).map((
+      [key, value],
+    ) => [key.slice("field_".length), value]),
+  );
+  const draft = { name, suggested: "", description, templateId: template?.id ?? "", zone, repo, branch, fieldValues };
+  const unavailable = {
+    status: 200,
+    errors: {},
+    message: "The link's template is not available to you. Choose another one.",
+  } as const;
+  return await formPage(c, site, draft, requested && template === undefined ? unavailable : undefined);
 }
 
 /** Creates and starts the space, or renders the form again with a newly selected template's fields. */
@@ -71,6 +83,8 @@ export async function createSpace(c: Context<SignedIn>, site: Site): Promise<Res
   const input = {
     name: draft.name,
     description: draft.description,
+    repo: draft.repo,
+    branch: draft.branch,
     template_id: draft.templateId,
     zone: draft.zone === "" ? undefined : draft.zone,
     custom_fields: declaredFields(template, draft.fieldValues),
@@ -95,6 +109,8 @@ function draftOf(form: FormBody, template: Template | undefined): Draft {
     suggested: form.line("suggested"),
     description: form.line("description"),
     templateId: template?.id ?? "",
+    repo: form.line("repo"),
+    branch: form.line("branch"),
     zone: form.line("zone"),
     fieldValues: fieldValuesIn(form),
   };
@@ -128,7 +144,10 @@ async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complain
   const zone = (zones.find(({ zone }) => zone === draft.zone) ?? zones.find(({ isDefault }) => isDefault))?.zone;
   // Choosing another template updates the form in place, so the policy covers every server's zone.
   allowConnections(c, [...probeOrigins(site).values()].map((origin) => `${origin}/healthz`));
-  const suggested = suggestedName(template.name, site.spaces.service.list(principal, principal.userId));
+  const suggested = suggestedName(
+    draft.repo === "" ? template.name : repositoryName(draft.repo),
+    site.spaces.service.list(principal, principal.userId),
+  );
   const name = draft.name === draft.suggested ? suggested : draft.name;
   const content = (
     <>
@@ -159,6 +178,7 @@ async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complain
               errors={errors}
             />
           </div>
+          <RepositoryFields repo={draft.repo} branch={draft.branch} errors={errors} />
           <Zones template={template} zones={zones} selected={zone} isChosen={zone === draft.zone} />
           <CustomFields template={template} fieldValues={draft.fieldValues} errors={errors} />
         </div>

@@ -11,6 +11,7 @@ import { DetailsCard, UsageCard } from "../parts/space_details.tsx";
 import { logCard } from "../parts/space_log.tsx";
 import { QuotaWarning, SpaceNotice } from "../parts/space_notice.tsx";
 import { portsCard } from "../parts/space_ports.tsx";
+import { setupCard } from "../parts/space_setup.tsx";
 import { Glyph, SpaceButtons } from "../parts/space_row.tsx";
 import { distanceText, ImageProgress, signalOf, SpaceState, statusStyleOf } from "../parts/space_state.tsx";
 import type { SignedIn, Site } from "../site.ts";
@@ -25,7 +26,8 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
   const { principal } = c.var;
   const { space } = view;
   const props = { site, principal, view };
-  const [ports, log, activity] = await Promise.all([
+  const [setup, ports, log, activity] = await Promise.all([
+    setupCard(props),
     portsCard(props),
     logCard(props),
     isPartWanted(c) ? undefined : activityCard(props),
@@ -36,6 +38,7 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
       <div class="split">
         <div class="stack">
           <ConnectCard {...props} />
+          {setup}
           {ports}
           {log}
         </div>

@@ -11,7 +11,16 @@ export const USER_LABELS = labelsOf(KINDS.users);
 
 const { fields: FIELDS } = KINDS.users;
 const LIMITS = ["max_spaces", "compute_units", "storage_units", "max_tunnels"] as const;
-const PREFERENCES = ["preferred_shell", "timezone", "github_username", "ssh_public_key"] as const;
+/** The fields that users edit in their own profile. */
+export const PREFERENCES = [
+  "preferred_shell",
+  "timezone",
+  "github_username",
+  "git_name",
+  "git_email",
+  "dotfiles_repo",
+  "ssh_public_key",
+] as const;
 
 /** A user as the form gives them back. */
 export function userInput(user: User): Input {

@@ -6,7 +6,9 @@ import type { SpaceProps } from "../space_view.ts";
 import { Card } from "./card.tsx";
 
 const LOG_LINES = 200;
-const LOG_TIMEOUT_MS = 2_000;
+const LINE_CHARACTERS_MAX = 16_384;
+/** How long a page waits for the host of a space. */
+export const LOG_TIMEOUT_MS = 2_000;
 
 /** Renders the end of a space's log, or the reason why it cannot be shown. */
 export async function logCard(props: SpaceProps): Promise<Child> {
@@ -48,9 +50,15 @@ function notice(text: Child): Child {
   );
 }
 
-async function readTail({ site, principal, view }: SpaceProps): Promise<string> {
+/** Reads the end of a log as text, with the time of each line. */
+export async function readTail(
+  { site, principal, view }: SpaceProps,
+  options: { source?: "setup" } = {},
+): Promise<string> {
   using connection = await site.spaces.connector.connect(principal, view.space, "logs");
   connection.closed.addEventListener("abort", site.clock.after(LOG_TIMEOUT_MS, () => connection.close()));
-  const lines = await Array.fromAsync(await connection.logs({ tail: LOG_LINES }));
-  return lines.map(({ time, text }) => `${time.slice(11, 19)}  ${stripVTControlCharacters(text)}`).join("\n");
+  const lines = await Array.fromAsync(await connection.logs({ tail: LOG_LINES, ...options }));
+  return lines.map(({ time, text }) =>
+    `${time.slice(11, 19)}  ${stripVTControlCharacters(text.slice(0, LINE_CHARACTERS_MAX))}`
+  ).join("\n");
 }

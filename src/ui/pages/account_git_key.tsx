@@ -1,0 +1,65 @@
+import { Hono } from "hono";
+import type { FC } from "hono/jsx";
+import { setFlash } from "../flash.ts";
+import { readForm } from "../form_body.ts";
+import { CommandLine } from "../parts/card.tsx";
+import { page, PageTitle } from "../parts/layout.tsx";
+import { complaintText } from "../refusal.ts";
+import type { SignedIn, Site } from "../site.ts";
+
+const PATH = "/account/git-key";
+
+/** The account page's link to the Git key. */
+export const GitKeyCard: FC = () => (
+  <section class="card" aria-labelledby="git-key">
+    <h2 id="git-key">Git key</h2>
+    <p>
+      Your spaces use a generated SSH key for private repositories. <a href={PATH}>Show the public key</a>
+    </p>
+  </section>
+);
+
+/** Builds the page that shows and replaces the caller's Git key. */
+export function gitKeyRoutes(site: Site): Hono<SignedIn> {
+  const { gitKeys } = site.resources;
+  const routes = new Hono<SignedIn>();
+  routes.get("/", async (c) => {
+    const key = await gitKeys.publicKey(c.var.principal.userId);
+    const content = (
+      <>
+        <PageTitle title="Git key" up={{ label: "My account", path: "/account" }} />
+        <div class="stack">
+          <div class="card">
+            <p>Add this key to your account on the Git server, and use SSH URLs for private repositories.</p>
+            {key.kind === "key"
+              ? <CommandLine command={key.publicKey} />
+              : <p class="notice bad">{complaintText(key, "user")}</p>}
+          </div>
+          <form class="card" method="post" action={PATH}>
+            <h2>Replace the key</h2>
+            <p>
+              Anyone who can run commands in one of your spaces can read the private key. After replacing it, remove the
+              old key from your Git servers and add the new one.
+            </p>
+            <input type="hidden" name="replaces" value={key.kind === "key" ? key.publicKey : ""} />
+            <div class="row">
+              <button class="button bad" type="submit">Replace key</button>
+            </div>
+          </form>
+        </div>
+      </>
+    );
+    return await page(c, site, { title: "Git key", active: "/account", scripts: ["copy.js"] }, content);
+  });
+  routes.post("/", async (c) => {
+    const replaces = (await readForm(c)).line("replaces"), current = await gitKeys.publicKey(c.var.principal.userId);
+    // A form that is sent twice must not discard the key that its first request created.
+    const outcome = current.kind === "key" && current.publicKey !== replaces
+      ? current
+      : await gitKeys.rotate(c.var.principal);
+    if (outcome.kind === "key") setFlash(c, "Replaced your Git key.");
+    else setFlash(c, complaintText(outcome, "user"), { problem: true });
+    return c.redirect(PATH, 303);
+  });
+  return routes;
+}
