@@ -1,9 +1,11 @@
 /** Measures access to spaces, each figure beside its baseline. Needs root, Docker and OpenSSH. */
+import { linkRows } from "./access/links.ts";
 import { sshRows } from "./access/ssh.ts";
 import type { Row } from "./membership/row.ts";
 
 const GROUPS: Readonly<Record<string, () => Promise<Row[]>>> = {
   ssh: sshRows,
+  links: linkRows,
 };
 
 /** Runs the named groups, or all. Returns 0 if every target is met, 1 if one is not, and 2 for an unknown name. */

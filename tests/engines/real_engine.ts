@@ -19,14 +19,21 @@ export interface RealEngine extends AsyncDisposable {
  * Starts Docker or Podman with data, processes, mounts and network of its own. Has {@link TEST_IMAGE}. Needs root and Debian's packages
  * `docker.io`, or `podman` and `runc`, and `busybox-static`.
  */
-export async function startEngine(name: EngineName): Promise<RealEngine> {
+export async function startEngine(
+  name: EngineName,
+  { volumeDiskBytes }: { volumeDiskBytes?: number } = {},
+): Promise<RealEngine> {
   const folder = await Deno.makeTempDir({ prefix: `knot-${name}-` });
   const socket = `${folder}/engine.sock`;
+  const mountDisk = volumeDiskBytes
+    ? `mount --mkdir -t tmpfs -o size=${volumeDiskBytes} tmpfs ${folder}/data/volumes; `
+    : "";
   const { command, files } = { docker, podman }[name](folder, socket);
   for (const [file, text] of Object.entries(files)) await Deno.writeTextFile(`${folder}/${file}`, text);
   // The inner shell is the first process of a world of its own. That world ends with the shell's input: with the test, or because it died. A line
   // ends it, too, and then another one begins.
-  const inside = `ip link set lo up; mount -t tmpfs tmpfs /run; ${command} >>${folder}/log 2>&1 & read line`;
+  const inside =
+    `ip link set lo up; mount -t tmpfs tmpfs /run; ${mountDisk}${command} >>${folder}/log 2>&1 & read line`;
   const world = `unshare --pid --fork --mount --mount-proc --net sh -c '${inside}'`;
   const process = new Deno.Command("sh", {
     args: ["-c", `trap : INT; while ${world}; do :; done; rm -rf ${folder}`],

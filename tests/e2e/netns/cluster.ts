@@ -3,7 +3,7 @@ import type { ApiClient } from "../api_client.ts";
 import { ADMIN, ZONES } from "../cluster.ts";
 import { until } from "../deadline.ts";
 import { knot } from "../knot_process.ts";
-import type { ClusterTransport } from "../server.ts";
+import type { ClusterTransport, ServerSettings } from "../server.ts";
 import { makeCertificate } from "./certificate.ts";
 import { NetworkLab } from "./lab.ts";
 import { type MemberChange, memberChanges } from "./member_changes.ts";
@@ -23,6 +23,14 @@ const SESSION_TIMEOUT_MS = 10_000;
 export interface MemberSeen {
   readonly state: string;
   readonly metadata: Readonly<Record<string, string>>;
+}
+
+interface NamespaceClusterOptions {
+  readonly servers: number;
+  readonly transport: ClusterTransport;
+  readonly binary?: string;
+  /** The container engine of each server, by index. */
+  readonly engines?: readonly ServerSettings["engine"][];
 }
 
 interface Parts {
@@ -50,9 +58,9 @@ export class NamespaceCluster implements AsyncDisposable {
 
   /** Starts `servers` servers, 1 to 9, sets the first one up, and waits until all call each other alive. */
   static async start(
-    { servers, transport, binary }: { servers: number; transport: ClusterTransport; binary?: string },
+    options: NamespaceClusterOptions,
   ): Promise<NamespaceCluster> {
-    const cluster = new NamespaceCluster(await prepare({ count: servers, transport, binary }));
+    const cluster = new NamespaceCluster(await prepare(options));
     try {
       await Promise.all(cluster.servers.map((server) => server.start()));
       const token = await cluster.servers[0].setupToken();
@@ -122,7 +130,7 @@ export class NamespaceCluster implements AsyncDisposable {
 }
 
 async function prepare(
-  { count, transport, binary }: { count: number; transport: ClusterTransport; binary?: string },
+  { servers: count, transport, binary, engines }: NamespaceClusterOptions,
 ): Promise<Parts> {
   const lab = await NetworkLab.create(count);
   const folder = await Deno.makeTempDir({ prefix: "knot-netns-" });
@@ -141,6 +149,7 @@ async function prepare(
         hostname: `knot${index + 1}`,
         folder: join(folder, ZONES[index]),
         port: PORT,
+        engine: engines?.[index],
         cluster: { transport, clusterPort: CLUSTER_PORT, key, peers },
         certificates,
         httpClient,

@@ -5,6 +5,8 @@ export interface LinkRule {
   /** Address of the receiver. */
   readonly to?: string;
   readonly protocol?: "udp" | "tcp";
+  /** Matches only the packets that open a TCP connection. */
+  readonly newConnections?: boolean;
   /** Of a hundred packets, so many are lost, by chance; default: all. */
   readonly lossPercent?: number;
   /** They are counted only, and go on their way. */
@@ -41,11 +43,12 @@ export function droppedPackets(listed: string): number[] {
   return [...listed.matchAll(/counter packets (\d+)/g)].map(([, count]) => Number(count));
 }
 
-function line({ from, to, protocol, lossPercent, countOnly = false }: LinkRule): string {
+function line({ from, to, protocol, newConnections, lossPercent, countOnly = false }: LinkRule): string {
   return [
     from && `ip saddr ${from}`,
     to && `ip daddr ${to}`,
     protocol && `meta l4proto ${protocol}`,
+    newConnections && "tcp flags & (syn | ack) == syn",
     lossPercent !== undefined && `numgen random mod 100 < ${lossPercent}`,
     countOnly ? "counter" : "counter drop",
   ].filter(Boolean).join(" ");

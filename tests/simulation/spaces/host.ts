@@ -1,7 +1,7 @@
 import { type Accounts, createAccounts } from "../../../src/accounts/mod.ts";
 import { type Clock, type Logger, type Random } from "../../../src/base/mod.ts";
 import { type Driver, DriverError, type EngineName } from "../../../src/drivers/mod.ts";
-import { createSpaces, type Spaces } from "../../../src/hosting/mod.ts";
+import { createSpaces, type Spaces, type SpacesDeps } from "../../../src/hosting/mod.ts";
 import type { Node, Write, WriteOutcome } from "../../../src/node/mod.ts";
 import { createResources, type Resources } from "../../../src/resources/mod.ts";
 import { MemoryNode } from "../../fakes/memory_node.ts";
@@ -38,6 +38,7 @@ export interface HostParts {
   readonly clock: VirtualClock;
   readonly random: Random;
   readonly log: Logger;
+  readonly links?: SpacesDeps["links"];
   readonly complain: Complain;
   readonly announce: (runtimes: readonly string[]) => void;
 }
@@ -98,6 +99,7 @@ export class Host {
     const spaces = createSpaces({
       node,
       nodeId: this.nodeId,
+      links: this.#parts.links,
       resources: { ...resources, renderJob: renderPlan },
       accounts: { ...accounts, audit: { find: () => Promise.resolve({ count: 0, items: [] }), record: () => {} } },
       engines: this.engines.map((engine) => mortal(engine, life)),
