@@ -6,6 +6,7 @@ import { RECORD_KINDS } from "../records/mod.ts";
 import type { Gate } from "./gate.ts";
 import { addLinkMetrics } from "./link_metrics.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
+import { addWebPortMetrics } from "./web_port_metrics.ts";
 import { addOperationGauges } from "./operation_metrics.ts";
 import { addSpaceMetrics } from "./space_metrics.ts";
 
@@ -38,6 +39,7 @@ export function createMetrics(parts: ApiParts): Metrics {
   addRecordGauges(registry, parts);
   addMemberGauges(registry, parts);
   addSpaceMetrics(registry, parts);
+  if (parts.webProxy) addWebPortMetrics(registry, parts.webProxy);
   if (parts.links) addLinkMetrics(registry, parts.links);
   return {
     registry,

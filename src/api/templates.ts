@@ -2,6 +2,7 @@ import { Hono } from "hono";
 import { OPERATOR, Permission } from "../accounts/mod.ts";
 import { LONG_BODY_BYTES_MAX, type Template } from "../resources/mod.ts";
 import { templateUsage } from "../spaces/mod.ts";
+import { zoneChoices } from "../spaces/mod.ts";
 import { answer, tellCopies } from "./answer.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody, readText, TEMPLATE_FILE_CHARACTERS_MAX } from "./body.ts";
@@ -48,6 +49,21 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
     return c.body(yaml, 200, { "Content-Type": "application/yaml" });
   });
   // Servers that can run a space of the template now.
+  routes.get("/:id/zones", gate.signedIn(), (c) => {
+    const template = templates.get(c.var.principal, c.req.param("id"));
+    if (!template) throw new ApiError(404, "No template has this id or name");
+    const zones = zoneChoices(shared.parts, spaces.service.hostsFor(c.var.principal, template.id));
+    return answer(
+      c,
+      zones.map(({ zone, url, roundTripMs = null, isDefault }) => ({
+        zone,
+        url,
+        round_trip_ms: roundTripMs,
+        is_default: isDefault,
+      })),
+    );
+  });
+
   routes.get("/:id/nodes", gate.signedIn(), (c) => {
     const { principal } = c.var;
     const template = templates.get(principal, c.req.param("id"));

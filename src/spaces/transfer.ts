@@ -13,6 +13,7 @@ import { mixedVersionError, type WriteOptions } from "../node/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import { checkCapacity, checkTemplate, invalid } from "./admission.ts";
 import { authorize } from "./authorize.ts";
+import { rejectWhileMoving } from "./move.ts";
 import { type QuotaDeps, type QuotaLocks, usesCompute } from "./quota.ts";
 import { findUser } from "./sharing.ts";
 import { detailsOf, findSpace, type Space } from "./space.ts";
@@ -50,7 +51,7 @@ export async function transferSpace(
   if (access.kind !== "allowed") return access;
   if (!checked.ok) return { kind: "invalid", fields: checked.fields };
   if (recipient === undefined || recipient.fields.active === false) return invalid("user_id", "is not an active user");
-  const rejection = checkSpace(deps, space) ?? checkRecipient(deps, space, recipient);
+  const rejection = checkSpace(deps, space) ?? rejectWhileMoving(space) ?? checkRecipient(deps, space, recipient);
   if (rejection !== undefined) return rejection;
   const name = namesFor(space).find((name) => node.findByName("space", "name", name, recipient.id) === undefined);
   if (name === undefined) {

@@ -1,5 +1,6 @@
 import { Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
+import { AUTHORIZE_PATH } from "../proxy/mod.ts";
 import { loadAssets } from "./assets.ts";
 import { clusterEvents } from "./cluster_events.tsx";
 import { askedPath, isCrossSite } from "../web/mod.ts";
@@ -15,6 +16,7 @@ import { groupPages } from "./pages/groups.ts";
 import { joiningPage } from "./pages/joining.tsx";
 import { notFoundPage } from "./pages/not_found.tsx";
 import { peerViewsPage } from "./pages/peer_views.tsx";
+import { portSignInPage } from "./pages/port_sign_in.tsx";
 import { rolePages } from "./pages/roles.tsx";
 import { searchPage } from "./pages/search.tsx";
 import { setupRoutes } from "./pages/setup.tsx";
@@ -31,7 +33,7 @@ import { recordPages } from "./record_pages.ts";
 import { securityHeaders } from "./security_headers.ts";
 import type { SignedIn, Site, UiParts } from "./site.ts";
 import { spaceRoutes } from "./space_routes.ts";
-import { UsageWatch } from "./usage_watch.ts";
+import { createSpaceProbes } from "./space_probes.ts";
 import { permit, signedIn } from "./visitor.ts";
 import { ssoRoutes } from "./pages/sso.tsx";
 
@@ -49,7 +51,8 @@ export interface Ui {
  * @throws {Error} if the static files are not found
  */
 export function uiRoutes(parts: UiParts): Ui {
-  const site: Site = { ...parts, assets: loadAssets(), peerViews: new PeerViewWatch(parts), usages: new UsageWatch() };
+  const probes = createSpaceProbes({ ...parts, ...parts.spaces });
+  const site: Site = { ...parts, assets: loadAssets(), peerViews: new PeerViewWatch(parts), probes };
   const events = clusterEvents(site);
   const app = new Hono({ getPath: askedPath });
   app.use("*", securityHeaders);
@@ -86,6 +89,12 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
   const guard = signedIn(site);
   app.get("/", guard, (c) => dashboardPage(c, site));
   app.get("/search", guard, (c) => searchPage(c, site));
+  app.get(AUTHORIZE_PATH, guard, (c) => portSignInPage(c, site));
+  // The address of the browser editor in upstream knot.
+  app.get(
+    "/proxy/spaces/:id/code-server/*",
+    (c) => c.redirect(`/spaces/${encodeURIComponent(c.req.param("id"))}/editor`),
+  );
   app.use("/spaces/*", guard);
   app.route("/spaces", spaceRoutes(site));
   app.use("/volumes/*", guard);

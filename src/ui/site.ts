@@ -36,8 +36,7 @@ export interface UiParts {
 export interface Site extends UiParts {
   readonly assets: Assets;
   readonly peerViews: PeerViewWatch;
-  readonly probes?: SpaceProbes;
-  readonly usages: unknown;
+  readonly probes: SpaceProbes;
 }
 
 /** Hono's environment on pages behind the sign-in. */

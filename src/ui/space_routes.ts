@@ -20,14 +20,12 @@ import {
 import { spacesPage } from "./pages/spaces.tsx";
 import { asSentence, complaintOf, complaintText, isGone } from "./refusal.ts";
 import type { SignedIn, Site } from "./site.ts";
-import { createSpaceProbes } from "./space_probes.ts";
 import { type SpaceView, spaceViewer } from "./space_view.ts";
 
 type SpaceHandler = (c: Context<SignedIn>, site: Site, view: SpaceView) => Response | Promise<Response>;
 
 /** Builds the pages under `/spaces`, which address a space by ID or name. */
-export function spaceRoutes(base: Site): Hono<SignedIn> {
-  const site = { ...base, probes: createSpaceProbes({ ...base, ...base.spaces }) };
+export function spaceRoutes(site: Site): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.use("*", async (c, next) => {
     if (!usesSpaces(c.var.principal)) return await forbiddenPage(c, site);

@@ -72,7 +72,7 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
       get progress() {
         if (status !== "starting") return undefined;
         if (server.isHere) return spaces.reconciler.pullProgress(space.space_id);
-        return probes!.pullProgress.latest(principal, space).value;
+        return probes.pullProgress.latest(principal, space).value;
       },
       isOutdated: status === "running" && template !== undefined && spaces.service.isOutdated(space),
       can: (action) => authorize(node, principal, space, action).kind === "allowed",

@@ -75,7 +75,7 @@ const NextStop: FC<SpaceProps> = ({ site, view: { space, template } }) => {
 /** The CPU and memory usage of a running space. */
 export const UsageCard: FC<SpaceProps> = ({ site, principal, view }) => {
   if (!isConnectable(view) || !view.can("usage")) return <section id="usage" data-live=""></section>;
-  const { value: usage, error } = site.probes!.usage.latest(principal, view.space);
+  const { value: usage, error } = site.probes.usage.latest(principal, view.space);
   return (
     <Card id="usage" title="Usage" live>
       {usage === undefined ? <p class="body quiet">{error ?? "Measuring…"}</p> : (

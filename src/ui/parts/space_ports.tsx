@@ -19,7 +19,7 @@ export async function portsCard(props: SpaceProps): Promise<Child> {
   const { site, principal, view } = props;
   const canDiscover = isConnectable(view) && view.can("forward");
   const { value: listening, error } = canDiscover
-    ? await site.probes!.ports.fresh(principal, view.space, DISCOVERY_WAIT_MS)
+    ? await site.probes.ports.fresh(principal, view.space, DISCOVERY_WAIT_MS)
     : {};
   const ports = listPorts(site, view.space, listening ?? []);
   if (ports.length === 0 && !canDiscover) return <section id="ports" data-live=""></section>;
