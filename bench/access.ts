@@ -1,10 +1,12 @@
 /** Measures access to spaces, each figure beside its baseline. Needs root, Docker and OpenSSH. */
 import { linkRows } from "./access/links.ts";
 import { sshRows } from "./access/ssh.ts";
+import { webPortRows } from "./access/web_ports.ts";
 import type { Row } from "./membership/row.ts";
 
 const GROUPS: Readonly<Record<string, () => Promise<Row[]>>> = {
   ssh: sshRows,
+  web: webPortRows,
   links: linkRows,
 };
 

@@ -10,6 +10,8 @@ import type { Target } from "./target.ts";
 
 /** Open and queued requests and WebSockets. A dev server's first page load issues several hundred requests. */
 const ACTIVE_MAX = 1_024;
+/** Together with the pool's limit, this leaves half of the agent's channels to other users of the space. */
+const WEBSOCKETS_MAX = 256;
 /** An unused backend closes after one to two of these intervals. Reconnecting is audited again. */
 const IDLE_CHECK_MS = 150_000;
 
@@ -33,6 +35,7 @@ export class Backend {
   // Without object mode, undici concatenates everything that is buffered after each pause.
   readonly #pool = createPool(() => this.#dial({ readableObjectMode: true }));
   #active = 0;
+  #webSockets = 0;
   #wasUsed = true;
   #cancelIdleCheck: CancelTimer = () => {};
 
@@ -54,11 +57,12 @@ export class Backend {
    * @throws {Error} if no response arrives
    */
   async forward(request: Request, outgoing: Omit<OutgoingRequest, "onDone">): Promise<Response | StatusPage> {
-    if (this.#active >= ACTIVE_MAX) return OVERLOADED;
-    this.#count(1);
-    const counted = { ...outgoing, onDone: () => this.#count(-1) };
+    const isWebSocket = request.headers.get("upgrade")?.toLowerCase() === "websocket";
+    if (this.#active >= ACTIVE_MAX || (isWebSocket && this.#webSockets >= WEBSOCKETS_MAX)) return OVERLOADED;
+    this.#count(1, { isWebSocket });
+    const counted = { ...outgoing, onDone: () => this.#count(-1, { isWebSocket }) };
     try {
-      return request.headers.get("upgrade")?.toLowerCase() === "websocket"
+      return isWebSocket
         ? await this.#forwardWebSocket(request, counted)
         : await forwardHttp(this.#pool, request, counted);
     } catch (error) {
@@ -92,7 +96,8 @@ export class Backend {
     return tls?.connect({ socket, servername: "localhost", rejectUnauthorized: false }).on("error", () => {}) ?? socket;
   }
 
-  #count(change: number): void {
+  #count(change: number, { isWebSocket }: { isWebSocket: boolean }): void {
+    if (isWebSocket) this.#webSockets += change;
     this.#active += change;
     this.#wasUsed = true;
     this.#options.onActive(change);
