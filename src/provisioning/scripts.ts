@@ -73,6 +73,14 @@ export const KILL_STEP = String.raw`kill -KILL $(grep -lsF "$1" /proc/[0-9]*/env
 
 /** Defines `clone URL DIRECTORY [OPTION]`. It uses a staging directory, so an interruption leaves no partial clone. */
 const CLONE_FUNCTION = String.raw`#!/bin/sh -e
+if ! command -v git >/dev/null && [ "$(id -u)" = 0 ]; then
+  packages="git openssh-client ca-certificates"
+  if command -v apt-get >/dev/null; then
+    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends $packages || :
+  elif command -v apk >/dev/null; then
+    apk add --no-cache $packages || :
+  fi
+fi
 command -v git >/dev/null || { echo "The image has no git. Install it, then retry."; exit 1; }
 require_empty() {
   [ -z "$(ls -A "$1")" ] || { printf '%s already contains other files. Move them away, then retry.\n' "$1"; exit 1; }

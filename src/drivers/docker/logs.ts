@@ -39,7 +39,7 @@ export function logCalls(client: EngineClient): Pick<Engine, "logs"> {
 }
 
 /** Reassembles lines. Engines split a long one into frames, each with a timestamp, even within a character. */
-export async function* joinLines(chunks: AsyncIterable<OutputChunk>): AsyncGenerator<LogLine & { partial?: true }> {
+export async function* joinLines(chunks: AsyncIterable<OutputChunk>): AsyncGenerator<LogLine> {
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
   const pending = new Map<OutputChunk["stream"], LogLine>();
   for await (const { stream, bytes } of chunks) {
