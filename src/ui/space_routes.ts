@@ -18,6 +18,7 @@ import {
   unshareSpace,
 } from "./pages/space_sharing.tsx";
 import { spacesPage } from "./pages/spaces.tsx";
+import { submitExtension } from "./parts/idle_notice.tsx";
 import { asSentence, complaintOf, complaintText, isGone } from "./refusal.ts";
 import type { SignedIn, Site } from "./site.ts";
 import { type SpaceView, spaceViewer } from "./space_view.ts";
@@ -55,6 +56,7 @@ export function spaceRoutes(site: Site): Hono<SignedIn> {
   }
   routes.get("/:id/update", withSpace("manage", updateSpacePage));
   routes.post("/:id/update", withSpace("manage", updateSpace));
+  routes.post("/:id/extend", withSpace("operate", (c, site, { space }) => submitExtension(c, site, space)));
   routes.post("/:id/setup", withSpace("operate", runSetup));
   routes.get("/:id/editor", withSpace("editor", openEditor));
   routes.post("/:id/ports/:port", withSpace("manage", setPortVisibility));

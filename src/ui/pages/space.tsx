@@ -6,6 +6,7 @@ import { Icon } from "../parts/icon.tsx";
 import { page } from "../parts/layout.tsx";
 import { isPartWanted, liveMs, LiveNews } from "../parts/live.tsx";
 import { activityCard } from "../parts/space_activity.tsx";
+import { IdleNotice } from "../parts/idle_notice.tsx";
 import { ConnectCard } from "../parts/space_connect.tsx";
 import { DetailsCard, UsageCard } from "../parts/space_details.tsx";
 import { logCard } from "../parts/space_log.tsx";
@@ -87,6 +88,7 @@ const Head: FC<SpaceProps> = ({ site, view, principal }) => {
       </div>
       <ImageProgress view={view} />
       <SpaceNotice view={view} editsTemplates={principal.can(Permission.ManageTemplates)} nowMs={nowMs} />
+      <IdleNotice site={site} space={space} />
       {view.can("manage") && <QuotaWarning warning={site.spaces.service.quotaWarning(space.user_id)} />}
     </div>
   );
