@@ -228,7 +228,7 @@ export async function startServer(
   );
   options.signal?.throwIfAborted();
   Promise.all(resources.all.map((collection) => collection.prepare()))
-    .catch((error) => log.error("Cannot read the records for the lists", { error }));
+    .catch((error) => log.error("Cannot build the record list indexes", { error }));
   const finished = stopWhenAsked(exit.promise, parts.move());
   log.info("Server started", { version: VERSION, url, port: web.port, zone, cluster: clusterMode(config), dataDir });
   return {
@@ -255,12 +255,12 @@ async function stopWhenAsked(exit: Promise<number>, parts: AsyncDisposableStack)
   const log = logger("server");
   try {
     const exitCode = await exit;
-    log.info("Server stops");
+    log.info("Server stopping");
     await parts.disposeAsync();
     log.info("Server stopped");
     return exitCode;
   } catch (error) {
-    log.error("Cannot stop cleanly", { error });
+    log.error("Graceful shutdown failed", { error });
     return 1;
   }
 }

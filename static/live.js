@@ -59,7 +59,7 @@ async function refresh() {
     pauseMs = Number(liveParts()[0].dataset.live);
   } catch {
     if (turn !== latest) return;
-    line.textContent = "Connection lost, trying again…";
+    line.textContent = "Connection lost, reconnecting…";
   }
   timer = setTimeout(refresh, pauseMs);
 }
@@ -75,7 +75,7 @@ async function send(address, body) {
     if (new URL(answer.url).pathname !== location.pathname) return location.assign(answer.url);
     show([[document.querySelector("main"), next]]);
   } catch {
-    line.textContent = "The server did not answer. Try again.";
+    line.textContent = "The server did not respond. Try again.";
   } finally {
     unanswered--;
   }

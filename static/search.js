@@ -6,11 +6,11 @@ const dialog = document.createElement("dialog");
 dialog.className = "palette";
 dialog.ariaLabel = "Search and commands";
 dialog.innerHTML = `<form role="search">
-  <input type="search" aria-label="Search" placeholder="Search, or say what to do" autocomplete="off">
+  <input type="search" aria-label="Search" placeholder="Search or run a command" autocomplete="off">
 </form>
 <div></div>
 <footer class="row quiet">
-  <span><kbd>↑</kbd> <kbd>↓</kbd> choose</span><span><kbd>Enter</kbd> open</span><span class="end"><kbd>Esc</kbd> close</span>
+  <span><kbd>↑</kbd> <kbd>↓</kbd> select</span><span><kbd>Enter</kbd> open</span><span class="end"><kbd>Esc</kbd> close</span>
 </footer>`;
 const [form, found] = dialog.children;
 const input = form.firstElementChild;

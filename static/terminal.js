@@ -88,7 +88,9 @@ client.on("opened", ({ isContinuous, isSame, isReplaced }) => {
   sessionStorage.setItem("shell", client.name);
   if (!isContinuous && isSame) terminal.reset(); // More was written meanwhile than the server keeps.
   if (!isSame) terminal.write("\x1b[?1049l\x1b[!p"); // What a program that is gone has left.
-  if (isReplaced) remark("Your shell has ended meanwhile, and with it what you typed last. This is a new one.");
+  if (isReplaced) {
+    remark("The previous session ended while disconnected, and unsent input was discarded. Started a new session.");
+  }
 });
 client.on("output", ({ bytes, done }) => {
   show("good", "Running");
@@ -102,21 +104,21 @@ client.on("started", (names) => {
 });
 client.on("latency", (ms) => distance.textContent = `${Math.max(1, Math.round(ms))} ms · `);
 client.on("lost", (failures) => {
-  show("warn", "Connecting again");
+  show("warn", "Reconnecting");
   if (failures > 0) lookAtPage();
 });
 client.on("ended", ({ type, reason, exit_code: code }) => {
   show("off", "Ended");
   if (type === "taken") {
-    remark("You have opened this shell in another window. Enter brings it back.");
+    remark("This session was opened in another window. Press Enter to reattach.");
     const { name } = client;
     again = () => client.open({ name });
     return;
   }
   remark(
     type === "exited"
-      ? `The shell has ended${code ? ` with ${code}` : ""}. Enter opens a new one.`
-      : `${reason}. Enter tries again.`,
+      ? `The shell exited${code ? ` with ${code}` : ""}. Press Enter to start a new session.`
+      : `${reason}. Press Enter to retry.`,
   );
   again = () => client.open();
   lookAtPage();

@@ -33,17 +33,17 @@ Deno.test("authorizedKeysProblem() takes what sshd takes", () => {
 Deno.test("authorizedKeysProblem() names the line that sshd would pass over, and why", () => {
   const cases: ReadonlyArray<readonly [string, RegExp]> = [
     ["hello world", /unknown key type "hello" on line 1/],
-    [`${ED25519}\nssh-ed25519`, /none on line 2/],
-    [ED25519.slice(0, -8), /damaged/],
-    [ED25519.replace("ssh-ed25519", "ssh-rsa"), /damaged/],
+    [`${ED25519}\nssh-ed25519`, /no key on line 2/],
+    [ED25519.slice(0, -8), /malformed/],
+    [ED25519.replace("ssh-ed25519", "ssh-rsa"), /malformed/],
     [`form="10.0.0.0/8" ${ED25519}`, /unknown option "form"/],
     [`from=10.0.0.0/8 ${ED25519}`, /options|option/],
-    [`from="10.0.0.0/8 ${ED25519}`, /none/],
-    [`no-pty, no-user-rc ${ED25519}`, /must hold|unknown/],
+    [`from="10.0.0.0/8 ${ED25519}`, /no key/],
+    [`no-pty, no-user-rc ${ED25519}`, /must contain|unknown/],
     ["-----BEGIN OPENSSH PRIVATE KEY-----", /another file format/],
     ["---- BEGIN SSH2 PUBLIC KEY ----\nAAAA", /OpenSSH format.* another file format on line 1/],
     ["PuTTY-User-Key-File-3: ssh-ed25519\nAAAA", /OpenSSH format.* another file format on line 1/],
-    ["ssh-ed25519 AAAA ann", /damaged/],
+    ["ssh-ed25519 AAAA ann", /malformed/],
   ];
   for (const [text, problem] of cases) assert.match(authorizedKeysProblem(text) ?? "", problem, text);
 });

@@ -17,7 +17,7 @@ export { type Passwords } from "./password.ts";
 export { Permission, PERMISSION_NUMBER_MAX, permissionName, type PermissionNumber, PERMISSIONS } from "./permission.ts";
 export { OPERATOR, type Principal } from "./principal.ts";
 export { activeAdmins, covers, permissionsIn, rightsOfRoles } from "./rights.ts";
-export { FOREIGN_SCOPES, isNarrowed, SCOPES, withinScopes } from "./scopes.ts";
+export { FOREIGN_SCOPES, isNarrowed, missingScopeMessage, SCOPES, withinScopes } from "./scopes.ts";
 export { createSealer, isSealed, type Sealer } from "./sealer.ts";
 export { sshKeyFields } from "./ssh_keys.ts";
 export { isPrincipalStale, STALE_ACCESS_MESSAGE } from "./stale_access.ts";

@@ -44,6 +44,15 @@ export function isNarrowed({ credential }: Principal): boolean {
   return credential.kind === "token" && credential.scopes.length > 0;
 }
 
+/** Explains why {@link withinScopes} rejected a request. */
+export function missingScopeMessage({ credential }: Principal, { permission, reading }: Asked): string {
+  const quote = (scope: string) => `"${scope}"`;
+  const accepted = [PERMISSIONS.find(({ id }) => id === permission)?.scope ?? [], reading ? "read" : []].flat();
+  const required = accepted.length === 0 ? "an unscoped token" : `the ${accepted.map(quote).join(" or ")} scope`;
+  const held = credential.kind === "token" ? credential.scopes : [];
+  return `This request requires ${required}, but the token only has ${held.map(quote).join(", ")}`;
+}
+
 function narrowed(principal: Principal, scope: string | undefined): Principal {
   const isOpen = (one: PermissionInfo) => one.isForOwn || (scope !== undefined && one.scope === scope);
   const open = new Set(PERMISSIONS.filter(isOpen).map(({ id }) => id));

@@ -138,7 +138,7 @@ Deno.test("a command gets a readable error from a server that fails, is of anoth
     await using admin = await connected(dataDir);
     await rejects(admin.admin.members(), namesPath(path, /version mismatch/));
     await rejects(admin.admin.createUser(anna), namesPath(path, /closed before the response was complete/));
-    await rejects(admin.admin.setPassword({ user: "anna", password: "x" }), namesPath(path, /its log says why/));
+    await rejects(admin.admin.setPassword({ user: "anna", password: "x" }), namesPath(path, /see the server log/));
     await rejects(admin.stop(), AdminError);
   }));
 

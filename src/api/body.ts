@@ -61,7 +61,7 @@ async function messagePackOf(c: Context, bytesMax: number, binaryField: string |
   const value = parsed("MessagePack", () => unpackMessage(bytes, binaryField));
   // The parser puts U+FFFD for what is no UTF-8, and says nothing.
   if (!isTooDeep(value) && !bytes.includes("\ufffd") && hasLostText(value)) {
-    throw new ApiError(400, "Request body contains invalid UTF-8");
+    throw new ApiError(400, "Request body contains a string that is not UTF-8");
   }
   return value;
 }

@@ -29,5 +29,5 @@ export function readBefore(
     const read = version === item.version ? item : served.find(item.id, version);
     if (read) return { ...read };
   }
-  throw new ApiError(412, "This version is not known any more: read the record again, and repeat the change");
+  throw new ApiError(412, "The version in If-Match has expired: fetch the record again and retry");
 }

@@ -1,5 +1,6 @@
 import type { Context, Hono, MiddlewareHandler } from "hono";
 import {
+  missingScopeMessage,
   permissionName,
   type PermissionNumber,
   type Principal,
@@ -55,14 +56,14 @@ export function assertAccessDeclared(app: Pick<Hono, "routes">): void {
 export function createGate(parts: ApiParts, used?: PermissionNumber) {
   const gate = (access: Access, decide: (c: Context<SignedIn>, principal: Principal) => void) => {
     const admit = (c: Context<SignedIn>) => {
-      const principal = withinScopes(authenticate(c, parts), {
+      const caller = authenticate(c, parts);
+      const request = {
         permission: used,
         reading: ["GET", "HEAD"].includes(c.req.method) && !(access.kind === "permission" && access.secret),
         forEveryToken: access.kind === "signed_in" && access.forEveryToken,
-      });
-      if (principal === undefined) {
-        throw new ApiError(403, "This token is narrowed to scopes, and none of them reaches this");
-      }
+      };
+      const principal = withinScopes(caller, request);
+      if (principal === undefined) throw new ApiError(403, missingScopeMessage(caller, request));
       decide(c, principal);
       c.set("principal", principal);
     };

@@ -138,7 +138,7 @@ Deno.test("If-Match with a version that is not known is 412, with * anything goe
   for (const tag of ['"0123456789abcdef"', "nonsense", '""']) {
     const { status, body } = await put(tag);
     assert.equal(status, 412);
-    assert.match(body.error, /read the record again/);
+    assert.match(body.error, /fetch the record again/);
   }
   assert.equal((await put("*")).status, 200);
   assert.equal(
@@ -262,7 +262,7 @@ Deno.test("unknown routes under /api are 404 in JSON", async () => {
     const [method, path] of [["GET", "/api/nothing"], ["DELETE", "/api/users/a/b/c"], ["POST", "/api/"]]
   ) {
     const { status, body } = await bench.send(method, path);
-    assert.deepEqual([status, body], [404, { error: "There is no such route" }], `${method} ${path}`);
+    assert.deepEqual([status, body], [404, { error: "Route not found" }], `${method} ${path}`);
   }
 });
 

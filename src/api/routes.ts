@@ -99,24 +99,24 @@ export function apiRoutes(parts: ApiParts): Api {
   const methodsAt = allowedMethods(app);
   app.all("/api/*", (c) => {
     const methods = methodsAt(c.req.path);
-    if (methods.length === 0) return answerError(c, new ApiError(404, "There is no such route"));
+    if (methods.length === 0) return answerError(c, new ApiError(404, "Route not found"));
     c.header("Allow", methods.join(", "));
-    return answerError(c, new ApiError(405, `This route takes ${methods.join(", ")}, not ${c.req.method}`));
+    return answerError(c, new ApiError(405, `Method ${c.req.method} is not allowed: use ${methods.join(", ")}`));
   });
   // Pages have no WebSockets, and would reject the upgrade as a cross-site request.
   app.use("*", async (c, next) => {
-    if (c.req.header("Upgrade")?.toLowerCase() === "websocket") throw new ApiError(404, "There is no such route");
+    if (c.req.header("Upgrade")?.toLowerCase() === "websocket") throw new ApiError(404, "Route not found");
     await next();
   });
   app.onError((error, c) => {
     if (error instanceof ApiError) return answerError(c, error);
-    parts.log.error("A request failed", {
+    parts.log.error("Request failed", {
       method: c.req.method,
       path: c.req.path,
       error: String(error),
       stack: error.stack,
     });
-    return answerError(c, new ApiError(500, "The server failed to answer: its log says why"));
+    return answerError(c, new ApiError(500, "Internal server error; see the server log for details"));
   });
   return {
     app,

@@ -72,7 +72,7 @@ function commonBody(parts: ApiParts, space: Space) {
     custom_fields: space.custom_fields,
     /** Ours: where it is on its way, and why it failed or ended. */
     state: statusOf(space, isReached),
-    reason: reasonOf(space) || (isReached ? "" : "Its server is not reached."),
+    reason: reasonOf(space) || (isReached ? "" : "The space's server is unreachable."),
     /** Why its last update could not be made; it goes on with its container from before then. */
     update_failed: space.state?.update_failed ?? "",
     published_ports: (isRunning && detailsOf(space)?.ports) || [],

@@ -135,7 +135,9 @@ function getVolumes(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
 function pathIn(c: Context): string {
   const path = c.req.query("path") ?? "";
   if (path.startsWith("/") && !path.includes("\0")) return path;
-  throw new ApiError(400, "Give an absolute path: ?path=/home", { fields: { path: "must be an absolute path" } });
+  throw new ApiError(400, "An absolute path is required, such as ?path=/home", {
+    fields: { path: "must be an absolute path" },
+  });
 }
 
 function checked<T>(schema: z.ZodType<T>, input: unknown): T {

@@ -101,7 +101,7 @@ export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions)
   routes.get("/:id/custom-field/:name", use, (c) => {
     const name = c.req.param("name");
     const field = service.customFieldsOf(found(c)).find((answer) => answer.name === name);
-    if (field === undefined) throw new ApiError(404, "The template of this space asks for no field of this name");
+    if (field === undefined) throw new ApiError(404, "The space's template has no custom field with this name");
     return answer(c, field);
   });
   routes.put("/:id/custom-field", use, async (c) => {
@@ -126,5 +126,5 @@ export function spaceIn(c: Context<SignedIn>, { spaces: { service } }: ApiParts)
 
 /** There is none, or none that the caller may see. */
 export function noSpace(): ApiError {
-  return new ApiError(404, "No space has this id, and none of yours this name");
+  return new ApiError(404, "No space found with this ID or name");
 }

@@ -73,7 +73,7 @@ Deno.test("a space whose server is not reached says so, and waits when it is to 
   const far = memberStatus("gb", { state: "leaving" });
   bench.node.setStatus({ members: [far] });
   await bench.node.write([{ op: "update", kind: "space", id, fields: { node_id: far.id } }]);
-  assert.match(await told(), /^running: Its server is not reached/);
+  assert.match(await told(), /^running: The space's server is unreachable/);
   await bench.send("POST", `/api/spaces/${id}/stop`, { as });
   assert.match(await told(), /^waiting: /);
 });

@@ -51,7 +51,7 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
   // Servers that can run a space of the template now.
   routes.get("/:id/zones", gate.signedIn(), (c) => {
     const template = templates.get(c.var.principal, c.req.param("id"));
-    if (!template) throw new ApiError(404, "No template has this id or name");
+    if (!template) throw new ApiError(404, "No template found with this ID or name");
     const zones = zoneChoices(shared.parts, spaces.service.hostsFor(c.var.principal, template.id));
     return answer(
       c,

@@ -28,7 +28,7 @@ Deno.test("a template is not deleted while a space is made from it", async () =>
   const path = `/api/templates/${template_id}`;
   const { status, body } = await bench.send("DELETE", path, { as });
   assert.equal(status, 423); // As the original.
-  assert.match(body.error, /^One space is made from this template.*choose another template/);
+  assert.match(body.error, /^One space is using this template.*switch to another template/);
   await bench.node.write([{ op: "delete", kind: "space", id: "a" }]);
   assert.equal((await bench.send("DELETE", path, { as })).status, 200);
 });

@@ -19,7 +19,7 @@ export function whoamiRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   const { users, gitKeys } = parts.resources;
   const own = (c: Context<SignedIn>) => {
     const user = users.get(c.var.principal, c.var.principal.userId);
-    if (!user) throw new ApiError(401, "Sign in first: your user is gone");
+    if (!user) throw new ApiError(401, "Authentication required: your user no longer exists");
     return user;
   };
   /** Changes what the body has of `names`; the first is needed. */

@@ -27,7 +27,7 @@ export function systemIo(): Io {
     packFiles,
     unpackFiles,
     openFile: (path) => {
-      if (Deno.statSync(path).isDirectory) throw new Deno.errors.IsADirectory("It is a folder");
+      if (Deno.statSync(path).isDirectory) throw new Deno.errors.IsADirectory("Is a directory");
       return Deno.openSync(path).readable;
     },
     saveFile,
@@ -85,7 +85,7 @@ function readAll(file: Deno.FsFile): string {
   let text = "";
   for (let count = file.readSync(chunk); count !== null; count = file.readSync(chunk)) {
     text += decoder.add(chunk.subarray(0, count));
-    if (text.length > TEXT_LENGTH_MAX) throw new Error("it is too long to be the right file");
+    if (text.length > TEXT_LENGTH_MAX) throw new Error("the file is too large");
   }
   return text + decoder.end();
 }
@@ -95,7 +95,7 @@ async function readInput(): Promise<string> {
   let text = "";
   for await (const chunk of Deno.stdin.readable) {
     text += decoder.add(chunk);
-    if (text.length > TEXT_LENGTH_MAX) throw new Error("Cannot read standard input: it is too long");
+    if (text.length > TEXT_LENGTH_MAX) throw new Error("Cannot read standard input: the input is too large");
   }
   return text + decoder.end();
 }

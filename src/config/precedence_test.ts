@@ -123,8 +123,8 @@ Deno.test("loadConfig() warns of the original's variables that it does not use",
   assert.deepEqual(
     loadWith({ env: { KNOT_BADGERDB_PATH: "/srv", KNOT_LISTEN_AGENT: ":1", KNOT_MYSQL_HOST: "" } }).warnings,
     [
-      'KNOT_BADGERDB_PATH is not used by this server and ignored: records are kept in "server.data_dir"',
-      "KNOT_LISTEN_AGENT is not used by this server and ignored",
+      'KNOT_BADGERDB_PATH is unsupported and ignored: records are stored in "server.data_dir"',
+      "KNOT_LISTEN_AGENT is unsupported and ignored",
     ],
   );
 });
@@ -178,7 +178,7 @@ Deno.test("a path that begins with ~/ is in the home folder, wherever it is writ
 
   const loaded = loadWith({ env: { KNOT_DATA_DIR: "~/knot" }, home: undefined });
   assert.deepEqual(loaded.kind === "invalid" && loaded.problems, [
-    'KNOT_DATA_DIR: server.data_dir must have the whole path, since HOME is not set, not "~/knot"',
+    'KNOT_DATA_DIR: server.data_dir must be an absolute path, because HOME is not set, not "~/knot"',
   ]);
 });
 

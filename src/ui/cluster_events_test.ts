@@ -17,7 +17,7 @@ Deno.test("the stream brings the whole picture first, then only the rows that ch
   const second = await next(bench, events);
   assert.deepEqual(Object.keys(second.rows).length, 1);
   assert.match(Object.values<string>(second.rows)[0], /data-state="dead"/);
-  assert.match(second.summary, /knot-gb does not answer/);
+  assert.match(second.summary, /knot-gb is unreachable/);
   assert.match(second.picture, /link bad/);
   bench.node.setStatus({ members: [SELF, memberStatus("gb", { state: "dead" })] });
   const third = await next(bench, events);

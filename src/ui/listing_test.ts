@@ -66,5 +66,5 @@ Deno.test("a list page sorts, filters and tells screen readers how", async () =>
   const filtered = await (await root.get("/groups?q=alp")).text();
   assert.match(filtered, /role="status">1 of 2</);
   assert.ok(!filtered.includes("Beta</a>"));
-  assert.match(await (await root.get("/groups?q=zzz")).text(), /Nothing matches/);
+  assert.match(await (await root.get("/groups?q=zzz")).text(), /No results/);
 });

@@ -6,7 +6,7 @@ import { serveUi } from "./ui_server.ts";
 const CODES = { totp: { enabled: true, window: 1, issuer: "Knot" } } as const;
 
 const TRIED = [
-  { address: "knot1.internal:3100", result: "does not answer" },
+  { address: "knot1.internal:3100", result: "is unreachable" },
   { address: "knot2.internal:3100", result: "has no data yet" },
 ];
 

@@ -116,10 +116,10 @@ Deno.test("people use the pages in a real browser (2 servers)", { ignore: !brows
       await page.getByLabel("Job", { exact: true }).fill("image: web\nports: [80");
       const health = page.locator("summary").filter({ hasText: "Health check" });
       await health.click();
-      await page.getByLabel("Timeout, seconds").fill("-1");
+      await page.getByLabel("Timeout (seconds)").fill("-1");
       await health.click();
       await page.getByRole("button", { name: "Create template" }).click();
-      await page.getByLabel("Timeout, seconds").fill("5");
+      await page.getByLabel("Timeout (seconds)").fill("5");
       await page.getByRole("button", { name: "Check" }).click();
       await page.locator("#job-error").waitFor();
       assert.equal(await page.getByLabel("Job", { exact: true }).inputValue(), "image: web\nports: [80");

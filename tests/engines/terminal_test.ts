@@ -67,7 +67,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
       await run("mark=here; (until [ -e /tmp/go ]; do sleep 0.1; done; echo la''te) & echo m''arked");
       await shows("marked");
       line.cut();
-      await page.getByText("Connecting again").waitFor();
+      await page.getByText("Reconnecting").waitFor();
       await page.keyboard.type("echo $mark-typed-without-a-line");
       assert.equal(
         (await api.request("POST", "/api/spaces/web-shop/exec", { command: ["touch", "/tmp/go"] })).status,
@@ -118,7 +118,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
 
     await test.step("a shell that has ended, and a space that stops, say so", async () => {
       await run("exit 3");
-      await shows("ended with 3. Enter opens a new one.");
+      await shows("exited with 3. Press Enter to start a new session.");
       await page.keyboard.press("Enter");
       await run("echo ${mark:-fresh}");
       await shows("fresh");
@@ -132,7 +132,9 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
       await server.kill();
       await server.start();
       await server.ready();
-      await shows("Your shell has ended meanwhile, and with it what you typed last. This is a new one.");
+      await shows(
+        "The previous session ended while disconnected, and unsent input was discarded. Started a new session.",
+      );
       await run("echo new-${mark:-shell}");
       await shows("new-shell");
     });

@@ -364,7 +364,7 @@ export class SimulatedEngine implements Engine {
     await this.#pass(fault === "hang" ? ANSWER_MS_MAX : this.#delayMs(call), signal);
     if (fault instanceof DriverError) throw fault;
     const result = fault === "hang" ? undefined : task({ isCutOff: fault !== undefined });
-    if (fault !== undefined) throw new DriverError("unavailable", `The engine does not answer when asked to ${method}`);
+    if (fault !== undefined) throw new DriverError("unavailable", `The engine is unreachable when asked to ${method}`);
     return result as T;
   }
 

@@ -46,7 +46,7 @@ interface EditOptions {
 /** `knot spaces …`: one's environments, on whichever server they run. */
 export function spacesCommand(io: Io): Command {
   return new Command("spaces")
-    .description("make, start, stop and use your spaces")
+    .description("manage and connect to spaces")
     .addHelpText(
       "after",
       "\nExamples:\n  knot spaces create web-shop --template Debian --start\n  knot spaces exec web-shop -- git status\n" +
@@ -55,10 +55,12 @@ export function spacesCommand(io: Io): Command {
     .addCommand(listCommand(io))
     .addCommand(showCommand(io))
     .addCommand(createCommand(io))
-    .addCommand(actionCommand(io, "start", "start a space, and wait until it runs"))
-    .addCommand(actionCommand(io, "stop", "stop a space; everything in it stays"))
-    .addCommand(actionCommand(io, "restart", "stop a space and start it again"))
-    .addCommand(actionCommand(io, "update", "restart a space from its template as it is now; only volumes stay"))
+    .addCommand(actionCommand(io, "start", "start a space and wait until it is running"))
+    .addCommand(actionCommand(io, "stop", "stop a space and keep its data"))
+    .addCommand(actionCommand(io, "restart", "restart a space"))
+    .addCommand(
+      actionCommand(io, "update", "recreate a space from the latest version of its template; only volumes are kept"),
+    )
     .addCommand(editCommand(io))
     .addCommand(moveCommand(io))
     .addCommand(deleteCommand(io))
@@ -81,9 +83,9 @@ export function spacesCommand(io: Io): Command {
 
 function listCommand(io: Io): Command {
   return new Command("list")
-    .description("list your spaces, in all zones")
-    .option("--user <NAME>", "another user's, for those with Manage Spaces")
-    .option("--json", "as a JSON array")
+    .description("list your spaces in all zones")
+    .option("--user <NAME>", "list another user's spaces (requires Manage Spaces)")
+    .option("--json", "print as a JSON array")
     .action(async ({ user, json }: Output & { user?: string }) => {
       const remote = remoteOf(io);
       const tried = "Cannot list spaces";
@@ -104,9 +106,9 @@ function listCommand(io: Io): Command {
 
 function showCommand(io: Io): Command {
   return new Command("show")
-    .description("show one space")
-    .argument("<NAME>", "name or id")
-    .option("--json", "as JSON, as the server answers")
+    .description("show details of a space")
+    .argument("<NAME>", "name or ID")
+    .option("--json", "print the API response as JSON")
     .action(async (name: string, { json }: Output) => {
       const space = await remoteOf(io).read({
         path: addressOf(name),
@@ -120,16 +122,16 @@ function showCommand(io: Io): Command {
 
 function createCommand(io: Io): Command {
   return new Command("create")
-    .description("make a space from a template")
+    .description("create a space from a template")
     .argument("<NAME>", "letters, digits and hyphens")
-    .requiredOption("--template <NAME>", "what it is made from: see knot templates list")
-    .option("--description <TEXT>", "what it is for")
+    .requiredOption("--template <NAME>", "template name or ID (see knot templates list)")
+    .option("--description <TEXT>", "description of the space")
     .option("--zone <ZONE>", `zone to run in, or "nearest" (default: the connected server's)`)
-    .option("--set <FIELD=VALUE>", "a field that the template asks for; repeat it for more", collect, [])
+    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect, [])
     .option("--repo <URL>", "Git repository to clone; see knot spaces git-key for private ones")
     .option("--branch <NAME>", "branch or tag to check out")
-    .option("--start", "start it, and wait until it runs")
-    .option("--json", "print the id as JSON")
+    .option("--start", "start the space and wait until it is running")
+    .option("--json", "print the ID as JSON")
     .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set branch=main --start")
     .action(async (name: string, { template, set, start, json, ...given }: CreateOptions) => {
       const remote = remoteOf(io);
@@ -147,7 +149,7 @@ function createCommand(io: Io): Command {
       if (start) await followSetup(remote, io, { name, print: io.stderr });
       if (!json) {
         io.stdout(
-          start ? `Space "${name}" runs\n` : `Created space "${name}". Start it with knot spaces start ${name}\n`,
+          start ? `Space "${name}" is running\n` : `Created space "${name}". Start it with knot spaces start ${name}\n`,
         );
       }
     });
@@ -156,8 +158,8 @@ function createCommand(io: Io): Command {
 function actionCommand(io: Io, action: "start" | "stop" | "restart" | "update", description: string): Command {
   return new Command(action)
     .description(description)
-    .argument("<NAME>", "name or id")
-    .option("--no-wait", "do not wait for the end")
+    .argument("<NAME>", "name or ID")
+    .option("--no-wait", "return without waiting for completion")
     .action(async (name: string, { wait }: { wait: boolean }) => {
       await act(remoteOf(io), io, { name, shown: name, action, wait });
       io.stdout(wait ? `Space "${name}" ${action === "stop" ? "has stopped" : "runs"}\n` : "");
@@ -174,19 +176,22 @@ async function act(
   if (!wait) return;
   const space = await settled(remote, io, { name, tried, state: action === "stop" ? "stopped" : "running" });
   if (action !== "update" || !space.update_failed) return;
-  throw new CommandFailure([printable(`${tried}: ${space.update_failed}`), "It runs as it was before"]);
+  throw new CommandFailure([
+    printable(`${tried}: ${space.update_failed}`),
+    "The space is still running its previous version",
+  ]);
 }
 
 function editCommand(io: Io): Command {
   return new Command("edit")
-    .description("change a space; fields of the template count from the next knot spaces update on")
-    .argument("<NAME>", "name or id")
+    .description("edit a space; custom field changes apply at the next knot spaces update")
+    .argument("<NAME>", "name or ID")
     .option("--repo <URL>", "Git repository to clone at the next start or setup retry")
     .option("--branch <NAME>", "branch or tag for a clone that has not been made yet")
-    .option("--name <NAME>", "a new name")
-    .option("--template <NAME>", "another template, from the next start on; only volumes stay")
-    .option("--description <TEXT>", "what it is for")
-    .option("--set <FIELD=VALUE>", "a field that the template asks for; repeat it for more", collect, [])
+    .option("--name <NAME>", "rename the space")
+    .option("--template <NAME>", "switch templates at the next start; only volumes are kept")
+    .option("--description <TEXT>", "description of the space")
+    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect, [])
     .action(
       async (name: string, { set, template, ...given }: EditOptions) => {
         const remote = remoteOf(io);
@@ -200,10 +205,10 @@ function editCommand(io: Io): Command {
           ...(set.length > 0 && { custom_fields: [...before.values()] }),
         };
         if (Object.keys(json).length === 0) {
-          throw new CommandFailure(`${tried}: say what: --name, --description, --template or --set`, "usage");
+          throw new CommandFailure(`${tried}: specify --name, --description, --template or --set`, "usage");
         }
         await remote.call({ method: "PUT", path: addressOf(String(space.space_id)), json, tried });
-        io.stdout(`Changed space "${given.name ?? name}"\n`);
+        io.stdout(`Updated space "${given.name ?? name}"\n`);
       },
     );
 }
@@ -215,20 +220,20 @@ async function templateIdOf(remote: Remote, { name, tried }: { name: string; tri
 
 function deleteCommand(io: Io): Command {
   return new Command("delete")
-    .description("delete a space that does not run; its volumes stay for a week")
-    .argument("<NAME>", "name or id")
+    .description("delete a stopped space; its volumes are kept for 7 days")
+    .argument("<NAME>", "name or ID")
     .action(async (name: string) => {
       const tried = `Cannot delete space "${name}"`;
       const remote = remoteOf(io);
       const { has_ever_started: hasVolumes } = await remote.read({ path: addressOf(name), tried });
       await remote.call({ method: "DELETE", path: addressOf(name), tried });
-      const way = hasVolumes ? `. Until its volumes go in a week, knot spaces undelete ${name} brings it back` : "";
+      const way = hasVolumes ? `. Restore it within 7 days with knot spaces undelete ${name}` : "";
       io.stdout(`Deleted space "${name}"${way}\n`);
     });
 }
 
 function fieldIn(text: string): { readonly name: string; readonly value: string } {
   const at = text.indexOf("=");
-  if (at < 1) throw new CommandFailure(`Cannot use --set "${text}": write FIELD=VALUE`, "usage");
+  if (at < 1) throw new CommandFailure(`Invalid --set "${text}": expected FIELD=VALUE`, "usage");
   return { name: text.slice(0, at), value: text.slice(at + 1) };
 }

@@ -68,7 +68,7 @@ Deno.test("volumes go through a pipe, where - stands for the file", async () => 
   const saved = await ann.run(["spaces", "export", "web", "-"], "", {
     fetch: () => Promise.resolve(new Response("an archive")),
   });
-  assert.deepEqual(saved, { code: 0, stdout: "an archive", stderr: 'Saved the volumes of space "web": 0.0 MB\n' });
+  assert.deepEqual(saved, { code: 0, stdout: "an archive", stderr: 'Exported the volumes of space "web": 0.0 MB\n' });
   let sent = "";
   const filled = await ann.run(["spaces", "import", "web", "-"], "", {
     inputBytes: () => new Blob(["an archive"]).stream(),
@@ -112,7 +112,7 @@ Deno.test("a deletion says how to undo it, if the space ever had volumes", async
   const remove = async (has_ever_started: boolean) =>
     (await ann.run(["spaces", "delete", "web"], "", { fetch: answering({ has_ever_started }) })).stdout;
   assert.equal(await remove(false), 'Deleted space "web"\n');
-  assert.match(await remove(true), /^Deleted space "web"\. Until .* knot spaces undelete web brings it back\n$/);
+  assert.match(await remove(true), /^Deleted space "web"\. Restore it .* knot spaces undelete web\n$/);
 });
 
 Deno.test("a space is given another template by its name", async () => {
@@ -125,12 +125,12 @@ Deno.test("a space is given another template by its name", async () => {
     { op: "create", kind: "space", id: "s1", fields: { name: "web", user_id, template_id: "t0", node_id: nodeId } },
   ]);
   const unknown = await ann.run(["spaces", "edit", "web", "--template", "Bax"]);
-  assert.match(unknown.stderr, /Cannot edit space "web": there is no "Bax" among Box/);
+  assert.match(unknown.stderr, /Cannot edit space "web": "Bax" not found; available: Box/);
   const refused = await ann.run(["spaces", "edit", "web", "--template", "box"]);
   assert.match(refused.stderr, /template_id cannot run now on the server of this space/);
   const self = memberStatus("au", { self: true });
   node.setStatus({ members: [{ ...self, id: nodeId, metadata: { ...self.metadata!, runtimes: ["docker"] } }] });
   const changed = await ann.run(["spaces", "edit", "web", "--template", "Box"]);
-  assert.equal(changed.stdout, 'Changed space "web"\n', changed.stderr);
+  assert.equal(changed.stdout, 'Updated space "web"\n', changed.stderr);
   assert.equal(node.get("space", "s1")?.fields.template_id, "t1");
 });

@@ -34,7 +34,7 @@ class ExecCommand extends Command {
 export function execCommand(io: Io): Command {
   return new ExecCommand("exec")
     .description("run a command in a space, and pass on its output and exit code")
-    .argument("<NAME>", "name or id")
+    .argument("<NAME>", "name or ID")
     .argument("<COMMAND...>", "program and arguments")
     .option("-w, --workdir <PATH>", "working directory, relative to the space's repository or home directory")
     .option("-e, --env <KEY[=VALUE]>", "set an environment variable, or pass on a local one; repeatable", collect, [])

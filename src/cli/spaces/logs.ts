@@ -19,8 +19,8 @@ interface LogsOptions {
 /** `knot spaces logs`, with the options of `docker logs`. */
 export function logsCommand(io: Io): Command {
   return new Command("logs")
-    .description("print the log of a space")
-    .argument("<NAME>", "name or id")
+    .description("print a space's logs")
+    .argument("<NAME>", "name or ID")
     .option("-n, --tail <LINES>", 'number of lines from the end, or "all" (default 1000, or all within a time range)')
     .option("-f, --follow", "keep printing new lines")
     .option("-t, --timestamps", "print the time of each line")

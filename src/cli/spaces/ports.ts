@@ -16,7 +16,7 @@ export function portsCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .argument("[PORT]", "only this port")
     .addOption(visibilityOption)
-    .option("--json", "as a JSON array")
+    .option("--json", "print as a JSON array")
     .addHelpText("after", "\nExample:\n  knot spaces ports web-shop 8080 --visibility public")
     .action(async (name: string, port: string | undefined, options: { visibility?: string; json?: true }) => {
       const { visibility, json } = options;

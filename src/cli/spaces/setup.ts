@@ -18,7 +18,7 @@ interface SpaceWithSetup {
 export function setupCommand(io: Io): Command {
   return new Command("setup")
     .description("print the output of a space's clone, dotfiles and setup scripts, and wait for them")
-    .argument("<NAME>", "name or id")
+    .argument("<NAME>", "name or ID")
     .option("--retry", "run the steps that have not completed again")
     .action(async (name: string, { retry }: { retry?: true }) => {
       const remote = remoteOf(io);

@@ -15,8 +15,8 @@ const RESET_MODES = "\x1b[?1049l\x1b[?1000;1002;1003;1006;2004l\x1b[0m\x1b[?25h\
 /** `knot spaces shell`: a shell in a space, in this terminal. */
 export function shellCommand(io: Io): Command {
   return new Command("shell")
-    .description("open a shell in a space; its exit code is this command's")
-    .argument("<NAME>", "name or id")
+    .description("open an interactive shell in a space")
+    .argument("<NAME>", "name or ID")
     .option("--shell <SHELL>", "bash, zsh, fish or sh; auto uses your preferred shell", "auto")
     .addHelpText(
       "after",
@@ -26,7 +26,7 @@ export function shellCommand(io: Io): Command {
     .action(async (name: string, { shell }: { shell: string }) => {
       const tried = `Cannot open a shell in space "${name}"`;
       if (!io.stdinIsTerminal || !io.stdoutIsTerminal) {
-        throw new CommandFailure(`${tried}: that needs a terminal. Use knot spaces exec ${name} -- COMMAND`, "usage");
+        throw new CommandFailure(`${tried}: a terminal is required. Use knot spaces exec ${name} -- COMMAND`, "usage");
       }
       const path = `/proxy/spaces/${encodeURIComponent(name)}/terminal`;
       const connection = currentConnection(io);

@@ -13,9 +13,9 @@ const SHOWN_BYTES = 8 * 1024 * 1024;
 /** `knot spaces export`: the volumes of a space in one file. */
 export function exportCommand(io: Io): Command {
   return new Command("export")
-    .description("save all volumes of a space in a file (tar)")
-    .argument("<NAME>", "name or id")
-    .argument("<FILE>", "is replaced where it exists; - is standard output")
+    .description("export a space's volumes to a tar archive")
+    .argument("<NAME>", "name or ID")
+    .argument("<FILE>", "output file (overwritten), or - for standard output")
     .action(async (name: string, file: string) => {
       const tried = `Cannot export space "${name}"`;
       const remote = remoteOf(io);
@@ -29,16 +29,16 @@ export function exportCommand(io: Io): Command {
         throw new CommandFailure(`${tried} to "${file}": ${readable(error)}`);
       }
       const tell = file === "-" ? io.stderr : io.stdout;
-      tell(`Saved the volumes of space "${name}": ${megabytes(total())}\n`);
+      tell(`Exported the volumes of space "${name}": ${megabytes(total())}\n`);
     });
 }
 
 /** `knot spaces import`: fills the volumes of a space from such a file. */
 export function importCommand(io: Io): Command {
   return new Command("import")
-    .description("fill the volumes of a space from a file of knot spaces export; the space must have been started once")
-    .argument("<NAME>", "name or id")
-    .argument("<FILE>", "- is standard input; files of the same name are replaced")
+    .description("import volumes from a knot spaces export archive; the space must have been started once")
+    .argument("<NAME>", "name or ID")
+    .argument("<FILE>", "archive, or - for standard input; existing files are overwritten")
     .action(async (name: string, file: string) => {
       const tried = `Cannot import "${file}" into space "${name}"`;
       let total = () => 0;
@@ -54,7 +54,7 @@ export function importCommand(io: Io): Command {
       const remote = remoteOf(io);
       await remote.call({ ...extractRequest(`${addressOf(name)}/files?path=/`, archive), tried });
       if (total() === 0) throw new CommandFailure(`${tried}: the file is empty`);
-      io.stdout(`Filled the volumes of space "${name}"\n`);
+      io.stdout(`Imported the volumes of space "${name}"\n`);
     });
 }
 

@@ -45,7 +45,7 @@ const ANY_TIME = { enabled: false, from: "12:00am", to: "11:59pm" };
 
 const time = line.regex(/^$|^(1[0-2]|0?[1-9]):[0-5]\d(am|pm)$/, "must be a time like 9:00am");
 const day = z.object({ enabled: z.boolean().default(false), from: time.default(""), to: time.default("") })
-  .refine((value) => !value.enabled || (value.from !== "" && value.to !== ""), "needs a time from and a time to");
+  .refine((value) => !value.enabled || (value.from !== "" && value.to !== ""), "requires a start time and an end time");
 const customField = z.object({
   name: variableName,
   description: z.string().max(DESCRIPTION_CHARACTERS_MAX).default(""),
@@ -78,7 +78,7 @@ export const template = defineKind({
   records: ["template"],
   one: "template",
   many: "templates",
-  about: "A template says how a developer's space is made. Add one of these, or write your own.",
+  about: "A template defines the image, volumes and settings of a space. Add a starter template or create your own.",
   icon: "layout-template",
   hasTile: true,
   permission: Permission.ManageTemplates,
@@ -89,12 +89,12 @@ export const template = defineKind({
     name: nameField,
     description: textField("Description", { control: "text", rule: z.string().max(DESCRIPTION_CHARACTERS_MAX) }),
     platform: choiceField("Platform", PLATFORMS, { isRequired: true, emptyStays: undefined }),
-    icon_url: textField("Icon address", {
+    icon_url: textField("Icon URL", {
       rule: line.max(2_048)
-        .refine((text) => !/^\s*(javascript|vbscript|file):/i.test(text), "must be a web address or a path"),
+        .refine((text) => !/^\s*(javascript|vbscript|file):/i.test(text), "must be a URL or a path"),
     }),
-    active: flagField("Active: may be used", { default: true }),
-    groups: recordsField("Groups", { of: "group", idsMax: GROUPS_MAX, hint: "None chosen: everybody." }),
+    active: flagField("Active (available for new spaces)", { default: true }),
+    groups: recordsField("Groups", { of: "group", idsMax: GROUPS_MAX, hint: "Select none to allow all users." }),
     zones: zonesField,
     with_terminal: flagField("Web terminal"),
     with_vscode_tunnel: flagField("VS Code tunnel"),
@@ -109,11 +109,11 @@ export const template = defineKind({
     compute_units: numberField("Compute units"),
     storage_units: numberField("Storage units"),
     max_uptime: numberField("Maximum uptime", { hint: "The unit “disabled” sets no limit." }),
-    max_uptime_unit: choiceField("Unit of uptime", ["disabled", "minute", "hour", "day"]),
-    idle_timeout_minutes: numberField("Idle timeout, minutes", {
+    max_uptime_unit: choiceField("Uptime unit", ["disabled", "minute", "hour", "day"]),
+    idle_timeout_minutes: numberField("Idle timeout (minutes)", {
       hint: "Stops a space after this long without terminal, SSH or port traffic. 0 disables it.",
     }),
-    schedule_enabled: flagField("Spaces run only at these times"),
+    schedule_enabled: flagField("Only run spaces during scheduled hours"),
     schedule: {
       ...days,
       read(stored) {
@@ -121,11 +121,14 @@ export const template = defineKind({
         return read.length === DAYS ? read : Array<typeof ANY_TIME>(DAYS).fill(ANY_TIME);
       },
     },
-    auto_start: flagField("Start them when the time begins"),
+    auto_start: flagField("Start spaces automatically on schedule"),
     custom_fields: rowsField("Custom fields", {
       row: { name: "", description: "" },
       rule: list(customField, ROWS_MAX)
-        .refine((fields) => new Set(fields.map(({ name }) => name)).size === fields.length, "must have each name once"),
+        .refine(
+          (fields) => new Set(fields.map(({ name }) => name)).size === fields.length,
+          "must not contain duplicate names",
+        ),
     }),
     ports: rowsField("Ports", { row: { name: "", port: 0, protocol: "tcp" }, rule: list(port, ROWS_MAX) }),
     health_check_type: choiceField("Type", ["none", "agent", "tcp", "http", "program", "custom"]),
@@ -134,15 +137,15 @@ export const template = defineKind({
       isPrivate: true,
     }),
     health_check_skip_ssl_verify: flagField("Do not verify TLS certificates"),
-    health_check_timeout: numberField("Timeout, seconds"),
-    health_check_interval: numberField("Interval, seconds"),
-    health_check_max_failures: numberField("Failures before it counts"),
-    health_check_auto_restart: flagField("Restart a space that fails"),
+    health_check_timeout: numberField("Timeout (seconds)"),
+    health_check_interval: numberField("Interval (seconds)"),
+    health_check_max_failures: numberField("Failure threshold"),
+    health_check_auto_restart: flagField("Restart unhealthy spaces"),
     startup_script_id: textField("Startup script", { rule: z.string().max(64) }),
     shutdown_script_id: textField("Shutdown script", { rule: z.string().max(64) }),
     on_create_script: scriptField("Script for first creation", "Runs once, after the repository is cloned."),
     on_start_script: scriptField("Script for every start", "Runs after each start of the space."),
-    setup_timeout_seconds: numberField("Timeout per setup step, seconds", {
+    setup_timeout_seconds: numberField("Timeout per setup step (seconds)", {
       max: SETUP_TIMEOUT_SECONDS_MAX,
       hint: "0 uses the default of 30 minutes.",
     }),
@@ -213,8 +216,8 @@ function healthRefusal(record: RecordView | undefined, given: Partial<HealthChec
   const stored = readFields(record ?? { fields: {} }, { health_check_type: "none", health_check_config: "" });
   const { health_check_type: type, health_check_config: config } = { ...stored, ...given };
   if ((type !== "tcp" && type !== "http") || healthTarget(type, config) !== undefined) return undefined;
-  const why = type === "tcp" ? "must be a port, such as 5432" : "must be a port or an address, such as 8080/health";
-  return { kind: "invalid", fields: { health_check_config: `${why}, for a check of type ${type}` } };
+  const why = type === "tcp" ? "must be a port, such as 5432" : "must be a port or a URL, such as 8080/health";
+  return { kind: "invalid", fields: { health_check_config: `${why}, for a ${type} health check` } };
 }
 
 /** Rejects a schedule without days, which would stop every space of the template. */
@@ -223,14 +226,14 @@ function hoursRefusal(record: RecordView | undefined, given: Partial<Hours>): Re
   const stored = readFields(record ?? { fields: {} }, { schedule_enabled: false });
   const { schedule_enabled, schedule } = { ...stored, schedule: days.read?.(record?.fields.schedule) ?? [], ...given };
   if (!schedule_enabled || schedule.some(({ enabled }) => enabled)) return undefined;
-  return { kind: "invalid", fields: { schedule: "needs a day on which spaces may run" } };
+  return { kind: "invalid", fields: { schedule: "must have at least one enabled day" } };
 }
 
 /** Explains why a template that spaces use cannot be deleted. */
 export function whyKept(spaces: number): string {
   const [are, them] = spaces === 1 ? ["One space is", "it"] : [`${spaces} spaces are`, "them"];
-  return `${are} made from this template, and could get no new container without it. Delete ${them} or choose another template ` +
-    "there first. Make this template inactive if nobody should make new spaces of it";
+  return `${are} using this template. Delete ${them} or switch to another template first. To prevent new spaces, ` +
+    "deactivate the template instead";
 }
 
 /** A template as it is shown. */

@@ -246,7 +246,7 @@ Deno.test("hours without a day are refused: each space would stop at once", asyn
   await using all = await bench();
   const { templates } = all;
   const week = (enabled: boolean) => Array(7).fill({ enabled, from: "9:00am", to: "5:00pm" });
-  const refused = { kind: "invalid", fields: { schedule: "needs a day on which spaces may run" } };
+  const refused = { kind: "invalid", fields: { schedule: "must have at least one enabled day" } };
   const made = await templates.create(OPERATOR, { name: "a", platform: "docker", schedule: week(false) });
   assert.equal(made.kind, "created");
   assert.deepEqual(await templates.update(OPERATOR, "a", { schedule_enabled: true }), refused);

@@ -47,7 +47,7 @@ const sshPublicKey = z.string().max(SSH_KEY_CHARACTERS_MAX)
 /** PEM; empty for none. The key itself is for SSH to judge. */
 const sshPrivateKey = z.string().trim().max(SSH_KEY_CHARACTERS_MAX).refine(
   (text) => text === "" || /^-----BEGIN [A-Z ]*PRIVATE KEY-----\s[^-]+-----END [A-Z ]*PRIVATE KEY-----$/.test(text),
-  "must be a private key, from its line BEGIN to its line END",
+  "must be a private key, including its BEGIN and END lines",
 );
 
 /**
@@ -60,7 +60,7 @@ export const user = defineKind({
   many: "users",
   icon: "user",
   hasTile: true,
-  menu: "People",
+  menu: "User Management",
   permission: Permission.ManageUsers,
   listedFor: CHOOSE_USERS,
   readFor: "self",
@@ -72,19 +72,20 @@ export const user = defineKind({
     roles: recordsField("Roles", {
       of: "role",
       idsMax: ROLES_MAX,
-      hint: "None chosen: the user can sign in, and do nothing else.",
+      hint: "A user without roles can sign in but has no permissions.",
     }),
     groups: recordsField("Groups", { of: "group", idsMax: GROUPS_MAX }),
     // One that an old version stored without the field is not active: safe before handy.
-    active: flagField("Active: may sign in", { default: true, read: (stored) => stored === true }),
+    active: flagField("Active (can sign in)", { default: true, read: (stored) => stored === true }),
     ...limitFields(
-      "0 is unlimited. The limits of the user's groups are added.",
+      "0 means unlimited. Group quotas are added to these values.",
     ),
     preferred_shell: choiceField("Shell", ["bash", "zsh", "fish", "sh"]),
     timezone: textField("Time zone", {
       rule: timezone,
       emptyStays: true,
-      hint: "An IANA name: Europe/London. Empty for the server's when the user is made, and for no change later.",
+      hint: "An IANA name, such as Europe/London. If empty, new users get the server's time zone and existing " +
+        "users keep theirs.",
     }),
     github_username: textField("GitHub username", { rule: line.max(GITHUB_NAME_CHARACTERS_MAX) }),
     git_name: textField("Git name", { hint: "The author of commits in spaces. Defaults to the username." }),
@@ -93,7 +94,7 @@ export const user = defineKind({
       rule: repositoryUrl,
       hint: "A Git URL. Installed when a space starts.",
     }),
-    ssh_public_key: textField("SSH public keys", { control: "code", rule: sshPublicKey, hint: "One key a line." }),
+    ssh_public_key: textField("SSH public keys", { control: "code", rule: sshPublicKey, hint: "One key per line." }),
     oidc_subject: textField("SSO subject", {
       rule: z.string().trim().max(255),
       only: "edit",
@@ -114,7 +115,7 @@ export const user = defineKind({
       isRequired: true,
       emptyStays: true,
     }),
-    current_password: textField("Present password", {
+    current_password: textField("Current password", {
       rule: z.string().max(PASSWORD_CHARACTERS_MAX),
       isSecret: true,
       isProof: true,

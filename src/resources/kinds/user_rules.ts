@@ -35,9 +35,9 @@ const OWN_FIELDS = new Set([
 
 const SEALED = ["service_password", "ssh_private_key"] as const;
 
-const NOT_YOUR_KEY = { kind: "forbidden", reason: "A private key is given by its owner alone" } as const;
+const NOT_YOUR_KEY = { kind: "forbidden", reason: "Only its owner can set an SSH private key" } as const;
 const NOT_YOURSELF = { kind: "forbidden", reason: "You cannot delete yourself" } as const;
-const OUTRANKED = { kind: "forbidden", reason: "You cannot give a role that carries a permission you lack" } as const;
+const OUTRANKED = { kind: "forbidden", reason: "You cannot assign a role that has a permission you lack" } as const;
 
 /** What somebody gives of a user, as far as there are rules for it. */
 type Given = {
@@ -62,7 +62,7 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
     const admins = activeAdmins(node, members);
     if (admins.length !== 1 || admins[0] !== change.id) return undefined;
     if (change.task === "delete") return { kind: "forbidden", reason: "The last active admin cannot be deleted" };
-    const why = "must stay: this is the last active admin";
+    const why = "cannot be removed from the last active admin";
     return { kind: "invalid", fields: change.given.active === false ? { active: why } : { roles: why } };
   };
 
@@ -93,7 +93,7 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       if (task === "delete") return isOwn(principal, record) ? NOT_YOURSELF : undefined;
       const foreign = Object.keys(given).filter((name) => !OWN_FIELDS.has(name));
       if (!principal.can(Permission.ManageUsers) && foreign.length > 0) {
-        return { kind: "forbidden", reason: `Changing ${foreign.join(", ")} needs the permission Manage Users` };
+        return { kind: "forbidden", reason: `Changing ${foreign.join(", ")} requires the Manage Users permission` };
       }
       const unlinkable = given.oidc_subject ? linkProblem(given.oidc_subject) : undefined;
       if (unlinkable !== undefined) return { kind: "invalid", fields: { oidc_subject: unlinkable } };
@@ -101,7 +101,7 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       if (unsupported) return unsupported;
       if (given.ssh_private_key && !seesSecrets(change)) return NOT_YOUR_KEY;
       if (isOwn(principal, record) && given.active === false) {
-        return { kind: "invalid", fields: { active: "cannot be taken from yourself" } };
+        return { kind: "invalid", fields: { active: "cannot be removed from your own account" } };
       }
       return covers(principal, rightsOfRoles(node, added(change, "roles"))) ? lastAdmin(change) : OUTRANKED;
     },

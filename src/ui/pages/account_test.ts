@@ -75,7 +75,7 @@ Deno.test("an unlocked browser is not enough to change a password", async () => 
   for (const [wrong, why] of [["", "is required"], ["wrong horse", "is incorrect"]]) {
     const answer = await change(wrong);
     assert.equal(answer.status, 422);
-    assert.match(await answer.text(), new RegExp(`Present password ${why}`));
+    assert.match(await answer.text(), new RegExp(`Current password ${why}`));
   }
   for (let tries = 0; tries < 10; tries++) await change("guess");
   assert.match(await (await change(PASSWORD)).text(), /incorrect current password\. Try again in \d+ seconds/);

@@ -15,7 +15,7 @@ Deno.test("the audit log shows who did what, by filter and page", async () => {
   assert.match(first, /href="\/audit-log\?event=Group\+Create&amp;page=2">Older/);
   assert.match(await (await root.get("/audit-log?event=Group+Create&page=2")).text(), /Created group g9</);
   assert.match(await (await root.get("/audit-log?q=g33")).text(), /1 entry/);
-  assert.match(await (await root.get("/audit-log?from=2027-01-01")).text(), /Nothing matches/);
+  assert.match(await (await root.get("/audit-log?from=2027-01-01")).text(), /No results/);
   assert.match(await (await root.get("/audit-log?from=x&to=2026-01-05&page=-3")).text(), /Created group g59/);
   assert.match(first, /href="\/api\/audit-logs\/export\?event=Group\+Create"/);
 });

@@ -11,8 +11,8 @@ Deno.test("a search finds pages, commands and records, and only what the visitor
   };
   assert.match(await found("root", "DESIGN"), new RegExp(`href="/groups/${id}/edit"`));
   assert.match(await found("root", "new gr"), /href="\/groups\/create"/);
-  assert.match(await found("root", "nothing-like-it"), /Nothing matches/);
+  assert.match(await found("root", "nothing-like-it"), /No results/);
   assert.match(await found("ann", ""), /href="\/templates"/);
   assert.doesNotMatch(await found("ann", ""), /\/groups|\/create/);
-  assert.match(await found("ann", "design"), /Nothing matches/);
+  assert.match(await found("ann", "design"), /No results/);
 });

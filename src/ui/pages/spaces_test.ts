@@ -226,7 +226,7 @@ Deno.test("a changed template is offered, and says whom it reaches", async () =>
     /One space is using this template, 1 running/,
   );
   const question = await (await roots.get(`/templates/${template_id}/delete`)).text();
-  assert.match(question, /One space is made from this template, and could get no new container without it/);
+  assert.match(question, /One space is using this template\. Delete it/);
   assert.equal((await roots.post(`/templates/${template_id}/delete`)).status, 409);
   assert.equal((await annes.post(`/spaces/${id}/update`)).headers.get("Location"), "/spaces/web");
   await until("the new container runs", () => {
