@@ -7,7 +7,8 @@ import type { Engine } from "./engine.ts";
 import { frames } from "./stream.ts";
 import { closeQuietly, type RawConnection, writeAll } from "./upgrade.ts";
 
-const READ_BYTES = 32 * 1024;
+/** The read buffer starts small, and grows once a read fills it. */
+const READ_BYTES_MIN = 16 * 1024, READ_BYTES_MAX = 256 * 1024;
 /** The engine learns the exit code shortly after the output ends, unless the command only closed its output. */
 const EXIT_MS_MAX = 5_000;
 const EXIT_POLL_MS = 20;
@@ -66,7 +67,7 @@ class EngineProcess implements Process {
     this.#connection = connection;
     this.#isTerminal = isTerminal;
     const chunks = this.#chunks(first);
-    this.output = isTerminal ? asOutput(chunks) : frames(chunks, client, call);
+    this.output = isTerminal ? asOutput(chunks) : frames(chunks, client, call, { merge: true });
   }
 
   write(bytes: Uint8Array): Promise<void> {
@@ -119,11 +120,12 @@ class EngineProcess implements Process {
   async *#chunks(first: Uint8Array<ArrayBuffer>): AsyncGenerator<Uint8Array<ArrayBuffer>> {
     try {
       if (first.length > 0) yield first;
+      let buffer = new Uint8Array(READ_BYTES_MIN);
       while (true) {
-        const buffer = new Uint8Array(READ_BYTES);
         const count = await this.#connection.read(buffer).catch(() => null); // A dropped connection ends the output.
         if (count === null) return;
-        yield buffer.subarray(0, count);
+        yield buffer.slice(0, count);
+        if (count === buffer.length && count < READ_BYTES_MAX) buffer = new Uint8Array(READ_BYTES_MAX);
       }
     } finally {
       this.close();
