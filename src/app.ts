@@ -68,30 +68,30 @@ const VERSION: string = product.version;
 
 /** A server that runs in this process. */
 export interface RunningServer {
-  /** Where people reach it. */
+  /** The server's public URL. */
   readonly url: string;
   /** Resolves with the exit code when the server has stopped, for whatever reason. */
   readonly finished: Promise<number>;
-  /** Stops gracefully; repeated calls wait for the same end. */
+  /** Shuts down gracefully. Idempotent. */
   stop(): Promise<void>;
   /**
-   * Takes up certificates whose files have changed; tells whether the server's own had.
+   * Reloads changed certificate files and returns whether the server's own certificate changed.
    *
-   * @throws {Error} when they cannot be used; then the old ones stay
+   * @throws {Error} if the files are invalid; the previous certificates stay in use
    */
   renewCertificates(): boolean;
 }
 
-/** The operator's place at a store that no server has open. */
+/** Admin access to the store of a stopped server. */
 export interface OfflineAdmin extends AsyncDisposable {
   readonly admin: Admin;
 }
 
 /**
- * Starts a server in this process: store, node, accounts, resources, API, pages, admin socket.
+ * Wires up and starts a server in this process.
  *
- * @param options `signal` ends an unfinished start; `fresh`: the local data are set aside before it
- * @throws {Error} when the store, an address or a file cannot be used; nothing is left running
+ * @param options `signal` aborts startup; `fresh` moves the local data aside first
+ * @throws {Error} if the store, an address or a file is unusable; nothing is left running
  */
 export async function startServer(
   config: KnotConfig,
@@ -124,7 +124,7 @@ export async function startServer(
   const transport = cluster?.transport;
   const node = await openNode(config, { store, identity, cluster, url, onExpelled });
   const clusterKey = cluster && followClusterKey(config, { node, keys: cluster.keys });
-  web.serve(starting(transport)); // Peers are heard from the moment that we call them.
+  web.serve(starting(transport)); // Peers may connect back as soon as we dial them.
   await node.start();
   parts.defer(() => node.stop());
   const links = new Links({ node, endpoint: cluster?.linkEndpoint, clock, entropy, log: logger("links") });
@@ -250,7 +250,7 @@ async function setAside({ server: { dataDir, cluster } }: KnotConfig, how: Fresh
   return await setLocalDataAside({ how, dataDir, peers, clock, log: logger("storage") });
 }
 
-/** Waits for the exit code, then stops all parts in the reverse order of their start: the store goes last. */
+/** Waits for the exit code, then stops all components in reverse start order. */
 async function stopWhenAsked(exit: Promise<number>, parts: AsyncDisposableStack): Promise<number> {
   const log = logger("server");
   try {
@@ -266,9 +266,9 @@ async function stopWhenAsked(exit: Promise<number>, parts: AsyncDisposableStack)
 }
 
 /**
- * Opens the data folder of a server that does not run, for administration. What is written spreads when the server is started.
+ * Opens a stopped server's data directory for administration. Changes replicate at the next start.
  *
- * @throws {Error} when the store cannot be opened
+ * @throws {Error} if the store cannot be opened
  */
 export async function openOffline(config: KnotConfig): Promise<OfflineAdmin> {
   await configureLog({ level: "warn", format: config.log.format });
@@ -290,10 +290,10 @@ export async function openOffline(config: KnotConfig): Promise<OfflineAdmin> {
 }
 
 /**
- * Looks through the database of a server that does not run, file and rows, and changes nothing.
+ * Checks a stopped server's database without modifying it.
  *
- * @returns `faults` of the file; `check` of the rows, unless the faults leave nothing to read
- * @throws {Error} when the file cannot be read at all
+ * @returns file-level `faults`, and the row `check` if the rows are readable
+ * @throws {Error} if the file cannot be read at all
  */
 export async function checkOffline(config: KnotConfig): Promise<{ faults: string[]; check?: DatabaseCheck }> {
   const { dataDir } = config.server;
@@ -307,7 +307,7 @@ export async function checkOffline(config: KnotConfig): Promise<{ faults: string
   }
 }
 
-/** Those that are configured, the preferred one first; none of them has to run. */
+/** Returns the configured engines in order of preference. They need not be running. */
 function containerEngines({ server: { docker, podman, localContainers } }: KnotConfig) {
   const settings = { docker, podman };
   const names = [...new Set([...localContainers.runtimePref, "docker", "podman"] as const)];
@@ -390,7 +390,7 @@ function clusterOptions(
   };
 }
 
-/** What a server in cluster mode has beside the others. */
+/** Components that exist only in cluster mode. */
 interface ClusterParts {
   readonly keys: ServerKeys;
   readonly transport: Transport | WebsocketTransport;
@@ -404,7 +404,7 @@ function openCluster(config: KnotConfig, { secretKey }: Identity): ClusterParts 
   return { keys, transport, linkEndpoint: new LinkEndpoint({ transport, keys, clock }) };
 }
 
-/** The key that the cluster agreed on takes the place of the configured one, now and whenever it changes. */
+/** Replaces the configured cluster key with the replicated one, now and after each rotation. */
 function followClusterKey({ server }: KnotConfig, { node, keys }: { node: ClusterNode; keys: ServerKeys }): ClusterKey {
   return new ClusterKey({
     node,
@@ -437,19 +437,19 @@ function clusterTransport(config: KnotConfig, keys: ServerKeys): Transport | Web
   });
 }
 
-/** Certificates of the private authority that other servers' certificates come from, where there is one. */
+/** Reads the private CA certificates used to verify peers, if configured. */
 function authorities({ server: { tls } }: KnotConfig): string[] {
   return tls.caFile === "" ? [] : [decodeText(Deno.readFileSync(tls.caFile))];
 }
 
-/** Where websocket peers come in; peers of the other transport are told so. */
+/** Creates the endpoint for WebSocket peers, which also reports a transport mismatch. */
 function clusterRoute(transport: Transport | WebsocketTransport | undefined): Hono {
   const app = new Hono({ getPath: askedPath });
   if (transport !== undefined && "clusterRoute" in transport) return app.get("/cluster", transport.clusterRoute);
   return app.get("/cluster", (c) => c.json(noWebsocketClusterBody(transport ? "host_port" : "none"), 404));
 }
 
-/** What answers until everything is up. */
+/** Creates the app that handles requests during startup. */
 function starting(transport: Transport | undefined): Hono {
   return clusterRoute(transport).all(
     "*",
@@ -458,7 +458,7 @@ function starting(transport: Transport | undefined): Hono {
 }
 
 function openWeb({ server: { listen, trustedProxies } }: KnotConfig, tls: CertificateFiles | undefined): WebServer {
-  const { host, port } = parseHostPort(listen)!; // Checked when the configuration was read.
+  const { host, port } = parseHostPort(listen)!; // Validated when the configuration was loaded.
   return serveWeb(starting(undefined), {
     listen,
     host,

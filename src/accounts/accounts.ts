@@ -19,39 +19,39 @@ import { TokenStore } from "./token_store.ts";
 import { UserAccess } from "./user_access.ts";
 import { SignInLinks } from "./sign_in_links.ts";
 
-/** The part of the configuration that people touch. */
+/** Configuration of the accounts module. */
 export interface AccountsConfig {
-  /** Where `setup-token` is written. */
+  /** Directory for the `setup-token` file. */
   readonly dataDir: string;
-  /** Where people reach the server, for the setup link. */
+  /** Public URL, used in the setup link. */
   readonly url: string;
-  /** '' or 32 characters: seals the reversible secrets. */
+  /** Encryption key for stored secrets: 32 characters, or empty to disable encryption. */
   readonly encrypt: string;
-  /** IANA name: of users who choose none when they are made. */
+  /** Default IANA time zone for new users. */
   readonly timezone: string;
-  /** Sign-in attempts are limited by client address. */
+  /** Whether sign-in attempts are rate-limited per client address. */
   readonly ipRateLimiting: boolean;
   readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
   /** Single sign-on is off if this is absent or its issuer is empty. */
   readonly oidc?: { readonly issuer: string; readonly ssoOnly: boolean };
 }
 
-/** What the module is built of. */
+/** Dependencies of {@link createAccounts}. */
 export interface AccountsParts {
   readonly node: Node;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly log: Logger;
   readonly config: AccountsConfig;
-  /** Where the audit log lies, and how long; in memory unless given. */
+  /** Audit log storage and retention. Defaults to an in-memory log. */
   readonly audit?: { readonly store: AuditStore; readonly zone: string; readonly retentionDays: number };
-  /** scrypt unless given: tests of what stands above need not wait for it. */
+  /** Password hasher. Defaults to scrypt; tests inject a faster one. */
   readonly passwords?: Passwords;
 }
 
 const MEMORY_AUDIT = () => ({ store: memoryAuditStore(), zone: "", retentionDays: 90 });
 
-/** What ends, ends at the same time on all servers: a server whose own clock is wrong goes by that of most others. */
+/** Returns a clock that follows the cluster majority, so credentials expire at the same time on every server. */
 function agreedClock(node: Node, own: Clock): Clock {
   return {
     wallMs: () => node.agreedWallMs(),
@@ -60,7 +60,7 @@ function agreedClock(node: Node, own: Clock): Clock {
   };
 }
 
-/** Builds the module. Watches the node's status from now on, for the setup token. */
+/** Creates the account services and starts watching node status to manage the setup token. */
 export function createAccounts(parts: AccountsParts): Accounts {
   const { node, entropy, log, config, audit: kept, passwords } = parts;
   const clock = agreedClock(node, parts.clock);

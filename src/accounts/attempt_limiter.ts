@@ -1,16 +1,17 @@
-/** Keys remembered at one time, about 2 MB; the longest untouched goes first. */
+/** Maximum number of tracked keys (about 2 MB). The least recently used is evicted. */
 const KEYS_MAX = 10_000;
 
-/** How many tries a key has, and how soon they come back. */
+/** Token bucket capacity and refill rate. */
 export interface AttemptLimits {
   readonly burst: number;
-  /** One try comes back after so long. */
+  /** Time to refill one attempt. */
   readonly refillMs: number;
 }
 
 /**
- * Token buckets by key (an address, an account). A try is taken before it is judged, so that many at one time gain nothing, and given back
- * when it was a good one. In memory: each server counts for itself.
+ * In-memory, per-server rate limiter with one token bucket per key, such as an address or account.
+ *
+ * Take a token before checking an attempt and refund it on success, so concurrent attempts cannot exceed the limit.
  */
 export class AttemptLimiter {
   readonly #limits: AttemptLimits;
@@ -22,7 +23,7 @@ export class AttemptLimiter {
     this.#monotonicMs = monotonicMs;
   }
 
-  /** Takes a try: 0 when there was one, else the seconds until there is. */
+  /** Takes a token. Returns 0 on success, otherwise the seconds until one is available. */
   take(key: string): number {
     const left = this.#leftOf(key);
     if (left < 1) return Math.ceil((1 - left) * this.#limits.refillMs / 1000);
@@ -30,7 +31,7 @@ export class AttemptLimiter {
     return 0;
   }
 
-  /** Gives a try back. */
+  /** Refunds a token. */
   giveBack(key: string): void {
     this.#put(key, Math.min(this.#limits.burst, this.#leftOf(key) + 1));
   }
@@ -42,16 +43,14 @@ export class AttemptLimiter {
   }
 
   #put(key: string, left: number): void {
-    this.#buckets.delete(key); // Put last: the map's order is that of the last touch.
-    if (left >= this.#limits.burst) return; // As good as unknown.
+    this.#buckets.delete(key); // Reinsert to keep the map in LRU order.
+    if (left >= this.#limits.burst) return; // A full bucket needs no entry.
     this.#buckets.set(key, { left, atMs: this.#monotonicMs() });
     if (this.#buckets.size > KEYS_MAX) this.#buckets.delete(this.#buckets.keys().next().value!);
   }
 }
 
-/**
- * The key of a client address. One customer of an IPv6 provider has a whole /64 (RFC 6177) and would else have 2^64 keys.
- */
+/** Returns the rate limit key for an address. IPv6 is grouped by /64, which one customer controls (RFC 6177). */
 export function addressKey(ip: string): string {
   if (!ip.includes(":")) return ip;
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(ip);

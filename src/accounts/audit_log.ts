@@ -12,19 +12,19 @@ import type { AuditRow, AuditStore } from "./audit_store.ts";
 import { OneAtATime } from "./one_at_a_time.ts";
 import type { Principal } from "./principal.ts";
 
-/** What happened, without any secret. */
+/** An auditable action. Must not contain secrets. */
 export interface AuditEvent {
-  /** A username, "operator" for the machine's console; "" where nobody is known. */
+  /** A username, "operator" for the admin console, or "" if unknown. */
   readonly actor: string;
   readonly actorType: "User" | "System";
-  /** In the original's words: "Login Failed", "Group Update". */
+  /** Upstream-compatible event name, such as "Login Failed" or "Group Update". */
   readonly event: string;
-  /** A sentence for people. */
+  /** Human-readable description. */
   readonly details: string;
   readonly properties?: Readonly<Record<string, string>>;
 }
 
-/** Who did it, and what proved it. */
+/** Builds an audit event attributed to a principal and its credential. */
 export function eventOf(
   principal: Principal,
   { event, details, properties = {} }: Pick<AuditEvent, "event" | "details" | "properties">,
@@ -40,9 +40,9 @@ export function eventOf(
   };
 }
 
-/** One entry, in the names of the REST API. */
+/** An audit log entry, with the REST API's field names. */
 export interface AuditItem {
-  /** A whole number, as the original's clients read it: greater than that of every earlier entry of this server. */
+  /** Increases monotonically per server. Upstream clients require an integer. */
   readonly audit_log_id: number;
   readonly zone: string;
   readonly actor: string;
@@ -54,62 +54,62 @@ export interface AuditItem {
   readonly properties: Readonly<Record<string, string>>;
 }
 
-/** What to look for; texts that are "" or absent let everything through. */
+/** Audit log filters. Empty or absent values match everything. */
 export interface AuditQuery {
-  /** Anywhere in an entry, whatever the case. */
+  /** Case-insensitive substring of any field. */
   readonly text?: string;
   readonly actor?: string;
   readonly actorType?: string;
-  /** Or a part of it. */
+  /** Substring of the event name. */
   readonly event?: string;
   /** Wall clock, milliseconds since the Unix epoch, inclusive. */
   readonly fromMs?: number;
   readonly toMs?: number;
 }
 
-/** What was done through this server, and by whom; the newest first. */
+/** The audit log of actions performed through this server. */
 export interface AuditService {
-  /** `count` of all that match, and a page of them. After `signal`, when nobody waits any more, it ends with what it has. */
+  /** Returns a page of matches, newest first, and the total count. Returns partial results if `signal` aborts. */
   find(
     query: AuditQuery,
     page: { readonly start: number; readonly itemsMax: number },
     signal?: AbortSignal,
   ): Promise<{ readonly count: number; readonly items: readonly AuditItem[] }>;
-  /** Notes an event. Never waits, never fails: what the disk does not take is tried again, and dropped past a bound. */
+  /** Queues an event without blocking or throwing. Failed writes are retried until the queue overflows. */
   record(event: AuditEvent): void;
 }
 
-/** What {@link AuditLog} is built of. */
+/** Dependencies of {@link AuditLog}. */
 export interface AuditLogParts {
   readonly store: AuditStore;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly log: Logger;
-  /** This server's. */
+  /** This server's zone. */
   readonly zone: string;
-  /** Entries older than this go. */
+  /** Older entries are pruned. */
   readonly retentionDays: number;
-  /** While the clock is not, nothing is removed for its age. */
+  /** Age-based pruning is suspended while this returns false. */
   readonly isClockConfirmed: () => boolean;
 }
 
-/** All that is kept, about 40 MB; the oldest go first. A team's years; an attack's day. */
+/** Maximum number of stored entries (about 40 MB). */
 export const AUDIT_ROWS_MAX = 100_000;
-/** Entries that wait for the disk; more than this means that it takes none. */
+/** Maximum number of queued entries. Only reached while disk writes fail. */
 const WAITING_MAX = 5_000;
-/** In one commit, of the 900 that the store takes. */
+/** Batch size, below the store's limit of 900 rows per commit. */
 const COMMIT_ROWS_MAX = 500;
-/** Longest text of one entry: an error message or a browser's name may be anything. */
+/** Truncation limit for fields, which may hold arbitrary input such as user agents. */
 const TEXT_CHARACTERS_MAX = 512;
 const FLUSH_AFTER_MS = 250;
-/** After a commit that failed. */
+/** Retry delay after a failed commit. */
 const FLUSH_AGAIN_MS = 5_000;
-/** Soon after the start, since some processes live no hour. */
+/** Delay before the first pruning, so that short-lived processes also prune. */
 const SWEEP_FIRST_MS = 60_000;
 const SWEEP_INTERVAL_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 
-/** The audit log over its store; the rules are those of {@link AuditService}. */
+/** An {@link AuditService} with batched writes and retention. */
 export class AuditLog implements AuditService {
   readonly #parts: AuditLogParts;
   readonly #warnings: ReturnType<typeof rateLimited>;
@@ -117,7 +117,7 @@ export class AuditLog implements AuditService {
   readonly #waiting: AuditRow[] = [];
   #lastIdMs = 0;
   #addedSinceSweep = 0;
-  /** Rows in the store; undefined until they were counted. */
+  /** Number of stored rows, once counted. */
   #kept: number | undefined;
   #cancelFlush: CancelTimer | undefined;
   #cancelSweep: CancelTimer;
@@ -131,11 +131,11 @@ export class AuditLog implements AuditService {
   record({ actor, actorType, event, details, properties = {} }: AuditEvent): void {
     const { clock, entropy, zone } = this.#parts;
     const nowMs = clock.wallMs();
-    this.#lastIdMs = Math.max(Math.floor(nowMs), this.#lastIdMs + 1); // In the order in which they came, also within a millisecond.
+    this.#lastIdMs = Math.max(Math.floor(nowMs), this.#lastIdMs + 1); // Preserves arrival order within a millisecond.
     const id = recordId(this.#lastIdMs, entropy(16));
     const cut = (text: string) => text.slice(0, TEXT_CHARACTERS_MAX);
     const item = {
-      audit_log_id: id, // Servers of version 0.1.0 look for it. Readers get the number in it.
+      audit_log_id: id, // Required by knot 0.1. Converted to a number when read.
       zone,
       actor: cut(actor),
       actor_type: actorType,
@@ -160,7 +160,7 @@ export class AuditLog implements AuditService {
     await this.#flush();
     return await this.#turn.run(async () => {
       let count = 0;
-      const newest: AuditItem[] = []; // Of those that match: no more is held than can be on the page.
+      const newest: AuditItem[] = []; // Holds only as many matches as the requested page needs.
       for await (const row of this.#parts.store.list()) {
         if (signal?.aborted) break;
         const item = itemOf(row);
@@ -173,7 +173,7 @@ export class AuditLog implements AuditService {
     });
   }
 
-  /** Writes what waits; the log takes no more after it. */
+  /** Flushes queued entries and stops accepting new ones. */
   async close(): Promise<void> {
     this.#cancelSweep();
     await this.#flush();
@@ -187,7 +187,7 @@ export class AuditLog implements AuditService {
     if (this.#addedSinceSweep > AUDIT_ROWS_MAX / 10) await this.#sweep();
   }
 
-  /** Never rejects: what could not be written waits for the next time. */
+  /** Flushes the queue. Never rejects: failed entries stay queued. */
   async #writeWaiting(): Promise<void> {
     while (this.#waiting.length > 0) {
       const rows = this.#waiting.slice(0, COMMIT_ROWS_MAX);
@@ -209,13 +209,13 @@ export class AuditLog implements AuditService {
     void this.#sweep();
   }
 
-  /** Removes what is too old, or too much. Never rejects: the next one tries again. */
+  /** Prunes expired and excess entries. Never rejects: the next run retries. */
   async #sweep(): Promise<void> {
     this.#addedSinceSweep = 0;
     try {
       await this.#turn.run(() => this.#removeOld());
     } catch (error) {
-      this.#kept = undefined; // What failed may have been done.
+      this.#kept = undefined; // The failed operation may have been applied.
       this.#warnings.warn("Cannot prune the audit log", { error: String(error) });
     }
   }
@@ -225,7 +225,7 @@ export class AuditLog implements AuditService {
     this.#kept ??= await countOf(store);
     const untilMs = isClockConfirmed() ? clock.wallMs() - retentionDays * DAY_MS : -Infinity;
     const old: string[] = [];
-    for await (const { id } of store.list()) { // The oldest first: what follows the first that stays, stays.
+    for await (const { id } of store.list()) { // Rows are ordered oldest first, so stop at the first unexpired one.
       if (idMs(id) >= untilMs) break;
       old.push(id);
     }
@@ -243,8 +243,8 @@ export class AuditLog implements AuditService {
 }
 
 /**
- * The entries that go when there are too many: the oldest of whatever one person did most often. So nobody can wipe out what others did, nor
- * their own other deeds, by doing one thing a hundred thousand times.
+ * Selects excess entries to prune: the oldest of the most frequent (actor, event) pairs. Flooding the log with one
+ * action therefore cannot evict other entries.
  */
 async function surplusOf(store: AuditStore): Promise<string[]> {
   const counts = new Map<string, number>();
@@ -268,7 +268,7 @@ async function surplusOf(store: AuditStore): Promise<string[]> {
   return surplus;
 }
 
-/** How much each may keep, so that all together keep at most `max` and who has less than others loses nothing. */
+/** Returns the max-min fair cap per group that keeps the total within `max`. */
 function fairShare(counts: readonly number[], max: number): number {
   let left = max;
   for (const [at, count] of counts.toSorted((a, b) => a - b).entries()) {
@@ -290,12 +290,12 @@ function idMs(id: string): number {
   return parseInt(id.replaceAll("-", "").slice(0, 12), 16) || 0;
 }
 
-/** A row that cannot be read, from a newer version or a broken disk, is passed over. */
+/** Parses a row. Returns undefined for a corrupt row or an unknown format. */
 function itemOf({ id, text }: AuditRow): AuditItem | undefined {
   try {
     const item = JSON.parse(text);
     if (typeof item?.when !== "string") return undefined;
-    item.audit_log_id = idMs(id); // Entries of one run of the server never share their milliseconds.
+    item.audit_log_id = idMs(id); // Millisecond IDs are unique within one server process.
     return item;
   } catch {
     return undefined;

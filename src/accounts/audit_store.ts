@@ -1,20 +1,20 @@
-/** One row of the audit log as it is stored: an opaque text under an id that begins with its time (UUIDv7). */
+/** A stored audit entry: an opaque string with a time-ordered UUIDv7. */
 export interface AuditRow {
   readonly id: string;
   readonly text: string;
 }
 
-/** Where the audit log of this server lies. It is not replicated: each server tells of what was done through it. */
+/** Storage for this server's audit log, which is not replicated. */
 export interface AuditStore {
-  /** Adds all of `rows`, a few hundred at most, or none. @throws when the disk does not take them */
+  /** Atomically adds up to a few hundred rows. Throws if the write fails. */
   add(rows: readonly AuditRow[]): Promise<void>;
-  /** All rows, the oldest first. @throws when they cannot be read */
+  /** Lists all rows, oldest first. Throws if the read fails. */
   list(): AsyncIterable<AuditRow>;
-  /** Removes those rows, a few hundred at most. @throws when the disk does not take it */
+  /** Removes up to a few hundred rows. Throws if the write fails. */
   remove(ids: readonly string[]): Promise<void>;
 }
 
-/** A log that ends with the process: for tests, and where no store is given. */
+/** Creates a non-persistent store, the default when none is configured. */
 export function memoryAuditStore(): AuditStore {
   const rows = new Map<string, AuditRow>();
   return {

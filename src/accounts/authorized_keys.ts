@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 
-/** Options in front of a key (sshd(8), AUTHORIZED_KEYS FILE FORMAT). One that sshd does not know voids the line. */
+/** Key options from sshd(8), AUTHORIZED_KEYS FILE FORMAT. An unknown option invalidates the line. */
 const SWITCHES = new Set([
   "cert-authority",
   "restrict",
@@ -27,7 +27,7 @@ const TYPES: ReadonlyMap<string, number> = new Map([
 
 const ED25519_BYTES = 32;
 const KEY = /^([\w@.-]+)[ \t]+([A-Za-z0-9+/]+={0,2})([ \t].*)?$/;
-/** A quoted value may hold spaces, and quotes behind a backslash. */
+/** A quoted value may contain spaces and escaped quotes. */
 const OPTIONS_IN_FRONT = /^((?:"(?:[^"\\]|\\"|\\(?!"))*"|[^\s"])+)[ \t]+(.*)$/;
 const OPTION = /([^\s",=]+)(?:=("(?:[^"\\]|\\"|\\(?!"))*"))?(,(?=.)|$)/y;
 

@@ -4,10 +4,10 @@ import { readFields, type RecordView } from "../records/mod.ts";
 import { ClusterSecret } from "./cluster_secret.ts";
 import type { Sealer } from "./sealer.ts";
 
-/** The one record of its kind; absent until the key is changed for the first time. */
+/** Singleton record for the cluster key. Absent until the first rotation. */
 export const CLUSTER_KEY_RECORD = { kind: "cluster", id: "key" } as const;
 
-/** What {@link ClusterKey} is made of. */
+/** Dependencies of {@link ClusterKey}. */
 export interface ClusterKeyParts {
   readonly node: Node;
   readonly sealer: Sealer;
@@ -15,14 +15,11 @@ export interface ClusterKeyParts {
   readonly log: Logger;
   /** `server.cluster.key` */
   readonly configured: string;
-  /** Hears of each change, with the ids of the servers that were in at that moment: they need not prove the new key. */
+  /** Called on each rotation with the IDs of the existing members, which need not prove the new key. */
   readonly use: (key: string, members: ReadonlySet<string>) => void;
 }
 
-/**
- * The key that lets new servers in. The configured one counts until somebody changes it; from then on the replicated one does, whatever
- * configuration files say.
- */
+/** The key that admits new servers. After the first rotation, the replicated key overrides the configured one. */
 export class ClusterKey {
   readonly #parts: ClusterKeyParts;
   #present: string;
@@ -41,9 +38,9 @@ export class ClusterKey {
   }
 
   /**
-   * Changes it on every server, as fast as any record travels.
+   * Rotates the key through normal record replication.
    *
-   * @param newSecret changes the cluster's secret as well, in the same write: both are on the disk of a stolen server
+   * @param newSecret also rotates the cluster secret in the same write, because a stolen disk exposes both
    */
   change(key: string, { newSecret = false } = {}): Promise<WriteOutcome> {
     const { node, sealer, entropy } = this.#parts;
@@ -56,7 +53,7 @@ export class ClusterKey {
     ]);
   }
 
-  /** Members that belong here: the list may also have some that only say so, under an old key. */
+  /** Returns the legitimate members, excluding any that only claim membership under an old key. */
   #insiders(record: RecordView | undefined): string[] {
     const known = record && new Set(record.sets.members);
     return this.#parts.node.status().members

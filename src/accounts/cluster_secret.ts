@@ -5,12 +5,14 @@ import type { Entropy } from "../base/mod.ts";
 import type { Node, Write } from "../node/mod.ts";
 import { newSecret } from "./secret.ts";
 
-/** The one record of its kind. */
+/** Singleton record for the cluster secret. */
 export const CLUSTER_SECRET_RECORD = { kind: "cluster", id: "secret" } as const;
 
 /**
- * A random secret that all servers of a cluster share, for what one of them signs and another one checks. The server that needs it first
- * makes it. Two that do so at the same moment agree when they meet, and what the other one signed is void.
+ * A shared random secret that lets one server verify what another signed.
+ *
+ * Created on first use. If two servers create it concurrently, one wins the merge and the other's signatures become
+ * invalid.
  */
 export class ClusterSecret {
   readonly #node: Node;
@@ -21,20 +23,20 @@ export class ClusterSecret {
     this.#entropy = entropy;
   }
 
-  /** A key for one use alone; undefined where no secret was made yet. */
+  /** Derives a key for one purpose. Returns undefined if the secret does not exist yet. */
   keyFor(use: string): Buffer | undefined {
     const record = this.#node.get(CLUSTER_SECRET_RECORD.kind, CLUSTER_SECRET_RECORD.id);
     const { secret } = record ? readFields(record, { secret: "" }) : { secret: "" };
     return secret === "" ? undefined : createHmac("sha256", secret).update(use).digest();
   }
 
-  /** Makes another one in place of the present one: what was signed before is void. */
+  /** Returns a write that rotates the secret, invalidating earlier signatures. */
   renewal(): Write {
     const op = this.#node.get(CLUSTER_SECRET_RECORD.kind, CLUSTER_SECRET_RECORD.id) === undefined ? "create" : "update";
     return { op, ...CLUSTER_SECRET_RECORD, fields: { secret: newSecret(this.#entropy) } };
   }
 
-  /** Makes the secret where there is none. While nothing can be written there still is none after it. */
+  /** Creates the secret if it is missing. Does nothing while the store is read-only. */
   async ensure(): Promise<void> {
     if (this.#node.get(CLUSTER_SECRET_RECORD.kind, CLUSTER_SECRET_RECORD.id) !== undefined) return;
     await this.#node.write([this.renewal()]);

@@ -10,63 +10,63 @@ import type { TokenStore } from "./token_store.ts";
 import type { UserAccess } from "./user_access.ts";
 import type { SignInLinks } from "./sign_in_links.ts";
 
-/** A place somebody is signed in at. */
+/** A sign-in session as listed to users. */
 export interface Session {
   readonly session_id: string;
   readonly ip: string;
   readonly user_agent: string;
   /** RFC 3339. */
   readonly expires_at: string;
-  /** The one this request came with. */
+  /** Whether the current request uses this session. */
   readonly current: boolean;
 }
 
-/** Where a request comes from. */
+/** The client behind a request. */
 export interface Caller {
   /** Address of the client, without port. */
   readonly ip: string;
   readonly userAgent: string;
-  /** What an earlier sign-in gave this browser, as it says itself. */
+  /** Unverified device cookie from an earlier sign-in. */
   readonly browser?: string;
 }
 
-/** How a sign-in ended. */
+/** The result of a sign-in attempt. */
 export type SignInOutcome =
   | {
     readonly kind: "signed_in";
     readonly userId: string;
     /** Value of the session cookie, or of `Authorization: Bearer`. */
     readonly sessionToken: string;
-    /** Seconds until the session ends unless used. */
+    /** Idle lifetime of the session. */
     readonly maxAgeSeconds: number;
-    /** For the browser to keep and to send with its next sign-ins, as {@link Caller.browser}; undefined where nothing can be written. */
+    /** Device cookie to send back as {@link Caller.browser}. Undefined while the store is read-only. */
     readonly browser: string | undefined;
-    /** Set once, when this sign-in enrolled the user for one-time codes: to be shown and stored by an authenticator. */
+    /** The new TOTP secret, present only if this sign-in enrolled the user. */
     readonly totpSecret: string | undefined;
-    /** `otpauth://` address of the same secret, for a QR code. */
+    /** The new secret as an `otpauth://` URI for a QR code. */
     readonly totpUri: string | undefined;
-    /** Those of the same secret; none where it is not new. */
+    /** Recovery codes for the new secret; otherwise empty. */
     readonly recoveryCodes: readonly string[];
-    /** Set where a recovery code was used: how many there are still. */
+    /** Number of remaining recovery codes, if one was used. */
     readonly codesLeft: number | undefined;
   }
-  /** Wrong email, password or code, no such user, deactivated or in conflict: deliberately one answer. */
+  /** Invalid credentials, or an unknown, inactive or conflicting user. Deliberately indistinguishable. */
   | { readonly kind: "rejected" }
   /** Password sign-in is disabled on this server. */
   | { readonly kind: "sso_required" }
   | { readonly kind: "rate_limited"; readonly retryAfterSeconds: number }
   | { readonly kind: "unavailable"; readonly reason: string };
 
-/** What somebody signs in with. */
+/** Sign-in credentials. */
 export interface SignInInput {
   readonly email: string;
   readonly password: string;
   readonly totpCode?: string;
-  /** Random, of the form that sends this: when it is sent twice, both get the outcome of the first. */
+  /** Random form ID. A duplicate submission receives the first one's result. */
   readonly request?: string;
 }
 
-/** How first-run setup ended. */
+/** The result of initial setup. */
 export type SetupOutcome =
   | { readonly kind: "set_up"; readonly userId: string }
   | { readonly kind: "already_set_up" }
@@ -78,7 +78,7 @@ export type SetupOutcome =
   | { readonly kind: "unavailable"; readonly reason: string }
   | { readonly kind: "storage_failed"; readonly reason: string };
 
-/** Everything about who may come in. */
+/** Authentication and account services. */
 export interface Accounts {
   readonly sessions: ReturnType<typeof createSessionService>;
   readonly signIn: SignIn;
@@ -87,14 +87,14 @@ export interface Accounts {
   readonly oidcIssuer: string | undefined;
   readonly setup: Setup;
   readonly audit: AuditService;
-  /** What lets users in, for those who manage them. */
+  /** Credential management. */
   readonly access: UserAccess;
   readonly tokens: TokenStore;
   readonly sshKeys: SshKeys;
-  /** Users by the ids of their roles and groups. */
+  /** Index of users by role ID and group ID. */
   readonly members: OwnedIds;
-  /** Seals what is stored in secret. */
+  /** Encrypts stored secrets. */
   readonly sealer: Sealer;
-  /** Stops timers, removes an unused setup token, and writes what the audit log still holds. */
+  /** Stops timers, removes an unused setup token and flushes the audit log. */
   close(): Promise<void>;
 }

@@ -4,31 +4,31 @@ import { line } from "../base/mod.ts";
 
 /** RFC 5321 §4.5.3.1.3: a path of 256 octets with its brackets. */
 const EMAIL_CHARACTERS_MAX = 254;
-/** Long enough for any passphrase; keeps the work before the hash bounded. */
+/** Allows any passphrase while bounding the hash input. */
 export const PASSWORD_CHARACTERS_MAX = 1_024;
 
-/** What users are called. */
+/** Schema for usernames. */
 export const username = line
   .regex(/^[a-zA-Z][a-zA-Z0-9\-.]{1,63}$/, "must be 2 to 64 letters, digits, '-' or '.', and begin with a letter")
   .refine((text) => !text.includes("--") && !text.includes(".."), "must not contain '--' or '..'")
   .refine((text) => text.toLowerCase() !== "whoami", "is reserved: choose another name");
 
-/** What users sign in with. */
+/** Schema for email addresses. */
 export const email = line.max(EMAIL_CHARACTERS_MAX)
   .refine(isEmail, "must be an email address");
 
-/** The shortest and the longest password. */
+/** Schema for passwords. */
 export const password = z.string().min(8).max(PASSWORD_CHARACTERS_MAX);
 
-/** The first admin. */
+/** Schema for the initial administrator. */
 export const FirstUser = z.object({ username, email, password });
 
-/** Characters of a name before the `@` (RFC 5322 §3.2.3, with RFC 6532's letters), in words between dots. */
+/** The dot-atom local part of an address (RFC 5322 §3.2.3, extended by RFC 6532). */
 const MAILBOX = /^[\p{L}\p{M}\p{N}!#$%&'*+/=?^_`{|}~-]+(?:\.[\p{L}\p{M}\p{N}!#$%&'*+/=?^_`{|}~-]+)*$/u;
 const QUOTED_MAILBOX = /^"(?:[^"\\\p{Cc}]|\\[^\p{Cc}])+"$/u;
 const HOST = /^(?!.{254})[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)*$/i;
 
-/** What mail servers take (RFC 5321 §4.1.2, RFC 6531): also a name in quotes, letters of any script, and an address in brackets. */
+/** Validates an address per RFC 5321 §4.1.2 and RFC 6531, including quoted local parts and address literals. */
 function isEmail(text: string): boolean {
   const at = text.lastIndexOf("@");
   const [mailbox, host] = [text.slice(0, Math.max(at, 0)), text.slice(at + 1)];

@@ -4,15 +4,16 @@ import type { Entropy } from "../base/mod.ts";
 import type { ClusterSecret } from "./cluster_secret.ts";
 
 const ID_BYTES = 16;
-/** Half of SHA-256: 128 bits, which nobody guesses. */
+/** The MAC is truncated to 128 bits. */
 const PROOF_BYTES = 16;
-/** Accounts that one browser is known in; signing in to one more forgets the one that was longest not used. */
+/** Maximum accounts per cookie. The least recently used is dropped. */
 const ACCOUNTS_MAX = 8;
 const USE = "known browsers";
 
 /**
- * Tells the browsers in which somebody has signed in to an account before. Each has a cookie with a random id and, for each account, a
- * proof that only this cluster can make. The cookie lets nobody in: its owner's tries are merely counted apart from those of strangers.
+ * Issues and verifies device cookies: a random browser ID plus a MAC for each account used in that browser.
+ *
+ * The cookie does not authenticate. It gives the browser its own rate limit, so attackers cannot lock its user out.
  */
 export class KnownBrowsers {
   readonly #secret: ClusterSecret;
@@ -23,14 +24,14 @@ export class KnownBrowsers {
     this.#entropy = entropy;
   }
 
-  /** The browser's id if it is known in this account. `cookie` is what {@link remember} answered, or anything. */
+  /** Returns the browser ID if the untrusted `cookie` is valid for this user. */
   idIn(userId: string, cookie: string): string | undefined {
     const { id, proofs } = parse(cookie);
     const proof = id === undefined ? undefined : this.#proof(id, userId);
     return proof !== undefined && proofs.some((other) => timingSafeEqual(other, proof)) ? id : undefined;
   }
 
-  /** The cookie for a browser in which the user has just signed in; undefined while the cluster has no secret. */
+  /** Returns the updated cookie after a sign-in, or undefined while the cluster has no secret. */
   async remember(userId: string, cookie: string): Promise<string | undefined> {
     await this.#secret.ensure();
     const { id = Buffer.from(this.#entropy(ID_BYTES)).toString("base64url"), proofs } = parse(cookie);
@@ -46,7 +47,7 @@ export class KnownBrowsers {
   }
 }
 
-/** What is no cookie of ours has no id. */
+/** Parses a device cookie. A malformed one has no ID. */
 function parse(cookie: string): { id?: string; proofs: Buffer[] } {
   const [id, ...proofs] = cookie.split(".", ACCOUNTS_MAX + 1);
   if (!/^[\w-]{22}$/.test(id) || !proofs.every((proof) => /^[\w-]{22}$/.test(proof))) return { proofs: [] };

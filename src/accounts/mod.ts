@@ -1,6 +1,6 @@
 /**
- * Who may come in, and what they may do: sign-in, sessions, passwords, one-time codes, permissions, first-run setup, and the log of what was
- * done. Users, roles and tokens as records that people manage are in `resources`.
+ * Authentication and authorization: sign-in, sessions, passwords, TOTP, permissions, initial setup and the audit log.
+ * CRUD operations on users, roles and tokens are in `resources`.
  */
 export type * from "./contract.ts";
 export * from "./outcome.ts";

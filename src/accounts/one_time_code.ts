@@ -3,22 +3,22 @@ import { type Entropy, lookOfLine } from "../base/mod.ts";
 
 /** RFC 4226 §4: at least 128 bits, 160 recommended. */
 const SECRET_BYTES = 20;
-/** RFC 6238 §5.2: the default step, which every authenticator has. */
+/** The default time step (RFC 6238 §5.2), supported by every authenticator. */
 const PERIOD_SECONDS = 30;
 const DIGITS = 6;
 
-/** A fresh secret in base32. */
+/** Generates a base32 TOTP secret. */
 export function newTotpSecret(entropy: Entropy): string {
   return new Secret({ buffer: new Uint8Array(entropy(SECRET_BYTES)).buffer }).base32;
 }
 
-/** `otpauth://` address for an authenticator. */
+/** Returns the `otpauth://` provisioning URI. */
 export function totpUri({ secret, issuer, label }: { secret: string; issuer: string; label: string }): string {
   return totp(secret, issuer, label).toString();
 }
 
 /**
- * The time step of a right code, within `window` steps of now; undefined for a wrong one. The caller refuses a step that was used before
+ * Returns the time step of a valid code within `window` steps of now, or undefined. The caller must reject reused steps
  * (RFC 6238 §5.2).
  */
 export function totpStep(
@@ -29,7 +29,7 @@ export function totpStep(
   try {
     const delta = totp(secret).validate({ token: digits, window, timestamp: wallMs });
     return delta === null ? undefined : Math.floor(wallMs / 1000 / PERIOD_SECONDS) + delta;
-  } catch { // A stored secret that is no base32 has no right code.
+  } catch { // No code matches a secret that is not valid base32.
     return undefined;
   }
 }

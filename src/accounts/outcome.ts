@@ -1,69 +1,69 @@
 import type { FieldErrors } from "../base/mod.ts";
 import type { WriteOutcome } from "../node/mod.ts";
 
-/** How a request ended that changed nothing. */
+/** The reason a request was rejected. Each `reason` is a user-facing message. */
 export type Refusal =
-  /** The input breaks a rule; every broken field is named. */
+  /** Validation failed for the listed fields. */
   | { readonly kind: "invalid"; readonly fields: FieldErrors }
   /** Another record has this unique name. */
   | { readonly kind: "name_taken"; readonly fields: FieldErrors }
   | { readonly kind: "not_found" }
-  /** The record is at another version than the one that the caller named. */
+  /** The record's version does not match the caller's precondition. */
   | { readonly kind: "changed" }
-  /** Somebody else has changed these fields since the caller read them, and to something else. */
+  /** A concurrent edit set these fields to different values. */
   | { readonly kind: "contested"; readonly names: readonly string[] }
-  /** The key of this creation has made something else. */
+  /** The idempotency key was used for a different request. */
   | { readonly kind: "key_reused" }
-  /** The caller may not do this; `reason` is a sentence for them. */
+  /** The caller lacks permission. */
   | { readonly kind: "forbidden"; readonly reason: string }
-  /** What the record is doing now does not allow it; `reason` is a sentence for them. */
+  /** The record's current state does not allow the operation. */
   | { readonly kind: "wrong_state"; readonly reason: string }
-  /** Its owner has as much as they may have; `reason` is a sentence for them. */
+  /** The owner's quota would be exceeded. */
   | { readonly kind: "over_limit"; readonly reason: string }
-  /** Too much of one thing by one user; `reason` is a sentence for them. */
+  /** The caller exceeded a rate limit. */
   | { readonly kind: "rate_limited"; readonly reason: string; readonly retryAfterSeconds: number }
-  /** Worth trying again soon: too busy, the clock is off, stopping. */
+  /** A transient failure, such as overload, clock skew or shutdown. The caller may retry. */
   | { readonly kind: "unavailable"; readonly reason: string; readonly mayBeSaved?: true }
-  /** The disk did not take it. */
+  /** The disk write failed. */
   | { readonly kind: "storage_failed"; readonly reason: string };
 
-/** What every accepted write tells: `copies` servers hold it, this one included, of `members` that were live. */
+/** Replication status of a write: `copies` of the `members` live servers have it, including this one. */
 export interface Replicated {
   readonly copies: number;
   readonly members: number;
 }
 
-/** How making a record ended. */
+/** The result of creating a record. */
 export type CreateOutcome =
   | ({
     readonly kind: "created";
     readonly id: string;
-    /** Told this once, such as the value of a token. */
+    /** Returned only once, such as a token's value. */
     readonly secret?: string;
-    /** The same request came again: the secret that it was told before is void. */
+    /** Set for a retried request. The secret returned earlier is no longer valid. */
     readonly isSecretRenewed?: true;
   } & Replicated)
   | Refusal;
 
-/** How changing a record ended; `updated` also when nothing differed. `version`: of the record as this change left it, without later ones. */
+/** The result of an update, which is `updated` even for a no-op. `version` is the one this update produced. */
 export type UpdateOutcome = ({ readonly kind: "updated"; readonly version?: string } & Replicated) | Refusal;
 
-/** How deleting a record ended. */
+/** The result of deleting a record. */
 export type DeleteOutcome = ({ readonly kind: "deleted" } & Replicated) | Refusal;
 
-/** The outcome of a creation, from the write's. */
+/** Maps a write result to a create result. */
 export function created(id: string, outcome: WriteOutcome): CreateOutcome {
   if (outcome.kind !== "committed") return refusalOf(outcome);
   return { kind: "created", id, copies: outcome.copies, members: outcome.members };
 }
 
-/** The outcome of a change, from the write's. */
+/** Maps a write result to an update result. */
 export function updated(outcome: WriteOutcome): UpdateOutcome {
   if (outcome.kind !== "committed") return refusalOf(outcome);
   return { ...outcome, kind: "updated" };
 }
 
-/** The outcome of a deletion, from the write's. */
+/** Maps a write result to a delete result. */
 export function deleted(outcome: WriteOutcome): DeleteOutcome {
   if (outcome.kind !== "committed") return refusalOf(outcome);
   return { kind: "deleted", copies: outcome.copies, members: outcome.members };
@@ -77,7 +77,7 @@ function refusalOf(outcome: Exclude<WriteOutcome, { kind: "committed" }>): Refus
       return { kind: "not_found" };
     case "changed":
       return { kind: "changed" };
-    case "id_used": // A fresh random id that was used before: trying again draws another.
+    case "id_used": // A random ID collision. A retry generates a new ID.
       return { kind: "unavailable", reason: "The generated record ID is already in use; try again" };
     case "storage_failed":
     case "unavailable":

@@ -5,12 +5,14 @@ import type { Refusal } from "./outcome.ts";
 import { BUSY, type Passwords } from "./password.ts";
 import { passwordHashOf } from "./imported_password.ts";
 
-/** Wrong tries of somebody who is signed in: ten at once, then one each 30 s. */
+/** Rate limit for incorrect passwords, per user. */
 const LIMITS = { burst: 10, refillMs: 30_000 };
 
 /**
- * Asks who is signed in for their present password, before something that an unlocked browser or a leaked token must not be enough for.
- * Its tries are counted apart from those of signing in: whoever fails there keeps nobody from changing a password here.
+ * Verifies the current password before sensitive actions, for which an unattended browser or a leaked token must not
+ * suffice.
+ *
+ * Its rate limit is separate, so failed sign-ins cannot block a password change.
  */
 export class OwnPassword {
   readonly #hasher: Passwords;
@@ -21,7 +23,7 @@ export class OwnPassword {
     this.#tries = new AttemptLimiter(LIMITS, () => clock.monotonicMs());
   }
 
-  /** Why `password` does not prove that the user is asking; undefined where it does. */
+  /** Returns a rejection unless `password` is the user's current password. */
   async refusal(user: RecordView, password: string): Promise<Refusal | undefined> {
     if (passwordHashOf(user) === "") {
       return wrong("is not set for this account: ask an administrator to make this change");

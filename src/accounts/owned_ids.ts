@@ -1,13 +1,13 @@
 import type { Node } from "../node/mod.ts";
 import type { RecordKind, RecordView } from "../records/mod.ts";
 
-/** Which records belong to whom: kept from the changes, since scanning all of them for each request would cost what exists. */
+/** An incrementally updated index of record IDs by owner, which avoids a full scan per request. */
 export class OwnedIds {
   readonly #byOwner = new Map<string, Set<string>>();
   readonly #ownersOf = new Map<string, readonly string[]>();
   readonly #unsubscribe: () => void;
 
-  /** @param ownersOf ids of the owners; the user in the field `user_id` unless given */
+  /** @param ownersOf returns a record's owner IDs; defaults to its `user_id` field */
   constructor(node: Node, kind: RecordKind, ownersOf: (record: RecordView) => readonly unknown[] = userOf) {
     this.#unsubscribe = node.onChange((change) => {
       if (change.kind === kind) this.#set(change.id, node.get(kind, change.id), ownersOf);
@@ -15,12 +15,12 @@ export class OwnedIds {
     for (const record of node.list(kind)) this.#set(record.id, record, ownersOf);
   }
 
-  /** Ids in the order they were made (they begin with their time). */
+  /** Returns the owner's record IDs in creation order. */
   of(owner: string): string[] {
     return [...this.#byOwner.get(owner) ?? []].sort();
   }
 
-  /** How many there are. */
+  /** Counts the owner's records. */
   countOf(owner: string): number {
     return this.#byOwner.get(owner)?.size ?? 0;
   }

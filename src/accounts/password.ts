@@ -8,34 +8,34 @@ const COST = { logN: 15, r: 8, p: 3 } as const;
 const SALT_BYTES = 16;
 const HASH_BYTES = 32;
 
-/** Greatest parameters accepted from a stored hash: 256 MiB at most for one check, whatever another server wrote. */
+/** Maximum parameters accepted from a stored hash. Caps one verification at 256 MiB. */
 const COST_MAX = { logN: 18, r: 8, p: 8 } as const;
 
 /**
- * Hashes at one time, and how many more may wait for about 3 s at 190 ms each; who comes later is told to come again. Strangers have a
- * queue of their own, so that they keep nobody else waiting. Three at once take 96 MiB and three of the runtime's worker threads: files and
- * names still get theirs.
+ * Concurrency and queue length for hashing: about 3 s of backlog at 190 ms per hash. Unknown clients have a separate
+ * queue so they cannot starve known ones. Three concurrent hashes use 96 MiB and leave worker threads for file I/O and
+ * DNS.
  */
 const QUEUES = {
   known: { runningMax: 2, waitingMax: 32 },
   strangers: { runningMax: 1, waitingMax: 16 },
 } as const;
 
-/** What a caller is told for whom there is no place. */
+/** The rejection returned when the hashing queue is full. */
 export const BUSY = {
   kind: "unavailable",
   reason: "Too many password checks are in progress; try again",
 } as const;
 
-/** How passwords are stored and checked. */
+/** Password hashing and verification. */
 export interface Passwords {
-  /** What to store; "busy" when too many wait already. */
+  /** Hashes a password, or returns "busy" if the queue is full. */
   hash(password: string): Promise<string | "busy">;
-  /** Whether `password` is the one behind `stored`; takes as long without a stored one. `stranger`: waits behind other strangers. */
+  /** Verifies a password, taking equally long without a stored hash. `by` selects the queue. */
   verify(password: string, stored: string | undefined, by?: { readonly stranger: boolean }): Promise<boolean | "busy">;
 }
 
-/** scrypt, off the main thread, a few at a time. */
+/** Hashes with scrypt off the main thread, with bounded concurrency. */
 export class PasswordHasher implements Passwords {
   readonly #entropy: Entropy;
   readonly #known = new WorkQueue(QUEUES.known);
@@ -45,7 +45,7 @@ export class PasswordHasher implements Passwords {
     this.#entropy = entropy;
   }
 
-  /** A PHC string, `$scrypt$ln=15,r=8,p=3$salt$hash`; "busy" when too many wait already. */
+  /** Returns a PHC string (`$scrypt$ln=15,r=8,p=3$salt$hash`), or "busy" if the queue is full. */
   async hash(password: string): Promise<string | "busy"> {
     const salt = this.#entropy(SALT_BYTES);
     const key = await this.#known.run(() => derive(password, salt, COST));
@@ -53,8 +53,8 @@ export class PasswordHasher implements Passwords {
   }
 
   /**
-   * Whether `password` is the one behind `stored`, in constant time. Without a stored hash, or with one that cannot be read, the same work
-   * is done and the answer is no: how long it takes does not tell whether a user exists.
+   * Verifies a password in constant time. A missing or malformed hash costs the same work, so timing does not reveal
+   * whether a user exists.
    */
   async verify(
     password: string,
@@ -77,7 +77,7 @@ export class PasswordHasher implements Passwords {
   }
 }
 
-/** Runs a few tasks at one time, lets some wait, and turns the others away. */
+/** Limits concurrency and rejects tasks once its queue is full. */
 class WorkQueue {
   readonly #limits: { readonly runningMax: number; readonly waitingMax: number };
   readonly #waiting: Array<() => void> = [];
@@ -90,7 +90,7 @@ class WorkQueue {
   async run<T>(task: () => Promise<T>): Promise<T | "busy"> {
     if (this.#running >= this.#limits.runningMax) {
       if (this.#waiting.length >= this.#limits.waitingMax) return "busy";
-      await new Promise<void>((go) => this.#waiting.push(go)); // The finished one hands its place over.
+      await new Promise<void>((go) => this.#waiting.push(go)); // A finishing task hands over its slot.
     } else {
       this.#running++;
     }

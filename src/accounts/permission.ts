@@ -20,22 +20,22 @@ export const Permission = {
   DownloadAuditLogs: 31,
 } as const;
 
-/** A number a role may carry: one of {@link Permission}, or one of the original's or a newer version's. */
+/** A {@link Permission}, or a number defined by upstream or a newer version. */
 export type PermissionNumber = number;
 
-/** One line of `GET /api/permissions`. */
+/** An entry of `GET /api/permissions`. */
 export interface PermissionInfo {
   readonly id: PermissionNumber;
   readonly name: string;
   readonly group: string;
   readonly description: string;
-  /** Opens the part of the API where the permission is used, to a token that is narrowed to it. */
+  /** The token scope that covers this permission's routes. */
   readonly scope?: string;
-  /** Gives no power over others: a token that is narrowed to another part may still give it to the users that it makes. */
+  /** Only affects the holder's own resources, so a token with another scope may still grant it. */
   readonly isForOwn?: boolean;
 }
 
-/** Every permission that does something on this server, in number order. */
+/** All permissions that this server enforces, in numeric order. */
 export const PERMISSIONS: readonly PermissionInfo[] = [
   {
     id: Permission.ManageUsers,
@@ -172,10 +172,10 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
   },
 ];
 
-/** What people call a permission; its number where it does nothing here. */
+/** Returns a permission's display name, or its number if unknown. */
 export function permissionName(number: PermissionNumber): string {
   return PERMISSIONS.find(({ id }) => id === number)?.name ?? `number ${number}`;
 }
 
-/** Greatest number a role may carry: far above the original's 41, and small enough for every client's integer. */
+/** Highest permission number: well above upstream's 41, and within every client's integer range. */
 export const PERMISSION_NUMBER_MAX = 65_535;

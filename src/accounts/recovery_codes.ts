@@ -3,12 +3,12 @@ import { lookOfLine } from "../base/mod.ts";
 import { secretHash } from "./secret.ts";
 
 const CODES = 8;
-/** 40 bits: as few tries as signing in allows find none. */
+/** 40 bits, which cannot be brute-forced under the sign-in rate limit. */
 const DIGITS = 12;
 
 /**
- * The codes with which somebody without their authenticator signs in, each once: unused ones, by the field of the user that notes their use.
- * They follow from the authenticator's secret. So nothing more is stored, and a new secret makes them void.
+ * Returns the unused recovery codes, keyed by the user field that records their use. Codes are derived from the TOTP
+ * secret, so they need no storage and a new secret invalidates them.
  */
 export function recoveryCodes(
   secret: string,
@@ -18,7 +18,7 @@ export function recoveryCodes(
   return new Map(all.filter(([field, code]) => used[field] !== secretHash(code)));
 }
 
-/** The field of a code that somebody typed, and what is written into it; undefined where it is none of `codes`. */
+/** Returns the field and value that mark a recovery code as used, or undefined if it is not in `codes`. */
 export function useOfCode(
   codes: ReadonlyMap<string, string>,
   typed: string,
@@ -28,7 +28,7 @@ export function useOfCode(
   return field === undefined ? undefined : { field, use: secretHash(code!)! };
 }
 
-/** `1234 5678 9012` */
+/** Derives a code formatted as `1234 5678 9012`. */
 function codeOf(secret: string, at: number): string {
   const digest = createHmac("sha256", secret).update(`recovery code ${at}`).digest();
   const digits = String(digest.readBigUInt64BE() % 10n ** BigInt(DIGITS)).padStart(DIGITS, "0");

@@ -4,19 +4,19 @@ import type { OwnedIds } from "./owned_ids.ts";
 import { PERMISSION_NUMBER_MAX, type PermissionNumber, PERMISSIONS } from "./permission.ts";
 import type { Credential, Principal } from "./principal.ts";
 
-/** What somebody may do, as of now. */
+/** The permissions granted by a set of roles. */
 export interface Rights {
   readonly admin: boolean;
-  /** Numbers of the roles without the admin's. */
+  /** Permissions from roles other than the admin role. */
   readonly numbers: ReadonlySet<PermissionNumber>;
 }
 
-/** Joins a user's roles with what they carry now. A role that is gone, or not here yet, carries nothing. */
+/** Resolves a user's current permissions. Deleted or not yet replicated roles grant nothing. */
 export function rightsOf(node: Node, user: RecordView): Rights {
   return rightsOfRoles(node, user.sets.roles ?? []);
 }
 
-/** The rights that these role ids give together. */
+/** Returns the union of the roles' permissions. */
 export function rightsOfRoles(node: Node, roleIds: Iterable<string>): Rights {
   const numbers = new Set<PermissionNumber>();
   let admin = false;
@@ -27,7 +27,7 @@ export function rightsOfRoles(node: Node, roleIds: Iterable<string>): Rights {
   return { admin, numbers };
 }
 
-/** The principal that a user is at this moment. */
+/** Creates a principal from the user's current roles and groups. */
 export function principalOf(node: Node, user: RecordView, credential: Credential): Principal {
   const rights = rightsOf(node, user);
   return {
@@ -41,7 +41,7 @@ export function principalOf(node: Node, user: RecordView, credential: Credential
   };
 }
 
-/** The numbers that a role has stored, ascending; what is no permission number is left out. */
+/** Parses a role's stored permissions in ascending order, skipping invalid values. */
 export function permissionsIn(stored: Value | undefined): PermissionNumber[] {
   if (!Array.isArray(stored)) return [];
   const numbers = stored.filter((value): value is number =>
@@ -50,19 +50,19 @@ export function permissionsIn(stored: Value | undefined): PermissionNumber[] {
   return [...new Set(numbers)].sort((a, b) => a - b);
 }
 
-/** As the API lists them: ascending; an admin's are all that this server knows. */
+/** Lists permissions in ascending order. Admins have all known permissions. */
 export function listedPermissions(rights: Rights): readonly PermissionNumber[] {
   if (rights.admin) return PERMISSIONS.map((permission) => permission.id);
   return [...rights.numbers].sort((a, b) => a - b);
 }
 
-/** Whether the caller holds all of `rights`: who does not may neither give nor take them. */
+/** Checks that the principal holds all the given permissions, which is required to grant or revoke them. */
 export function covers(principal: Principal, rights: Rights): boolean {
   if (principal.admin) return true;
   return !rights.admin && [...rights.numbers].every((number) => principal.can(number));
 }
 
-/** Admins who can act: active, and not locked out by a clash of names. `members`: users by the ids of their roles. */
+/** Returns the IDs of active admins without a name conflict. `members` indexes users by role ID. */
 export function activeAdmins(node: Node, members: OwnedIds): string[] {
   return members.of(ADMIN_ROLE_ID).filter((id) => {
     const user = node.get("user", id);
@@ -70,14 +70,14 @@ export function activeAdmins(node: Node, members: OwnedIds): string[] {
   });
 }
 
-/** A user without the field, from a version that had none, is not active: safe before handy. */
+/** Checks whether a user is active. Fails closed if the field is missing. */
 export function isActive(user: RecordView): boolean {
   return user.fields.active === true;
 }
 
 /**
- * Changes when somebody else resets a user's password or one-time codes. Sessions and tokens carry the value under which they were made:
- * those of another one are void on every server, also on one that had not heard of the reset when it made them.
+ * Returns the user's credential epoch, which changes when another user resets their password or TOTP secret. Sessions
+ * and tokens from another epoch are invalid, even if issued by a server that had not yet received the reset.
  */
 export function accessEpochOf(user: RecordView): string {
   return readFields(user, { access_epoch: "" }).access_epoch;

@@ -1,31 +1,30 @@
 import { type PermissionInfo, type PermissionNumber, PERMISSIONS } from "./permission.ts";
 import type { Principal } from "./principal.ts";
 
-/** Known to the original's clients. What they name does not exist here, so that such a token can do nothing but say whose it is. */
+/** Upstream scopes for unimplemented features. They only allow a token to identify its user. */
 export const FOREIGN_SCOPES: readonly string[] = ["methods", "mcp", "tunnels"];
 
-/** All that a token may be narrowed to. `read`: every GET, without secrets. None: everything its user may do. */
+/** All valid token scopes. `read` allows every GET, without secrets. */
 export const SCOPES: readonly string[] = [
   "read",
   ...new Set(PERMISSIONS.flatMap(({ scope }) => scope ?? [])),
   ...FOREIGN_SCOPES,
 ];
 
-/** What of the API a request asks for. */
+/** The properties of a request that determine its required scope. */
 export interface Asked {
-  /** The permission that is used in this part of the API; undefined where no scope opens it. */
+  /** The permission whose scope covers the route, if any. */
   readonly permission: PermissionNumber | undefined;
-  /** A request that changes nothing, and whose answer may be read without what is secret in it. */
+  /** The request is read-only and can be served with secrets omitted. */
   readonly reading: boolean;
-  /** Open to every token, whatever its scopes. */
+  /** Any token may make the request, regardless of scopes. */
   readonly forEveryToken: boolean;
 }
 
 /**
- * The principal as far as its token's scopes let it: itself where there are none; undefined where none of them reaches what is asked for.
+ * Restricts a principal to its token's scopes. Returns undefined if no scope covers the request.
  *
- * A token that is narrowed to a part has no other managing permissions than those of this part. So a token for `users` makes and changes
- * users, and no admins.
+ * A scoped token loses management permissions outside its scope: a `users` token can manage users but not admins.
  */
 export function withinScopes(
   principal: Principal,
@@ -39,7 +38,7 @@ export function withinScopes(
   return forEveryToken ? narrowed(principal, undefined) : undefined;
 }
 
-/** Proved with a token that has scopes: it may do to its own user only what it may do to others. */
+/** Checks for a scoped token, which gets no self-service privileges on its own user. */
 export function isNarrowed({ credential }: Principal): boolean {
   return credential.kind === "token" && credential.scopes.length > 0;
 }

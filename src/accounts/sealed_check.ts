@@ -3,7 +3,7 @@ import { readFields } from "../records/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Sealer } from "./sealer.ts";
 
-/** Says at start how many one-time-code secrets cannot be opened here: else each of those users finds out at their next sign-in. */
+/** Warns at startup about TOTP secrets that cannot be decrypted, before their users fail to sign in. */
 export function warnOfForeignSeals({ node, sealer, log }: { node: Node; sealer: Sealer; log: Logger }): void {
   const users = node.list("user").filter((user) => {
     const { totp_secret } = readFields(user, { totp_secret: "" });

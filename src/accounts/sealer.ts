@@ -3,25 +3,25 @@ import { Buffer } from "node:buffer";
 import { hkdfSync } from "node:crypto";
 import type { Entropy } from "../base/mod.ts";
 
-/** Reversible sealing of stored secrets under `server.encrypt`; without a key they are stored as they are. */
+/** Authenticated encryption of stored secrets with `server.encrypt`. Without a key, secrets are stored in plaintext. */
 export interface Sealer {
   seal(text: string): string;
-  /** Undefined when it was sealed under another key, or changed since. */
+  /** Decrypts a secret. Returns undefined if the key is wrong or the ciphertext was modified. */
   open(stored: string): string | undefined;
 }
 
 const SEALED = "sealed:1:";
-/** Marks an unsealed text that happens to begin like a sealed one. */
+/** Escapes plaintext that starts with the ciphertext prefix. */
 const PLAIN = "plain:1:";
 /** XChaCha20's nonce is long enough to be drawn at random (draft-irtf-cfrg-xchacha §3.1). */
 const NONCE_BYTES = 24;
 
-/** A sealer for the configured key; "" seals nothing and cannot open what another server sealed. */
+/** Creates a sealer. With an empty key it neither encrypts nor decrypts. */
 export function createSealer(encrypt: string, entropy: Entropy): Sealer {
   const key = encrypt === "" ? undefined : new Uint8Array(hkdfSync("sha256", encrypt, "", "knot stored secret", 32));
   return {
     seal(text) {
-      if (text === "") return ""; // Nothing to hide, and "no secret" stays readable to every server.
+      if (text === "") return ""; // Every server must be able to tell that there is no secret.
       if (!key) return text.startsWith(SEALED) || text.startsWith(PLAIN) ? PLAIN + text : text;
       const nonce = entropy(NONCE_BYTES);
       const sealed = xchacha20poly1305(key, nonce).encrypt(new TextEncoder().encode(text));

@@ -2,18 +2,18 @@ import { Buffer } from "node:buffer";
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Entropy } from "../base/mod.ts";
 
-/** 256 random bits: nothing to guess, so that a plain hash is enough to store. */
+/** With 256 random bits, an unsalted hash is safe to store. */
 const SECRET_BYTES = 32;
 
-/** Bearer values longer than this are nobody's: not hashed at all. */
+/** Longer bearer values are rejected without hashing. */
 const SECRET_CHARACTERS_MAX = 256;
 
-/** A fresh secret for a session, a token or the setup link: 43 characters of base64url. */
+/** Generates a session, token or setup secret: 43 base64url characters. */
 export function newSecret(entropy: Entropy): string {
   return Buffer.from(entropy(SECRET_BYTES)).toString("base64url");
 }
 
-/** What is stored in place of a secret, and looked up by: SHA-256 in hex; undefined for what cannot be one. */
+/** Returns the hex SHA-256 used to store and look up a secret, or undefined if its length is invalid. */
 export function secretHash(secret: string): string | undefined {
   if (secret === "" || secret.length > SECRET_CHARACTERS_MAX) return undefined;
   return createHash("sha256").update(secret).digest("hex");

@@ -2,21 +2,21 @@ import { createHash } from "node:crypto";
 import type { Clock } from "../base/mod.ts";
 import type { SignInOutcome } from "./contract.ts";
 
-/** After this long nobody clicks again and means the same, in milliseconds. */
+/** How long a repeated submission counts as a duplicate. */
 const REMEMBERED_MS = 60_000;
-/** Outcomes remembered at one time, about 1 MB; the oldest goes first. */
+/** Maximum number of cached results (about 1 MB). */
 const REMEMBERED_MAX = 1_000;
 
 /**
- * Sign-ins by the form that sent them. A browser shows the answer to the last of two clicks. A one-time code is good once, and a new secret
- * is shown once: so both clicks get the outcome of the first.
+ * Deduplicates double-submitted sign-in forms. The browser shows the last response, but a one-time code works once and
+ * a new secret is shown once, so both submissions must get the first result.
  */
 export class SentSignIns {
   readonly #outcomes = new Map<string, { readonly outcome: Promise<SignInOutcome>; readonly atMs: number }>();
 
   constructor(private readonly clock: Clock) {}
 
-  /** The outcome of `signIn`, or that of an equal `input` before. One that let nobody in is forgotten: the next click is a new try. */
+  /** Runs `signIn`, or returns the cached result for the same `input`. Failures are not cached. */
   async once(input: object, signIn: () => Promise<SignInOutcome>): Promise<SignInOutcome> {
     const atMs = this.clock.monotonicMs();
     for (const [key, { atMs: madeMs }] of this.#outcomes) {

@@ -6,15 +6,12 @@ import type { Principal } from "./principal.ts";
 import type { SessionStore } from "./session_store.ts";
 import type { UserAccess } from "./user_access.ts";
 
-/**
- * Sessions: 14 days, sliding (renewed at most once a day). A changed password ends all but the one it was changed in. Whoever may change a
- * user sees and ends their sessions, too.
- */
+/** Creates the service that lists and revokes sessions, for their owner and for anyone who may manage that user. */
 export function createSessionService(
   { store, access, audit }: { store: SessionStore; access: UserAccess; audit: AuditService },
 ) {
   return {
-    /** The caller's own, or another user's; newest first. */
+    /** Lists a user's sessions, newest first. */
     list(principal: Principal, userId = principal.userId): Session[] {
       if (!access.mayChange(principal, userId)) return [];
       return store.of(userId).map((session) => ({
@@ -25,7 +22,7 @@ export function createSessionService(
         current: isCurrent(principal, session.id),
       }));
     },
-    /** Ends one: sign-out, or from the list. */
+    /** Revokes a session. */
     async delete(principal: Principal, id: string): Promise<DeleteOutcome> {
       const session = store.get(id);
       if (session === undefined || !access.mayChange(principal, session.userId)) return { kind: "not_found" };

@@ -8,20 +8,20 @@ import { OwnedIds } from "./owned_ids.ts";
 import { newSecret, secretHash } from "./secret.ts";
 
 const DAY_MS = 24 * 3_600_000;
-/** Unused for so long, a session ends. */
+/** Idle timeout of a session. */
 export const SESSION_MS = 14 * DAY_MS;
-/** However much it is used: a day later the servers forget that there was a session. */
+/** Absolute session lifetime. Servers purge the record a day later. */
 const SESSION_AGE_MS_MAX = 30 * DAY_MS;
-/** A session in use is renewed at most so often: one small write a day. */
+/** Minimum interval between renewals, to limit writes. */
 const RENEW_AFTER_MS = DAY_MS;
-/** More places than anybody is signed in at; signing in once more ends the oldest. */
+/** Maximum sessions per user. A further sign-in revokes the oldest. */
 const SESSIONS_OF_USER_MAX = 50;
-/** Sessions of this server only, kept while nothing can be written; the oldest goes first. */
+/** Maximum in-memory sessions while the store is read-only. The oldest is evicted. */
 const LOCAL_SESSIONS_MAX = 1_000;
-/** Browsers send about 150 characters; more says nothing. */
+/** Truncation limit. Browsers send about 150 characters. */
 const USER_AGENT_CHARACTERS_MAX = 256;
 
-/** One stored session, as far as it could be read. */
+/** A parsed session record. */
 export interface StoredSession {
   readonly id: string;
   readonly userId: string;
@@ -29,15 +29,17 @@ export interface StoredSession {
   readonly userAgent: string;
   /** Wall clock, milliseconds since the Unix epoch. */
   readonly expiresAtMs: number;
-  /** How the timestamp of the password begins that it was opened with: a session is good for that very password. */
+  /** Timestamp prefix of the password that the session is bound to. */
   readonly passwordTimestamp: string;
-  /** The user's when it was opened, see {@link accessEpochOf}. */
+  /** The user's credential epoch at sign-in; see {@link accessEpochOf}. */
   readonly epoch: string;
 }
 
 /**
- * Sessions in the cluster, and those of this server only. A session names the timestamp of the password it was opened with: when the password
- * changes it ends, also one that was opened with the old password on a server that had not heard yet.
+ * Stores replicated and in-memory sessions.
+ *
+ * Each session is bound to its password's timestamp. A password change therefore also invalidates sessions opened on a
+ * server that had not yet received it.
  */
 export class SessionStore {
   readonly #node: Node;
@@ -55,7 +57,7 @@ export class SessionStore {
     this.#owned = new OwnedIds(node, "session");
   }
 
-  /** A fresh session, not stored yet: commit `writes`, or {@link keepLocal} it. */
+  /** Builds an unsaved session. Commit its `writes` or pass it to {@link keepLocal}. */
   prepare(user: RecordView, caller: Caller): PreparedSession {
     const token = newSecret(this.#entropy);
     const session: StoredSession = {
@@ -85,13 +87,13 @@ export class SessionStore {
     return { token, tokenHash, session, writes: [create] };
   }
 
-  /** Keeps a session in memory: signing in works while the disk is full or the clock is off, on this server, until it restarts. */
+  /** Keeps a session in memory until restart, so sign-in works while the store is read-only. */
   keepLocal({ session, tokenHash }: PreparedSession): void {
     this.#local.set(tokenHash, session);
     if (this.#local.size > LOCAL_SESSIONS_MAX) this.#local.delete(this.#local.keys().next().value!);
   }
 
-  /** The session behind a cookie or bearer value, given by its hash; expired ones left out. */
+  /** Finds an unexpired session by token hash. */
   findHashed(hash: string): StoredSession | undefined {
     const record = this.#node.findByName("session", "token_hash", hash);
     const session = record ? readSession(record) : this.#local.get(hash);
@@ -104,14 +106,14 @@ export class SessionStore {
     return typeof stored === "string" ? stored : [...this.#local].find(([, local]) => local.id === id)?.[0];
   }
 
-  /** The session of this id, stored or of this server only, expired ones left out. */
+  /** Finds an unexpired session by ID. */
   get(id: string): StoredSession | undefined {
     const record = this.#node.get("session", id);
     const session = record ? readSession(record) : [...this.#local.values()].find((local) => local.id === id);
     return session && this.#isOpen(session) ? session : undefined;
   }
 
-  /** The user's, newest first, expired ones left out. */
+  /** Lists a user's unexpired sessions, newest first. */
   of(userId: string): StoredSession[] {
     const stored = this.#owned.of(userId).map((id) => this.#node.get("session", id)).filter((record) =>
       record !== undefined
@@ -120,7 +122,7 @@ export class SessionStore {
     return [...stored.map(readSession), ...local].reverse().filter((session) => this.#isOpen(session));
   }
 
-  /** Moves the end of a session that is in use. Not awaited: a request does not wait for it, and the next one tries again. */
+  /** Extends the session's expiry in the background. On failure, the next request retries. */
   renew(session: StoredSession): void {
     const now = this.#clock.wallMs();
     if (session.expiresAtMs - now > SESSION_MS - RENEW_AFTER_MS || this.#renewing.has(session.id)) return;
@@ -129,7 +131,7 @@ export class SessionStore {
       .then(() => this.#renewing.delete(session.id));
   }
 
-  /** Ties a session to the user's present password, after it was changed in that session. */
+  /** Rebinds a session to the password that was just set through it. */
   async rebind(sessionId: string, user: RecordView): Promise<void> {
     const timestamp = user.timestampOf("password_hash");
     await this.#node.write([{ op: "update", kind: "session", id: sessionId, fields: { password_stamp: timestamp } }]);
@@ -138,7 +140,7 @@ export class SessionStore {
     }
   }
 
-  /** Ends one session, stored or local. One's own is refused by this server from now on, also where nothing can be written. */
+  /** Revokes a session. Signing out takes effect on this server even if the store is read-only. */
   async end(sessionId: string, { isOwn }: { isOwn: boolean }): Promise<DeleteOutcome> {
     const isOver = this.#endLocal((session) => session.id === sessionId) || isOwn;
     if (isOwn) this.#ended.add(sessionId);
@@ -147,14 +149,14 @@ export class SessionStore {
     return isOver && outcome.kind !== "deleted" ? { kind: "deleted", copies: 1, members: 1 } : outcome;
   }
 
-  /** Ends the user's sessions but one. Those that cannot be written now are refused by the join at read time all the same. */
+  /** Revokes a user's sessions except `but`. Best effort: authentication also rejects outdated sessions. */
   async endAllOf(userId: string, { but }: { but?: string } = {}): Promise<void> {
     this.#endLocal((session) => session.userId === userId && session.id !== but);
     const ids = this.#owned.of(userId).filter((id) => id !== but);
     await Promise.all(ids.map((id) => this.#node.write([{ op: "delete", kind: "session", id }])));
   }
 
-  /** Ends the user's oldest sessions past the limit. */
+  /** Revokes the user's oldest sessions above the limit. */
   async trim(userId: string): Promise<void> {
     const surplus = this.#owned.of(userId).slice(0, -SESSIONS_OF_USER_MAX);
     await Promise.all(surplus.map((id) => this.#node.write([{ op: "delete", kind: "session", id }])));
@@ -176,13 +178,13 @@ export class SessionStore {
   }
 }
 
-/** Whether a session may let anybody in at `wallMs`, by when it was made: that is in its id. */
+/** Checks the absolute session lifetime, using the creation time in the ID. */
 export function isOfAge(id: string, wallMs: number): boolean {
   const ageMs = wallMs - (idTimeMs(id) ?? 0);
-  return ageMs < SESSION_AGE_MS_MAX && ageMs >= -DAY_MS; // One that was made tomorrow is made up.
+  return ageMs < SESSION_AGE_MS_MAX && ageMs >= -DAY_MS; // Reject creation times in the future.
 }
 
-/** A session and the secret that opens it. */
+/** An unsaved session and its token. */
 export interface PreparedSession {
   readonly token: string;
   readonly tokenHash: string;
@@ -199,7 +201,7 @@ function readSession(record: RecordView): StoredSession {
     ip: fields.ip,
     userAgent: fields.user_agent,
     expiresAtMs: fields.expires_at,
-    // Up to version 0.1 only the milliseconds were noted.
+    // knot 0.1 stored only the milliseconds.
     passwordTimestamp: typeof password === "number" ? password.toString(16).padStart(12, "0") : String(password),
     epoch: fields.epoch,
   };

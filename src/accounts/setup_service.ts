@@ -11,7 +11,7 @@ import { newSecret, secretsEqual } from "./secret.ts";
 import type { SetupTokenFile } from "./setup_token_file.ts";
 import { FirstUser } from "./first_user.ts";
 
-/** What people need who use spaces: a role to begin with, and to be changed as any other. */
+/** An editable starter role with the permissions needed to use spaces. */
 const DEVELOPER = {
   name: "Developer",
   permissions: [
@@ -26,7 +26,7 @@ const DEVELOPER = {
   ],
 };
 
-/** What the service is built of. */
+/** Dependencies of {@link Setup}. */
 export interface SetupParts {
   readonly node: Node;
   readonly clock: Clock;
@@ -36,13 +36,13 @@ export interface SetupParts {
   readonly file: SetupTokenFile;
   readonly addresses: AttemptLimiter;
   readonly audit: AuditService;
-  /** The first admin's. */
+  /** Time zone of the initial administrator. */
   readonly timezone: string;
-  /** Where people reach the server, for the link. */
+  /** Public URL, used in the setup link. */
   readonly url: string;
 }
 
-/** First run: only who can read the log or the data folder makes the first admin. */
+/** Initial setup. Creating the first admin requires a token from the log or the data directory. */
 export class Setup {
   readonly #parts: SetupParts;
   readonly #unsubscribe: () => void;
@@ -51,23 +51,23 @@ export class Setup {
 
   constructor(parts: SetupParts) {
     this.#parts = parts;
-    this.#inTurn(() => parts.file.remove()); // One of an earlier start is worth nothing any more.
+    this.#inTurn(() => parts.file.remove()); // A token from an earlier process is no longer valid.
     this.#unsubscribe = parts.node.onStatus(() => this.#follow());
     this.#follow();
   }
 
-  /** Setup is offered now: the server is ready and has no data. */
+  /** Whether the server is waiting for initial setup. */
   get needed(): boolean {
     return this.#parts.node.status().readiness.kind === "setup_needed";
   }
 
-  /** The one-time token of this start, for the operator alone; "" while setup is not needed. */
+  /** This process's setup token, or "" if setup is not needed. Only for the operator. */
   get token(): string {
-    this.#follow(); // Statuses are told a few times a second: whoever asks sooner is not told something older.
+    this.#follow(); // Status notifications are throttled, so refresh first.
     return this.#token ?? "";
   }
 
-  /** True when `token` is the one-time token of this start. Constant time. */
+  /** Verifies the setup token in constant time. */
   checkToken(token: string): boolean {
     return token !== "" && secretsEqual(token, this.token);
   }
@@ -99,7 +99,7 @@ export class Setup {
     const outcome = await node.setUp([
       { op: "create", kind: "user", id: userId, fields, sets: { roles: [ADMIN_ROLE_ID], groups: [] } },
       { op: "create", kind: "role", id: recordId(clock.wallMs(), entropy(16)), fields: DEVELOPER },
-      new ClusterSecret({ node, entropy }).renewal(), // Made with the cluster, so that no two servers make one each.
+      new ClusterSecret({ node, entropy }).renewal(), // Created with the cluster, so servers cannot race to create it.
     ]);
     if (outcome.kind === "committed") {
       log.info("Initial administrator created", { userId, ip: caller.ip });
@@ -109,13 +109,13 @@ export class Setup {
       this.#follow();
       return { kind: "set_up", userId };
     }
-    const late = this.#notNow(); // Another server, or another browser, was quicker.
+    const late = this.#notNow(); // Another server or request may have completed setup.
     if (late) return late;
     if (outcome.kind === "storage_failed" || outcome.kind === "unavailable") return outcome;
     return { kind: "unavailable", reason: "Cannot create the initial administrator right now; try again" };
   }
 
-  /** Removes an unused token's file; waits for what is being written. */
+  /** Removes an unused token file and waits for pending file operations. */
   async close(): Promise<void> {
     this.#unsubscribe();
     this.#drop();
@@ -133,7 +133,7 @@ export class Setup {
     }
   }
 
-  /** Makes the token when setup is needed, and takes it away when it is not any more, here or since another server has data. */
+  /** Creates or removes the token to match the node's readiness. */
   #follow(): void {
     const { node, entropy, file, log, url } = this.#parts;
     const { readiness } = node.status();

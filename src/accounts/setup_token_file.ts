@@ -1,8 +1,8 @@
-/** Where the setup token is kept for those who can read the data folder. */
+/** The file that exposes the setup token to the operator. */
 export interface SetupTokenFile {
   readonly path: string;
   write(token: string): Promise<void>;
-  /** Harmless when there is none. */
+  /** Removes the file. Idempotent. */
   remove(): Promise<void>;
 }
 
@@ -19,7 +19,7 @@ export function setupTokenFile(dataDir: string): SetupTokenFile {
   return {
     path,
     async write(token) {
-      await remove(); // The mode is given only to a file that is new.
+      await remove(); // The mode only applies to a newly created file.
       await Deno.writeTextFile(path, `${token}\n`, { mode: 0o600, createNew: true });
     },
     remove,

@@ -19,17 +19,17 @@ import { SESSION_MS, type SessionStore, type StoredSession } from "./session_sto
 import type { TokenStore } from "./token_store.ts";
 import { isBcryptHash, passwordHashOf } from "./imported_password.ts";
 
-/** How long signing in waits for the other live servers, so that a load balancer may send the next request to any of them. */
+/** How long sign-in waits for replication, so a load balancer can route the next request to any server. */
 const SIGN_IN_WAIT_MS = 250;
 
-/** Failed tries for one account: ten at once, then one each 30 s, 2,880 a day: nothing against a password of 8 characters. */
+/** Rate limit for failures per account: at most 2,880 guesses a day. */
 const ACCOUNT_LIMITS = { burst: 10, refillMs: 30_000 };
-/** Failed tries from one address, which an office may share: thirty at once, then one each 10 s. */
+/** Rate limit for failures per address. Higher, because an office may share one address. */
 export const ADDRESS_LIMITS = { burst: 30, refillMs: 10_000 };
-/** Sessions that one user may open: 500 at once, then one each 3 minutes. Each is a record on every server. */
+/** Rate limit for new sessions per user, because each is a replicated record. */
 const OPENED_LIMITS = { burst: 500, refillMs: 180_000 };
 
-/** What the service is built of. */
+/** Dependencies of {@link SignIn}. */
 export interface SignInParts {
   readonly node: Node;
   readonly clock: Clock;
@@ -40,7 +40,7 @@ export interface SignInParts {
   readonly sealer: Sealer;
   readonly sessions: SessionStore;
   readonly tokens: TokenStore;
-  /** Undefined where addresses are not limited. */
+  /** Undefined if per-address rate limiting is disabled. */
   readonly addresses: AttemptLimiter | undefined;
   readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
   readonly ssoOnly?: boolean;
@@ -52,9 +52,9 @@ interface Secrets {
   readonly sessionToken?: string;
 }
 
-/** Signing in and proving who one is. */
+/** Signs users in and authenticates requests. */
 export class SignIn {
-  /** One-time codes are asked for on this server. */
+  /** Whether this server requires two-factor authentication. */
   readonly usesTotp: boolean;
   /** Password sign-in is disabled on this server. */
   readonly ssoOnly: boolean;
@@ -63,9 +63,9 @@ export class SignIn {
   readonly #opened: AttemptLimiter;
   readonly #browsers: KnownBrowsers;
   readonly #sent: SentSignIns;
-  /** Last one-time-code step by user id, taken before the write that tells the others: the same code twice at once opens one session. */
+  /** Last used TOTP step by user ID. Set before the write, so concurrent requests cannot reuse a code. */
   readonly #usedSteps = new Map<string, number>();
-  /** What was written for recovery codes, for the same reason. */
+  /** Used recovery codes, also set before the write. */
   readonly #usedCodes = new Set<string>();
 
   constructor(parts: SignInParts) {
@@ -84,7 +84,7 @@ export class SignIn {
     const outcome = await this.#sent.once(input, () => this.#judge(input, caller));
     if (outcome.kind !== "signed_in") return outcome;
     const { sessionToken } = outcome;
-    // Else signed out since then, and back by the browser's history.
+    // The form may be resubmitted from browser history after sign-out.
     return this.authenticate({ sessionToken, ...caller }) ? outcome : await this.#judge(input, caller);
   }
 
@@ -107,7 +107,7 @@ export class SignIn {
       };
     }
     const account = normaliseName("user", "email", email).slice(0, 320);
-    const asked = node.findByName("user", "email", account); // The owner of the address; who lost it in a clash is not found by it.
+    const asked = node.findByName("user", "email", account); // In a name conflict, this finds only the winner.
     const place = asked && this.#knownPlace(asked.id, caller);
     const tries = this.#takeTry({ account, place, address: addressKey(caller.ip) });
     if (tries.retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds: tries.retryAfterSeconds };
@@ -118,7 +118,7 @@ export class SignIn {
       tries.giveBack();
       return BUSY;
     }
-    const user = asked && node.get("user", asked.id); // Anew: it may have changed while the hash was worked out.
+    const user = asked && node.get("user", asked.id); // Re-read: the user may have changed during hashing.
     const userId = user?.id;
     if (!asked) return this.#reject(caller, { reason: "no user has this email" });
     if (!right || !user || user.fields.password_hash !== asked.fields.password_hash) {
@@ -143,8 +143,8 @@ export class SignIn {
   }
 
   /**
-   * Who a request is from, or undefined. A join at read time: the session or token exists and has not expired, its user exists and is
-   * active, the session was made with the present password. A bearer value may be an API token or a session.
+   * Authenticates a session or API token. The credential must be unexpired, its user active, and a session bound to the
+   * current password.
    */
   authenticate(secrets: Secrets & Caller): Principal | undefined {
     return this.#unlessStale(this.#find(secrets));
@@ -193,7 +193,7 @@ export class SignIn {
     return principalOf(node, user, { kind: "session", id: session.id });
   }
 
-  /** The log knows why; who asks does not. What was typed as email is not logged: it may be a password in the wrong field. */
+  /** Logs the cause and returns a generic rejection. Omits the submitted email, which may be a mistyped password. */
   #reject({ ip, userAgent }: Caller, why: { readonly userId?: string; readonly reason: string }): SignInOutcome {
     const { node, audit } = this.#parts;
     const user = why.userId === undefined ? undefined : node.get("user", why.userId);
@@ -208,7 +208,7 @@ export class SignIn {
     return { kind: "rejected" };
   }
 
-  /** From where the user has signed in before: this very browser, or an address at which they have a session. */
+  /** Identifies a known client by its device cookie or the address of an existing session. */
   #knownPlace(userId: string, { browser, ip }: Caller): string | undefined {
     const id = this.#browsers.idIn(userId, browser ?? "");
     if (id !== undefined) return `browser ${id}`;
@@ -217,10 +217,7 @@ export class SignIn {
     return isHome ? `address ${address}` : undefined;
   }
 
-  /**
-   * Takes a try before it is judged, so that many at one time gain nothing. A known place has tries of its own in its account: strangers
-   * can use up neither these nor, by sharing its address, those of anybody else.
-   */
+  /** Takes rate limit tokens before verification. A known client has its own bucket, which attackers cannot exhaust. */
   #takeTry({ account, place, address }: { account: string; place: string | undefined; address: string }) {
     const limited: Array<[AttemptLimiter | undefined, string]> = place === undefined
       ? [[this.#parts.addresses, address], [this.#accounts, account]]
@@ -274,7 +271,7 @@ export class SignIn {
       id: user.id,
       fields: { last_login_at: clock.wallMs(), ...code.fields },
     }], { copies: "all", waitMs: SIGN_IN_WAIT_MS });
-    if (outcome.kind === "not_found") return { kind: "rejected" }; // Deleted in this very moment.
+    if (outcome.kind === "not_found") return { kind: "rejected" }; // The user was deleted concurrently.
     if (outcome.kind !== "committed") {
       // A secret that could not be stored would lock the user out at the next sign-in.
       if (code.enrolled !== undefined) {
@@ -311,7 +308,7 @@ type CodeCheck =
     readonly method?: string;
   };
 
-/** It was opened with the present password, and not before a reset. */
+/** Checks that the session matches the user's current password and credential epoch. */
 function isGoodFor(session: StoredSession, user: RecordView): boolean {
   const { passwordTimestamp } = session;
   return passwordTimestamp !== "" && user.timestampOf("password_hash").startsWith(passwordTimestamp) &&

@@ -2,22 +2,22 @@ import type { Node, Write } from "../node/mod.ts";
 import { readFields, type RecordKind } from "../records/mod.ts";
 import { passwordHashOf } from "./imported_password.ts";
 
-/** Records deleted by one write: a commit takes a thousand rows. */
+/** Deletion batch size, within the store's commit limit. */
 const DELETED_AT_ONCE = 500;
 
-/** What a thief can read on a server's disk and in its configuration file. */
+/** The secrets exposed by a stolen disk and configuration file. */
 export interface Exposure {
-  /** Users whose password hash is there. */
+  /** Number of password hashes. */
   readonly passwords: number;
-  /** Users whose one-time-code secret is there. */
+  /** Number of TOTP secrets. */
   readonly oneTimeCodes: number;
-  /** Users whose password for services is there. */
+  /** Number of service passwords. */
   readonly servicePasswords: number;
-  /** Names of the template variables whose value is there. */
+  /** Names of exposed template variables. */
   readonly variables: readonly string[];
 }
 
-/** As this server knows it: the stolen one may lack the latest. */
+/** Estimates the exposure from local records, which may be newer than the stolen server's. */
 export function exposureOf(node: Node): Exposure {
   const users = node.list("user");
   const having = (field: string) => users.filter((user) => readFields(user, { [field]: "" })[field] !== "").length;
@@ -29,7 +29,7 @@ export function exposureOf(node: Node): Exposure {
   };
 }
 
-/** Signs everybody out and deletes all API tokens. Answers how many there were; less when the disk refuses. */
+/** Revokes all sessions and API tokens. Returns the number successfully revoked. */
 export async function endAllSessions(node: Node): Promise<number> {
   const all = ["session", "api_token"].flatMap((kind: RecordKind) =>
     node.list(kind).map(({ id }): Write => ({ op: "delete", kind, id }))

@@ -6,30 +6,30 @@ import { accessEpochOf } from "./rights.ts";
 import { newSecret, secretHash } from "./secret.ts";
 import { updated, type UpdateOutcome } from "./outcome.ts";
 
-/** Begins every token, so that scanners for leaked secrets can know one. */
+/** Lets secret scanners recognize leaked tokens. */
 const BEARER_PREFIX = "knot_";
-/** Unused for so long, a token expires, as in the original. */
+/** Idle timeout of a token, as in upstream. */
 const TOKEN_MS = 14 * 24 * 3_600_000;
-/** The end of a token in use is moved at most so often: one small write a day. */
+/** Minimum interval between renewals, to limit writes. */
 const RENEW_AFTER_MS = 24 * 3_600_000;
-/** How exactly the last use is known: one small write an hour. */
+/** Resolution of the last-used time, to limit writes. */
 const USE_NOTED_EVERY_MS = 3_600_000;
 
-/** One stored API token, as far as it could be read. */
+/** A parsed API token record. */
 export interface StoredToken {
   readonly id: string;
   readonly userId: string;
   readonly scopes: readonly string[];
   readonly expiresAtMs: number;
-  /** The end stays where it is, however the token is used. */
+  /** Whether the expiry is absolute rather than sliding. */
   readonly endIsFixed: boolean;
   /** 0 for never. */
   readonly lastUsedAtMs: number;
-  /** The user's when it was made, see {@link accessEpochOf}. */
+  /** The user's credential epoch at creation; see {@link accessEpochOf}. */
   readonly epoch: string;
 }
 
-/** API tokens as they are looked up and renewed. */
+/** Looks up and renews API tokens. */
 export class TokenStore {
   readonly #node: Node;
   readonly #clock: Clock;
@@ -44,37 +44,37 @@ export class TokenStore {
     this.#owned = new OwnedIds(node, "api_token");
   }
 
-  /** A fresh bearer value, and what is stored of it. Nobody can read it again. */
+  /** Generates a bearer value and the hash to store for it. */
   newValue(): { readonly bearer: string; readonly token_hash: string } {
     const bearer = BEARER_PREFIX + newSecret(this.#entropy);
     return { bearer, token_hash: secretHash(bearer)! };
   }
 
-  /** What a user's new token has besides; without `endsAtMs` its end moves with each use. */
+  /** Returns a new token's lifetime fields. Without `endsAtMs`, the expiry is sliding. */
   lifeOf(user: RecordView, endsAtMs: number | undefined) {
     const expires_at = endsAtMs ?? this.#clock.wallMs() + TOKEN_MS;
     return { user_id: user.id, expires_at, end_is_fixed: endsAtMs !== undefined, epoch: accessEpochOf(user) };
   }
 
-  /** The token behind a bearer value, by its hash, expired ones left out. */
+  /** Finds an unexpired token by hash. */
   findHashed(hash: string): StoredToken | undefined {
     const record = this.#node.findByName("api_token", "token_hash", hash);
     const token = record && readToken(record);
     return token && token.expiresAtMs > this.#clock.wallMs() ? token : undefined;
   }
 
-  /** By the listed id, or by the bearer value, which the original's clients know as the id. */
+  /** Finds a token by ID or by bearer value, which upstream clients use as the ID. */
   record(id: string): RecordView | undefined {
     return this.#node.get("api_token", id) ??
       this.#node.findByName("api_token", "token_hash", secretHash(id) ?? "");
   }
 
-  /** The user's, oldest first, expired ones included: they are shown until a person deletes them. */
+  /** Lists a user's tokens, oldest first, including expired ones. */
   recordsOf(userId: string): RecordView[] {
     return this.#owned.of(userId).map((id) => this.#node.get("api_token", id)).filter((record) => record !== undefined);
   }
 
-  /** Notes a use, and moves the end with it. Not awaited: a request does not wait for it, and the next one tries again. */
+  /** Records a use and extends the expiry in the background. On failure, the next request retries. */
   renew(token: StoredToken): void {
     const now = this.#clock.wallMs();
     const moves = !token.endIsFixed && token.expiresAtMs - now < TOKEN_MS - RENEW_AFTER_MS;
@@ -85,7 +85,7 @@ export class TokenStore {
       .then(() => this.#renewing.delete(token.id));
   }
 
-  /** Deletes all of a user's. */
+  /** Deletes all of a user's tokens. */
   async deleteAllOf(userId: string): Promise<void> {
     await Promise.all(this.#owned.of(userId).map((id) => this.#node.write([{ op: "delete", kind: "api_token", id }])));
   }
@@ -111,7 +111,8 @@ function readToken(record: RecordView): StoredToken {
   return {
     id: record.id,
     userId: fields.user_id,
-    scopes: [record.fields.scopes ?? []].flat().map(String), // Whatever another version wrote: none would open everything.
+    // Keep unknown scopes: an empty list would grant full access.
+    scopes: [record.fields.scopes ?? []].flat().map(String),
     expiresAtMs: fields.expires_at,
     endIsFixed: fields.end_is_fixed,
     lastUsedAtMs: fields.last_used_at,

@@ -19,19 +19,19 @@ import { passwordHashOf } from "./imported_password.ts";
 const NO_PERMISSION = { kind: "forbidden", reason: "This action requires the Manage Users permission" } as const;
 const OUTRANKED = { kind: "forbidden", reason: "You cannot manage a user who has a permission that you lack" } as const;
 
-/** What only the owner may read. */
+/** Secrets that only their owner may read. */
 export interface UserSecrets {
   readonly service_password: string;
   readonly ssh_private_key: string;
 }
 
-/** What is stored for a password. */
+/** The stored fields for a new password. */
 export interface NewPassword {
   readonly kind: "hashed";
   readonly fields: Readonly<Record<string, string>>;
 }
 
-/** What {@link UserAccess} is built of. */
+/** Dependencies of {@link UserAccess}. */
 export interface UserAccessParts {
   readonly node: Node;
   readonly entropy: Entropy;
@@ -43,7 +43,7 @@ export interface UserAccessParts {
   readonly audit: AuditService;
 }
 
-/** What lets a user in: password, one-time codes, sessions and tokens. Nobody touches those of a user who holds a permission they lack. */
+/** Manages passwords, TOTP secrets, sessions and tokens. A caller must hold every permission of the target user. */
 export class UserAccess {
   readonly #parts: UserAccessParts;
 
@@ -51,26 +51,27 @@ export class UserAccess {
     this.#parts = parts;
   }
 
-  /** What the user's roles carry now, ascending; an admin's are the listed ones. */
+  /** Returns the user's effective permissions in ascending order. */
   permissions(userId: string): readonly PermissionNumber[] {
     const user = this.#parts.node.get("user", userId);
     return user ? listedPermissions(rightsOf(this.#parts.node, user)) : [];
   }
 
-  /** Why somebody may not manage a user; undefined where they may, or where there is none. */
+  /** Returns a rejection if the principal may not manage the user. */
   refusal(principal: Principal, user: RecordView | undefined): Refusal | undefined {
-    if (!principal.can(Permission.ManageUsers)) return NO_PERMISSION; // Whether or not there is one: who exists is nobody else's business.
+    // Checked first to avoid revealing whether the user exists.
+    if (!principal.can(Permission.ManageUsers)) return NO_PERMISSION;
     return user === undefined || covers(principal, rightsOf(this.#parts.node, user)) ? undefined : OUTRANKED;
   }
 
-  /** Whether somebody sees and ends the sessions and tokens of a user: their own, and those of whom they may manage. */
+  /** Checks whether the principal may list and revoke the user's sessions and tokens. */
   mayChange(principal: Principal, userId: string): boolean {
     if (principal.userId === userId) return true;
     const user = this.#parts.node.get("user", userId);
     return user !== undefined && this.refusal(principal, user) === undefined;
   }
 
-  /** The caller's own, opened; undefined for the operator. */
+  /** Returns the caller's decrypted secrets, or undefined for the operator. */
   secrets(principal: Principal): UserSecrets | undefined {
     const { node, sealer } = this.#parts;
     const user = node.get("user", principal.userId);
@@ -80,7 +81,7 @@ export class UserAccess {
     return { service_password: opened(sealed.service_password), ssh_private_key: opened(sealed.ssh_private_key) };
   }
 
-  /** The caller's own that are still good, for the present password. */
+  /** Returns the caller's unused recovery codes. Requires the current password. */
   async recoveryCodes(
     principal: Principal,
     currentPassword: string,
@@ -110,17 +111,17 @@ export class UserAccess {
     return { kind: "hashed", fields: { ...fields, access_epoch: epoch, ssh_key_epoch: epoch } };
   }
 
-  /** Whether a password is the user's; one that cannot be checked now counts as theirs. */
+  /** Compares a password with the user's. Returns true if the hasher is busy, so never use it to authenticate. */
   async hasPassword(user: RecordView, password: string): Promise<boolean> {
     return await this.#parts.hasher.verify(password, passwordHashOf(user)) !== false;
   }
 
-  /** Why a present password does not prove that the user is asking; undefined where it does. */
+  /** Returns a rejection unless `password` is the user's current password. */
   async proofRefusal(user: RecordView, password: string): Promise<Refusal | undefined> {
     return await this.#parts.ownPassword.refusal(user, password);
   }
 
-  /** Ends a user's sessions but the one in which they were changed. `withTokens`: the tokens, too, where somebody else did it. */
+  /** Revokes the user's other sessions and, with `withTokens`, their tokens if another user made the change. */
   async endAfterChange(principal: Principal, userId: string, { withTokens }: { withTokens: boolean }): Promise<void> {
     const { node, sessions, tokens } = this.#parts;
     const user = node.get("user", userId);
@@ -130,15 +131,15 @@ export class UserAccess {
     if (withTokens && principal.userId !== userId) await tokens.deleteAllOf(userId);
   }
 
-  /** Ends all that a user is signed in with. */
+  /** Revokes all of a user's sessions and tokens. */
   async endAll(userId: string): Promise<void> {
     const { sessions, tokens } = this.#parts;
     await Promise.all([sessions.endAllOf(userId), tokens.deleteAllOf(userId)]);
   }
 
   /**
-   * Takes the one-time-code secret away: the next sign-in enrols anew. One's own wants the present password; that of somebody else ends all
-   * their sessions and tokens.
+   * Clears the TOTP secret so the next sign-in enrolls again. A self-reset requires the current password; resetting
+   * another user revokes their sessions and tokens.
    */
   async resetTotp(principal: Principal, userId: string, currentPassword = ""): Promise<UpdateOutcome> {
     const { node, entropy, audit } = this.#parts;
@@ -152,7 +153,7 @@ export class UserAccess {
     const fields = { totp_secret: "", ...(isOwn ? {} : { access_epoch: newSecret(entropy) }) };
     const outcome = updated(await node.write([{ op: "update", kind: "user", id: userId, fields }]));
     if (outcome.kind !== "updated") return outcome;
-    if (!isOwn) await this.endAll(userId); // Void already, by their epoch; deleting them takes them off the lists.
+    if (!isOwn) await this.endAll(userId); // Already invalidated by the epoch; this removes them from lists.
     const { username } = readFields(user, { username: "" });
     const details = `Reset two-factor authentication for ${username}`;
     audit.record(

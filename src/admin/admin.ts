@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Node, NodeStatus } from "../node/mod.ts";
 
-/** What each live member thinks of the others, by its id. */
+/** Each live member's view of its peers, by member ID. */
 export type PeerViews = Awaited<ReturnType<Node["peerViews"]>>;
 
 const text = z.string(), number = z.number(), yesNo = z.boolean(), texts = z.array(text).readonly();
@@ -12,26 +12,20 @@ function ending<const Kind extends string, Told extends z.ZodRawShape>(kind: Kin
   return z.object({ kind: z.literal(kind), ...told });
 }
 
-/** Nothing changed; `reason` is a sentence for the operator. */
+/** Nothing changed. `reason` is shown to the operator. */
 const failed = ending("failed", { reason: text });
-/** What breaks a rule, by field. */
+/** Validation errors by field. */
 const invalid = ending("invalid", { fields });
 const notFound = ending("not_found", {});
-/** Several have the name, and either all or none of them are gone. */
+/** Several members match the name equally well. */
 const ambiguous = ending("ambiguous", { nodeIds: texts });
 const updatedUser = ending("updated", { username: text });
-/** A key as `knot genkey` makes it. */
+/** A key from `knot genkey`. */
 const clusterKey = text.min(32);
 
-/**
- * What the command line may do to a server, over the socket of a running one and on a store opened by itself: what is given, and how it ends.
- * `withinMs`: longer than other calls take.
- */
+/** Input and result schemas of the admin operations, online and offline. `withinMs` overrides the default timeout. */
 export const CALLS = {
-  /**
-   * Makes a user; on a server without data by way of the first-run setup. Where no active admin exists, because a partition removed
-   * the last one or this is the first user, the user gets the admin role.
-   */
+  /** Creates a user, running initial setup if needed. Grants the admin role if no active admin exists. */
   createUser: {
     /** Roles by name or id. */
     input: z.strictObject({ username: text, email: text, password: text, roles: texts.default([]) }),
@@ -40,50 +34,50 @@ export const CALLS = {
       ending("created", { userId: text, admin: yesNo, setUp: yesNo }),
       invalid,
       ending("name_taken", { fields }),
-      /** The server is empty and still looks for its cluster: users come from there. */
+      /** The server has no data and is still joining its cluster. */
       ending("joining", {}),
       failed,
     ]),
   },
-  /** Sets the password of the user with this id, username or email, and thereby ends their sessions. */
+  /** Sets a user's password, by ID, username or email, and revokes their sessions. */
   setPassword: {
     input: z.strictObject({ user: text, password: text }),
     outcome: z.discriminatedUnion("kind", [updatedUser, notFound, invalid, failed]),
   },
-  /** Takes the one-time-code secret of the user with this id, username or email away: the next sign-in enrols anew. */
+  /** Clears a user's TOTP secret, by ID, username or email. */
   resetTotp: { input: text, outcome: z.discriminatedUnion("kind", [updatedUser, notFound, failed]) },
   /** Creates a single-use sign-in link for the user with this ID, username or email. */
   createSignInLink: { input: text, outcome: z.discriminatedUnion("kind", [ending("created", { url: text }), failed]) },
-  /** The cluster as this server sees it. Looked at from far: it is only shown, and a newer server may say more. */
+  /** Lists cluster members. Validated loosely, because a newer server may add fields. */
   members: {
     input: nothing,
     outcome: z.custom<NodeStatus>((answer) =>
       z.looseObject({ nodeId: text, clustered: yesNo, members: z.array(z.looseObject({})) }).safeParse(answer).success
     ),
   },
-  /** Takes up to a second; who does not answer in time is missing. */
+  /** Collects peer views, omitting members that do not respond within a second. */
   peerViews: {
     input: nothing,
     outcome: z.custom<PeerViews>(Array.isArray).transform((views): PeerViews => new Map(views)),
   },
-  /** Removes a member that is gone, by id or its end (6 digits or more), address, hostname or zone, everywhere and for ever. */
+  /** Permanently removes a dead member by ID, ID suffix (6+ digits), address, hostname or zone. */
   forgetMember: {
     input: text,
     outcome: z.discriminatedUnion("kind", [
-      /** `spared`: so many others have that name as well, and are not gone. */
+      /** `spared` counts the live members with the same name. */
       ending("forgotten", { nodeId: text, address: text, spared: number }),
       notFound,
       ambiguous,
-      /** It answers: it must leave by itself, or be stopped. */
+      /** The member is alive and must leave or be stopped first. */
       ending("alive", {}),
       failed,
     ]),
   },
-  /** Removes a member that somebody else has now, alive or not, and changes the cluster key to `key` and the cluster's secret. */
+  /** Removes a compromised member, even a live one, and rotates the cluster key and secret. */
   removeStolen: {
     input: z.strictObject({ member: text, key: clusterKey, endSessions: yesNo }),
     outcome: z.discriminatedUnion("kind", [
-      /** `exposure`: what its disk tells; `endedSessions`: sessions and API tokens, where that was asked for. */
+      /** `endedSessions` counts revoked sessions and API tokens, if requested. */
       ending("removed", {
         nodeId: text,
         address: text,
@@ -97,23 +91,23 @@ export const CALLS = {
       failed,
     ]),
   },
-  /** Takes this server out of its cluster for good, and stops it; before that takes up to a second to see who will hear of it. */
+  /** Permanently leaves the cluster and stops the server, after checking which peers are reachable. */
   leaveCluster: {
     input: nothing,
     outcome: z.discriminatedUnion("kind", [
-      /** `reached` of the `others` that the server remembers answered it just before, and will have heard. */
+      /** `reached` of the `others` known peers responded just before the departure. */
       ending("leaving", { nodeId: text, reached: number, others: number }),
       failed,
     ]),
   },
-  /** Gives the cluster another key, on every server. Members tell by the metadata `clusterKeyId` that they have it, too. */
+  /** Rotates the cluster key. Members confirm it through their `clusterKeyId` metadata. */
   changeClusterKey: {
     input: clusterKey,
     outcome: z.discriminatedUnion("kind", [ending("changed", { clusterKeyId: text }), failed]),
   },
-  /** The key that lets new servers in. */
+  /** Returns the current cluster key. */
   clusterKey: { input: nothing, outcome: z.discriminatedUnion("kind", [ending("key", { key: text }), failed]) },
-  /** Reads every row of the database and says what is wrong with it; changes nothing. A million rows take some ten seconds. */
+  /** Verifies every database row, read-only. Takes about ten seconds per million rows. */
   checkDatabase: {
     input: nothing,
     withinMs: 600_000,
@@ -132,20 +126,20 @@ export const CALLS = {
   },
 } as const;
 
-/** Names one of {@link CALLS}. */
+/** The name of an admin operation. */
 export type CallName = keyof typeof CALLS;
 
-/** How a call ends. */
+/** The result of an admin operation. */
 export type Outcome<Name extends CallName> = z.output<typeof CALLS[Name]["outcome"]>;
 
 type Input<Name extends CallName> = z.output<typeof CALLS[Name]["input"]>;
 
-/** Administration of a server, here or in another process. */
+/** Admin operations on a server in this or another process. */
 export type Admin = {
   readonly [Name in CallName]: (...input: Input<Name> extends undefined ? [] : [Input<Name>]) => Promise<Outcome<Name>>;
 };
 
-/** A server that cannot be administered; the message names the server, the cause and the way out. */
+/** A failure to reach or administer a server. The message includes the cause and remedy. */
 export class AdminError extends Error {
   override readonly name = "AdminError";
 }

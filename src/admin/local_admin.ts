@@ -25,26 +25,26 @@ import { membersOnOldKey } from "./key_rollout.ts";
 type Failed = Extract<Outcome<"clusterKey">, { kind: "failed" }>;
 type NewUser = Parameters<Admin["createUser"]>[0];
 
-/** What {@link localAdmin} acts on. */
+/** Dependencies of {@link localAdmin}. */
 export interface LocalAdminParts {
   readonly node: Node;
   readonly accounts: Accounts;
   readonly resources: Pick<Resources, "users" | "roles">;
-  /** Reads the whole database. @throws {Error} if it cannot be read */
+  /** Verifies the whole database. Throws if it cannot be read. */
   readonly check: () => Promise<DatabaseCheck>;
-  /** Absent where no cluster runs: offline, and without cluster mode. */
+  /** Absent when offline or when cluster mode is disabled. */
   readonly cluster?: ClusterControls;
 }
 
-/** What the operator may do to a running cluster. */
+/** Operator controls for a running cluster. */
 export interface ClusterControls {
-  /** The present cluster key. */
+  /** Returns the current cluster key. */
   key(): string;
-  /** @param options `newSecret`: the cluster's secret is changed, too */
+  /** Rotates the cluster key and, with `newSecret`, the cluster secret. */
   changeKey(key: string, options?: { newSecret?: boolean }): Promise<WriteOutcome>;
-  /** @param options `isStolen`: also while it lives */
+  /** Removes a member. `isStolen` allows removing a live one. */
   forget(nodeId: string, options?: { isStolen?: boolean }): ForgetOutcome;
-  /** Begins to leave for good and to stop; returns at once. */
+  /** Starts leaving the cluster and shutting down. Returns immediately. */
   leave(): void;
 }
 
@@ -53,13 +53,13 @@ const NO_CLUSTER: Failed = {
   reason: "This server is not in cluster mode: server.cluster.advertise_addr is not set",
 };
 
-/** Shorter ends of an id are too easily another's. */
+/** Shorter ID suffixes are too likely to collide. */
 const ID_END_UNITS_MIN = 6;
 
-/** How the operator appears to the accounts' limits and logs. */
+/** The operator's identity for rate limits and logs. */
 const OPERATOR_CALLER = { ip: "", userAgent: "knot admin" };
 
-/** Administration of the server in this process. */
+/** Implements {@link Admin} for the server in this process. */
 export function localAdmin({ node, accounts, resources, check, cluster }: LocalAdminParts): Admin {
   const { setup } = accounts;
   const { users, roles } = resources;
@@ -93,7 +93,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
     async setPassword({ user, password }): Promise<Outcome<"setPassword">> {
       const found = users.get(OPERATOR, user);
       if (!found) return { kind: "not_found" };
-      // For the accounts an empty password is one that stays as it is.
+      // An update would treat an empty password as "unchanged".
       if (password === "") return { kind: "invalid", fields: { password: "must not be empty" } };
       return updatedOutcome(await users.update(OPERATOR, found.id, { password }), found.username);
     },
@@ -127,7 +127,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       const [member] = found;
       if (member === undefined) return { kind: "not_found" };
       if (member.self) return failed("A server cannot remove itself: run the command on another server");
-      cluster.forget(member.id, { isStolen: true }); // First: then it is not among those that get the new key.
+      cluster.forget(member.id, { isStolen: true }); // Remove it first so that it does not receive the new key.
       const outcome = await cluster.changeKey(key, { newSecret: true });
       if (outcome.kind !== "committed") {
         return failed(`The server was removed, but the cluster key was not rotated: ${reasonOf(outcome)}`);
@@ -169,18 +169,18 @@ function ownMetadata(node: Node) {
   return node.status().members.find(({ self }) => self)?.metadata;
 }
 
-/** Why the cluster key was not changed. */
+/** Describes why key rotation failed. */
 function reasonOf(outcome: WriteOutcome): string {
   return "reason" in outcome ? outcome.reason : "The record was modified concurrently; try again";
 }
 
-/** Members with this name; those that are gone where there is one such. */
+/** Finds members by name, preferring dead ones. */
 function findMember(node: Node, name: string): { named: MemberStatus[]; found: MemberStatus[] } {
   const named = node.status().members.filter(({ id, metadata }) =>
     [id, metadata?.address, metadata?.hostname, metadata?.zone].includes(name) ||
     (name.length >= ID_END_UNITS_MIN && id.endsWith(name.toLowerCase()))
   );
-  // A server that was replaced and its successor often share address and hostname: only the one that is gone can be meant.
+  // A replacement server often reuses its predecessor's address and hostname.
   const gone = named.filter((member) => !member.self && isGone(member));
   return { named, found: gone.length === 1 ? gone : named };
 }
@@ -232,7 +232,7 @@ function updatedOutcome(outcome: UpdateOutcome, username: string): Outcome<"setP
     case "invalid":
     case "not_found":
       return outcome;
-    case "name_taken": // Only where a partition made the name twice.
+    case "name_taken": // Only possible after a partition caused a name conflict.
       return failed(`User "${username}" has a name conflict with another user; rename one of them first`);
     default:
       return failed("reason" in outcome ? outcome.reason : `User "${username}" was modified concurrently; try again`);
@@ -248,7 +248,7 @@ function setUpOutcome(outcome: SetupOutcome): Outcome<"createUser"> | "already_s
     case "invalid":
     case "joining":
       return outcome;
-    case "wrong_token": // Another one was made in this very moment.
+    case "wrong_token": // The token was regenerated concurrently.
       return failed("The server's setup token has changed; try again");
     case "rate_limited":
       return failed(`Too many setup attempts; try again in ${outcome.retryAfterSeconds} s`);

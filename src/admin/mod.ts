@@ -1,7 +1,8 @@
 /**
- * What the operator at the machine's own console may do: users, passwords, a look at the cluster. One interface, {@link Admin},
- * is served to `knot admin …` over a unix socket in the data folder while a server runs, and used directly on an opened
- * store when none does. There is no password: who may open the folder may do everything.
+ * Local administration of users, passwords and cluster membership.
+ *
+ * The {@link Admin} interface is served over a Unix socket in the data directory, or used directly on the store when
+ * the server is stopped. File permissions are the only access control.
  */
 export { type Admin, AdminError, type Outcome, type PeerViews } from "./admin.ts";
 export { isGone, isWebsocket, keyFingerprints, memberPath, type MemberStatus } from "../node/mod.ts";

@@ -9,9 +9,9 @@ import { localAdmin, type LocalAdminParts } from "./local_admin.ts";
 /** The largest request is a user: names, a password and a hundred roles. */
 const BODY_BYTES_MAX = 64 * 1024;
 
-/** What {@link adminRoutes} serves. */
+/** Dependencies of {@link adminRoutes}. */
 export interface AdminRoutesParts extends LocalAdminParts {
-  /** Begins a graceful stop of this process; must return at once. */
+  /** Starts a graceful shutdown. Must not block. */
   readonly stop?: () => void;
   /** Streams a backup of the database. */
   readonly backup?: () => AsyncIterable<Uint8Array>;
@@ -19,8 +19,8 @@ export interface AdminRoutesParts extends LocalAdminParts {
 }
 
 /**
- * The routes of the admin socket, one for each of {@link CALLS}. Each outcome is the answer, with status 200 whatever its kind; other statuses mean that
- * there is no outcome: `{error}` says why. Nobody signs in here: who may open the socket may do everything.
+ * Creates one unauthenticated route for each of {@link CALLS}. Every operation result has status 200; any other status
+ * carries `{error}`.
  */
 export function adminRoutes({ stop, backup, log = silentLogger, ...parts }: AdminRoutesParts): Hono {
   const admin = localAdmin(parts);
@@ -51,7 +51,7 @@ export function adminRoutes({ stop, backup, log = silentLogger, ...parts }: Admi
   return routes;
 }
 
-/** The request's body in its shape; the error names fields, never values: one of them is a password. */
+/** Parses the body. Errors name fields but never values, which may be passwords. */
 async function body<T>(c: Context, schema: z.ZodType<T>): Promise<T> {
   const sent: unknown = await c.req.json().catch(() => undefined);
   const checked = schema.safeParse(sent);

@@ -5,34 +5,33 @@ import { directClient } from "../base/mod.ts";
 import { type Admin, AdminError, CALLS } from "./admin.ts";
 import { findSocketPaths, SOCKET_FILE } from "./socket_path.ts";
 
-/** A server that is there answers at once; one that does not is stopped or stuck. */
+/** A running server responds immediately; otherwise it is suspended or hung. */
 const PING_MS_MAX = 3_000;
-/** A password takes half a second to hash, a commit as long as the disk; nobody waits longer than this. */
+/** Allows for password hashing and a slow disk. */
 const ANSWER_MS_MAX = 30_000;
 
-/** Administration of a server in another process. */
+/** A client for a running server's admin socket. */
 export interface AdminClient extends AsyncDisposable {
   readonly admin: Admin;
-  /** The server's process. */
+  /** The server's process ID. */
   readonly pid: number;
-  /** Asks the server to stop gracefully; resolves when it has begun. */
+  /** Requests a graceful shutdown and resolves once it has started. */
   stop(): Promise<void>;
   /** Streams a backup of the server's database. */
   backup(): Promise<AsyncIterable<Uint8Array>>;
 }
 
 /**
- * Connects to the server that runs in `dataDir`.
+ * Connects to the server running in `dataDir`, or returns undefined if there is none.
  *
- * @returns undefined where no server runs
- * @throws {AdminError} if a server is there but does not answer, or may not be asked by this user
+ * @throws {AdminError} if the server does not respond or access is denied
  */
 export async function connectAdmin(dataDir: string): Promise<AdminClient | undefined> {
   const path = await findServed(await findSocketPaths(join(dataDir, SOCKET_FILE)));
   if (path === undefined) return undefined;
   const client = directClient({ proxy: { transport: "unix", path } });
   const call = async <T>(request: Request, answer: z.ZodType<T>, withinMs = ANSWER_MS_MAX) => {
-    await checkOwner({ path, dataDir }); // Each time: the client may connect anew for every request.
+    await checkOwner({ path, dataDir }); // Checked per request, because the client may reconnect.
     return await ask({ client, path, request, answer, withinMs });
   };
   try {
@@ -69,7 +68,7 @@ async function findServed(paths: readonly string[]): Promise<string | undefined>
   }
 }
 
-/** No socket, one that a killed process left, or a file in place of the folder. */
+/** Errors from a missing socket, a stale socket, or a path that is not a directory. */
 const NOBODY_THERE = [Deno.errors.NotFound, Deno.errors.ConnectionRefused, Deno.errors.NotADirectory];
 
 async function isServed(path: string): Promise<boolean> {
@@ -87,13 +86,13 @@ async function isServed(path: string): Promise<boolean> {
 }
 
 /**
- * What is sent holds passwords. The folder may be writable by others, and the pointer file may lead out of it: the socket
- * must be root's, the caller's, or that of the folder's owner.
+ * Requires the socket to be owned by root, the caller or the directory's owner. Requests contain passwords, and other
+ * users may be able to replace the socket or its pointer file.
  */
 async function checkOwner({ path, dataDir }: { path: string; dataDir: string }): Promise<void> {
   const ownerOf = async (file: string) => (await Deno.stat(file).catch(() => undefined))?.uid;
   const [socket, folder] = [await ownerOf(path), await ownerOf(dataDir)];
-  if (Deno.build.os === "windows" || socket === undefined) return; // One that is gone cannot be connected to either.
+  if (Deno.build.os === "windows" || socket === undefined) return; // A missing socket fails at connect.
   if (socket === 0 || socket === folder || socket === process.geteuid?.()) return;
   throw new AdminError(
     `Cannot trust admin socket "${path}": it is owned by uid ${socket}, but data directory "${dataDir}" by uid ` +
@@ -135,7 +134,7 @@ function errorOf(content: unknown): string {
   return checked.success ? checked.data.error : "the request was rejected";
 }
 
-/** All goes to the socket; but a name would be looked up all the same, and that fails where the network does. */
+/** An IP address avoids a DNS lookup, which would fail without a network. */
 const ORIGIN = "http://127.0.0.1";
 
 function send(call: string, input?: unknown): Request {

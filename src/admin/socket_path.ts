@@ -1,17 +1,17 @@
 import { dirname, join, resolve } from "node:path";
 
-/** The socket's name in the data folder. */
+/** The socket's file name in the data directory. */
 export const SOCKET_FILE = "knot.sock";
 
-/** Longest path of a unix socket, in bytes: `sun_path` of Linux has 108, with an end byte; of macOS and BSD 104. */
+/** Size of `sun_path` minus the terminator: 108 on Linux, 104 on macOS and BSD. */
 const SOCKET_PATH_BYTES_MAX = Deno.build.os === "linux" ? 107 : 103;
 
-/** A longer path has the socket elsewhere; this file beside it then says where. */
+/** Returns the file that points to a socket relocated because its path was too long. */
 function pointerTo(path: string): string {
   return `${path}.path`;
 }
 
-/** Where to listen for the socket that is wished at `path`: there, or in a new private folder when that is too long. */
+/** Returns `path`, or a path in a new private directory if it is too long for a socket. */
 export async function chooseSocketPath(path: string): Promise<string> {
   if (fits(path)) return path;
   const folder = await Deno.makeTempDir({ prefix: "knot-" }); // Mode 700.
@@ -20,23 +20,20 @@ export async function chooseSocketPath(path: string): Promise<string> {
   return elsewhere;
 }
 
-/**
- * Where the socket that was wished at `path` may be, likeliest first: where the pointer says, and there. Both can be left of
- * killed servers when the folder was moved in between.
- */
+/** Lists candidate socket paths, pointer target first. Either may be stale. */
 export async function findSocketPaths(path: string): Promise<string[]> {
   const pointed = (await Deno.readTextFile(pointerTo(path)).catch(() => "")).trim();
   return [pointed, path].filter((candidate) => candidate !== "" && fits(candidate));
 }
 
-/** The runtime gives the system the whole path of a relative one. */
+/** Checks the absolute path's length, because the runtime resolves relative paths. */
 function fits(path: string): boolean {
   return new TextEncoder().encode(resolve(path)).length <= SOCKET_PATH_BYTES_MAX;
 }
 
-/** Removes what {@link chooseSocketPath} left behind, now or in a process that was killed. `socket` itself is gone already. */
+/** Removes the pointer file and directory from {@link chooseSocketPath}, after the socket was removed. */
 export async function forgetSocketPath({ path, socket }: { path: string; socket: string }): Promise<void> {
   if (socket === path) return;
-  await Deno.remove(dirname(socket)).catch(() => {}); // Only the empty folder; it may be gone already.
+  await Deno.remove(dirname(socket)).catch(() => {}); // Removes the directory only if it exists and is empty.
   await Deno.remove(pointerTo(path)).catch(() => {});
 }

@@ -4,21 +4,20 @@ import { type Logger, silentLogger, systemClock, within } from "../base/mod.ts";
 import { AdminError } from "./admin.ts";
 import { chooseSocketPath, findSocketPaths, forgetSocketPath } from "./socket_path.ts";
 
-/** How long running requests may take when the server stops; commands wait for a disk, not for people. */
+/** Grace period for in-flight requests at shutdown. */
 const DRAIN_MS = 2_000;
 
 /** The listening socket; disposing lets running requests finish and removes it. */
 export interface AdminSocket extends AsyncDisposable {
-  /** Where it listens: the wished path, or one in a temporary folder when that is too long for a socket. */
+  /** The actual path, which is in a temporary directory if the requested one was too long. */
   readonly path: string;
 }
 
 /**
- * Serves `app` on a unix socket that only this user may open (mode 600). The socket of a process that died is replaced.
+ * Serves `app` on a Unix socket with mode 600, replacing a stale socket. If `path` is too long, the socket is created
+ * in a private temporary directory recorded in `<path>.path`.
  *
- * @param options `path`: `<data_dir>/knot.sock`; over 107 bytes the socket lies in a private temporary folder, which
- * `<path>.path` names
- * @throws {AdminError} if another process listens there, or the path cannot be used
+ * @throws {AdminError} if the socket is in use or the path is unusable
  */
 export async function serveAdminSocket({ path, app, log = silentLogger }: {
   path: string;
@@ -50,7 +49,7 @@ export async function serveAdminSocket({ path, app, log = silentLogger }: {
   }
 }
 
-/** The file mode mask is the process's: it is set only while the socket is made, which happens within the call. */
+/** Binds the socket. The umask is process-wide, so it is changed only for this synchronous call. */
 function listen({ socket, app, log }: { socket: string; app: Hono; log: Logger }): Deno.HttpServer<Deno.UnixAddr> {
   const before = Deno.umask(0o177);
   try {
@@ -67,7 +66,7 @@ function listen({ socket, app, log }: { socket: string; app: Hono; log: Logger }
   }
 }
 
-/** Removes what a killed process left; a living one is an error. */
+/** Removes a stale socket. Throws if a process is still listening. */
 async function removeStale(path: string): Promise<void> {
   for (const socket of await findSocketPaths(path)) {
     const found = await Deno.lstat(socket).catch(() => undefined);

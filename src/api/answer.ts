@@ -5,13 +5,10 @@ import { eachInTurns } from "../base/mod.ts";
 import type { ApiError } from "./api_error.ts";
 import { MESSAGE_PACK, packMessage } from "./message_pack.ts";
 
-/** Fewer are written at once. */
+/** Shorter lists are serialized in one step. */
 const LONG_LIST = 200;
 
-/**
- * Sends a plain value as the client accepts it: MessagePack where `Accept` names it and not JSON, else JSON. The original's client names
- * both, and reads JSON with the names that it has here.
- */
+/** Responds with JSON, or with MessagePack if the client accepts only that. Upstream's client accepts both. */
 export function answer(c: Context, value: unknown, status: ContentfulStatusCode = 200): Response {
   if (!wantsMessagePack(c)) return c.json(value as object, status);
   return c.body(packMessage(value), status, { "Content-Type": MESSAGE_PACK });
@@ -23,7 +20,7 @@ export function wantsMessagePack(c: Context): boolean {
   return accepted.includes(MESSAGE_PACK) && !accepted.includes("application/json");
 }
 
-/** `{…rest, <name>: items}`, written in turns, so that a long list holds up nobody else. `shown` gives an item's answer. */
+/** Responds with `{…rest, <name>: items}`, serializing in time slices to avoid blocking other requests. */
 export async function answerList<T>(
   c: Context,
   { name, items, shown, rest }: {
@@ -38,11 +35,11 @@ export async function answerList<T>(
   }
   const texts: string[] = [];
   await eachInTurns(items, (item) => texts.push(JSON.stringify(shown(item))));
-  const begin = JSON.stringify({ ...rest, [name]: [] }).slice(0, -2); // Up to where the items go.
+  const begin = JSON.stringify({ ...rest, [name]: [] }).slice(0, -2); // Everything before the first item.
   return c.body(`${begin}${texts.join(",")}]}`, 200, { "Content-Type": "application/json" });
 }
 
-/** 201 `{"status": true, "<kind>_id": id}`; to clients, the id of a token is its value. */
+/** Responds with 201 and `{"status": true, "<kind>_id": id}`. For tokens, the ID is the bearer value. */
 export function answerCreated(
   c: Context,
   idName: string,
@@ -52,18 +49,18 @@ export function answerCreated(
   return answer(c, { status: true, [idName]: outcome.secret ?? outcome.id }, 201);
 }
 
-/** 200 without a body, as the original answers updates and deletions. */
+/** Responds with 200 and no body, as upstream does for updates and deletions. */
 export function answerDone(c: Context, outcome: Replicated): Response {
   tellCopies(c, outcome);
   return c.body(null, 200);
 }
 
-/** `Knot-Copies: 2/3`: two of three live servers hold the change, this one included. */
+/** Sets `Knot-Copies`: `2/3` means that two of three live servers, including this one, have the change. */
 export function tellCopies(c: Context, { copies, members }: Replicated): void {
   c.header("Knot-Copies", `${copies}/${members}`);
 }
 
-/** `{"error": text, "fields"?}`. */
+/** Responds with `{"error": message, "fields"?}`. */
 export function answerError(c: Context, error: ApiError): Response {
   if (error.retryAfterSeconds !== undefined) c.header("Retry-After", String(error.retryAfterSeconds));
   if (error.server) c.header("Knot-Server", error.server);

@@ -1,13 +1,13 @@
 import type { ContentfulStatusCode } from "hono/utils/http-status";
 import type { FieldErrors } from "../base/mod.ts";
 
-/** An answer that is no success; whatever handler finds one throws it, and one place turns it into `{"error", "fields"?}`. */
+/** An HTTP error. Handlers throw it, and the error handler serializes it as `{"error", "fields"?}`. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
   readonly status: ContentfulStatusCode;
   readonly fields: FieldErrors | undefined;
   readonly retryAfterSeconds: number | undefined;
-  /** Another one that can answer. */
+  /** Another server that can handle the request. */
   readonly server: string | undefined;
 
   constructor(

@@ -11,7 +11,7 @@ import type { ApiParts, SignedIn } from "./parts.ts";
 /** The default page size. */
 const ITEMS_DEFAULT = 100;
 const ITEMS_MAX = 1_000;
-/** Longer than any name or sentence that an entry holds. */
+/** Longer than any field of an entry. */
 const QUERY_CHARACTERS_MAX = 512;
 
 const CONTENT_TYPES = { json: "application/json", csv: "text/csv; charset=utf-8" } as const;

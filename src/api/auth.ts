@@ -53,7 +53,7 @@ export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   });
   routes.post("/logout", gate.signedIn(), async (c) => {
     const { credential } = c.var.principal;
-    // An API token is not a place one is signed in at: it is deleted under /api/tokens.
+    // Signing out does not revoke an API token; use /api/tokens for that.
     if (credential.kind === "session") await accounts.sessions.delete(c.var.principal, credential.id);
     clearSessionCookie(c, publicUrl);
     return answer(c, { status: true });

@@ -2,16 +2,16 @@ import type { Clock } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { ApiError } from "./api_error.ts";
 
-/** Readers that wait at once, each with a request of its own: as many as event streams. */
+/** Maximum number of concurrently waiting requests. */
 export const WAITING_MAX = 1_000;
 
 interface Waiting {
-  /** Looks again; true when there is nothing to wait for any more. */
+  /** Retries the lookup and returns true once the wait is over. */
   isOver(): boolean;
   refuse(error: ApiError): void;
 }
 
-/** Readers of what is not here yet: another server may have just acknowledged it. */
+/** Lets reads wait for a record that another server acknowledged but has not yet replicated here. */
 export class AwaitedRecords {
   readonly #node: Pick<Node, "onChange">;
   readonly #clock: Clock;
@@ -26,10 +26,9 @@ export class AwaitedRecords {
   }
 
   /**
-   * The first thing that `look` finds, now or within `waitMs`; undefined when there is none, or `signal` says that nobody reads the
-   * answer any more. What `look` throws ends the waiting.
+   * Retries a lookup after each change until it finds a value or throws. Returns undefined after `waitMs` or on abort.
    *
-   * @throws {ApiError} 503 when too many wait, or the server stops: nobody knows whether it will come
+   * @throws {ApiError} 503 if too many requests are waiting or the server is stopping
    */
   async wait<T>(
     look: () => T | undefined,
@@ -69,13 +68,13 @@ export class AwaitedRecords {
     }
   }
 
-  /** Lets everybody go: a stopping server does not wait for its readers. */
+  /** Fails all waiting requests so that shutdown is not delayed. */
   close(): void {
     this.#closed = true;
     for (const waiting of [...this.#waiting]) waiting.refuse(stopping());
   }
 
-  /** Changes come in bursts: all look once after each. */
+  /** Schedules one retry per burst of changes. */
   #plan(): void {
     if (this.#planned) return;
     this.#planned = true;

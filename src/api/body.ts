@@ -7,24 +7,21 @@ import { ApiError } from "./api_error.ts";
 import { BODY_VALUES_MAX, hasMoreMessagePackValues, isTooDeep, JsonParts } from "./body_values.ts";
 import { MESSAGE_PACK, unpackMessage, withJsonNames } from "./message_pack.ts";
 
-/**
- * The file of a template, with job and volumes as long as they may be, and indented. A text that is made for it may need two hundred times
- * as much memory while it is read as YAML.
- */
+/** Fits the largest valid template. Kept low because crafted YAML can expand 200-fold in memory. */
 export const TEMPLATE_FILE_CHARACTERS_MAX = 2 * 1024 * 1024;
 
-/** {@link LONG_BODY_BYTES_MAX} over a line of 1 Mbit/s, with room to spare. */
+/** Allows {@link LONG_BODY_BYTES_MAX} at 1 Mbit/s, with a margin. */
 const LONG_BODY_MS_MAX = 180_000;
 /** Each waiting connection costs memory. */
 const BODY_MS_MAX = 15_000;
 
-/** Looked at in one turn of the event loop: some 3 ms. */
+/** Bytes processed per event loop iteration, about 3 ms. */
 const TURN_BYTES_MAX = 1024 * 1024;
 
 /**
- * The request's body as a plain value with the names of JSON, from JSON or MessagePack; without any, an object without fields.
+ * Parses a JSON or MessagePack body and normalizes its field names. An empty body yields `{}`.
  *
- * @throws {ApiError} 415 for another media type, 413 for too many bytes or values, 400 for what cannot be read
+ * @throws {ApiError} 415 for other media types, 413 if too large, 400 if malformed
  */
 export async function readBody(
   c: Context,
@@ -59,7 +56,7 @@ async function messagePackOf(c: Context, bytesMax: number, binaryField: string |
   const bytes = Buffer.concat(await Array.fromAsync(partsOf(c, bytesMax)));
   if (hasMoreMessagePackValues(bytes, BODY_VALUES_MAX)) throw TOO_MANY_VALUES;
   const value = parsed("MessagePack", () => unpackMessage(bytes, binaryField));
-  // The parser puts U+FFFD for what is no UTF-8, and says nothing.
+  // The parser silently replaces invalid UTF-8 with U+FFFD.
   if (!isTooDeep(value) && !bytes.includes("\ufffd") && hasLostText(value)) {
     throw new ApiError(400, "Request body contains a string that is not UTF-8");
   }
@@ -71,7 +68,7 @@ const TOO_MANY_VALUES = new ApiError(413, `Request body has more than ${BODY_VAL
 function parsed<T>(format: string, parse: () => T): T {
   try {
     return parse();
-  } catch (error) { // Parsers quote what they were given; the caller knows what it sent.
+  } catch (error) { // Parser errors quote the input, so do not pass them on.
     if (error instanceof NotTextError) throw notText(error);
     throw new ApiError(400, `Request body is not valid ${format}`);
   }
@@ -113,14 +110,14 @@ export function mediaType(c: Context): string {
 }
 
 /**
- * The body's bytes as they come. Stops at the bound, whatever the length that was announced, and at the deadline. The end of a long one
- * comes when it is its turn to be worked on.
+ * Yields body chunks, enforcing the size limit and deadline regardless of `Content-Length`. Yields to the event loop
+ * after a large body.
  *
- * @throws {ApiError} when not all of it comes
+ * @throws {ApiError} if the body is too large, late or incomplete
  */
 async function* partsOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Array> {
   const withinMs = bytesMax <= BODY_BYTES_MAX ? BODY_MS_MAX : LONG_BODY_MS_MAX;
-  const announced = Number(c.req.header("Content-Length") ?? Infinity); // In chunks, when it is not said.
+  const announced = Number(c.req.header("Content-Length") ?? Infinity); // Absent for chunked bodies.
   const parts = announced > bytesMax && announced < Infinity
     ? ["too_long" as const]
     : announced <= WHOLE_BYTES_MAX
@@ -133,7 +130,7 @@ async function* partsOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Array
         throw new ApiError(413, `Request body has more than ${bytesMax} bytes`);
       case "late":
         throw new ApiError(408, `Request body was not received within ${withinMs / 1000} s`);
-      case "broken_off": // Nobody is left to read this.
+      case "broken_off": // The client has disconnected.
         throw new ApiError(400, "Request body is incomplete");
       default:
         yield part;
@@ -145,5 +142,5 @@ async function* partsOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Array
     }
   }
   if (!(announced <= WHOLE_BYTES_MAX)) await nextTurn();
-  c.get("admitAgain")?.(); // It may have been on its way for minutes.
+  c.get("admitAgain")?.(); // Permissions may have changed during a slow upload.
 }

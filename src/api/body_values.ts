@@ -2,17 +2,17 @@ import { TextBytes } from "../base/mod.ts";
 
 const encoder = new TextEncoder();
 
-/** Most values in one body: lists and their parts, fields and their names. The largest legal record has a third. */
+/** Maximum values per body, counting keys and containers. Three times the largest valid record. */
 export const BODY_VALUES_MAX = 10_000;
 
-/** Deepest nesting in a body; ours have four levels. What looks at values calls itself for each. */
+/** Maximum nesting, which bounds recursion. Valid bodies have four levels. */
 const BODY_DEPTH_MAX = 32;
 
 const QUOTE = 0x22, COMMA = 0x2c, COLON = 0x3a, OPEN_ARRAY = 0x5b, BACKSLASH = 0x5c, OPEN_OBJECT = 0x7b;
 
 /**
- * JSON that comes in parts. Each is looked at and decoded when it comes, so that a long body is no long work at its end; and how many
- * values it holds is counted in the bytes, since the parser makes an object of every two of them.
+ * Decodes JSON chunks as they arrive and counts their values, so oversized documents are rejected before parsing
+ * allocates them.
  */
 export class JsonParts {
   readonly #decoder = new TextBytes();
@@ -22,16 +22,16 @@ export class JsonParts {
   /** Bytes of the next part that belong to an escape. */
   #escapedBytes = 0;
 
-  /** Values so far, at least. In what is no JSON the number means nothing, and the parser refuses it. */
+  /** A lower bound on the values seen so far. Meaningless for invalid JSON. */
   get values(): number {
     return this.#values;
   }
 
-  /** @throws {NotTextError} on what is no text */
+  /** @throws {NotTextError} if the chunk is not valid text */
   add(bytes: Uint8Array): void {
     const text = this.#decoder.add(bytes);
     const part = this.#decoder.encoding === "utf-8" ? bytes : encoder.encode(text);
-    let at = this.#escapedBytes, inText = this.#inText, values = 0; // Local: this runs for each byte.
+    let at = this.#escapedBytes, inText = this.#inText, values = 0; // Local copies for the hot loop.
     for (; at < part.length; at++) {
       const byte = part[at];
       if (inText) {
@@ -46,15 +46,15 @@ export class JsonParts {
     this.#text += text;
   }
 
-  /** @throws {Error} on what is no JSON */
+  /** @throws {Error} if the body is not valid JSON */
   parse(): unknown {
     return JSON.parse(this.#text + this.#decoder.end());
   }
 }
 
 /**
- * MessagePack's heads from 0xc0 to 0xdf: bytes of the head with what is fixed after it, and of the length in it, which as many bytes
- * follow (https://github.com/msgpack/msgpack/blob/master/spec.md#formats). Maps and arrays are heads alone: their parts come after them.
+ * Fixed size and length-field size of MessagePack formats 0xc0 to 0xdf. Map and array elements follow as separate
+ * values. See https://github.com/msgpack/msgpack/blob/master/spec.md#formats.
  */
 const HEADS: ReadonlyArray<readonly [bytes: number, lengthBytes: number]> = [
   ...[[1, 0], [1, 0], [1, 0], [1, 0]] as const, // nil, never used, false, true
@@ -68,14 +68,14 @@ const HEADS: ReadonlyArray<readonly [bytes: number, lengthBytes: number]> = [
   ...[[3, 0], [5, 0], [3, 0], [5, 0]] as const, // array, map
 ];
 
-/** Whether MessagePack holds more than `max` values, which its parser would make as many objects of. */
+/** Checks, without parsing, whether a MessagePack document has more than `max` values. */
 export function hasMoreMessagePackValues(bytes: Uint8Array, max: number): boolean {
   let at = 0;
   for (let values = 0; at < bytes.length; values++) {
     if (values >= max) return true;
     const head = bytes[at];
     if (head < 0xa0 || head >= 0xe0) at++; // Small numbers, maps and arrays.
-    else if (head < 0xc0) at += 1 + (head & 0x1f); // Short texts.
+    else if (head < 0xc0) at += 1 + (head & 0x1f); // fixstr
     else {
       const [headBytes, lengthBytes] = HEADS[head - 0xc0];
       let length = 0;
@@ -86,7 +86,7 @@ export function hasMoreMessagePackValues(bytes: Uint8Array, max: number): boolea
   return false;
 }
 
-/** Whether a parsed body is nested more deeply than any of ours. */
+/** Checks whether a parsed body exceeds the nesting limit. */
 export function isTooDeep(value: unknown, depth = 0): boolean {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
   return depth >= BODY_DEPTH_MAX || Object.values(value).some((part) => isTooDeep(part, depth + 1));

@@ -5,7 +5,7 @@ import { answer } from "./answer.ts";
 import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
-/** The original's words. Who has left for good is on its way out of the list. */
+/** Upstream's state names, which have no equivalent of "left". */
 const STATES: Readonly<Record<MemberStatus["state"], string>> = {
   alive: "Alive",
   suspect: "Suspect",
@@ -15,8 +15,8 @@ const STATES: Readonly<Record<MemberStatus["state"], string>> = {
 };
 
 /**
- * `GET /api/cluster-info`: a bare array, by address. With `?opinions=1` each entry's `seen_by` tells, as JSON, what each live server
- * thinks of it: that takes up to a second, and shows a partition that has one direction only.
+ * `GET /api/cluster-info`: members sorted by address. `?opinions=1` adds each peer's view as JSON in `seen_by`, which
+ * takes up to a second and reveals one-way partitions.
  */
 export function clusterInfoRoutes({ node, clock }: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
@@ -30,7 +30,7 @@ export function clusterInfoRoutes({ node, clock }: ApiParts, gate: Gate): Hono<S
   return routes;
 }
 
-/** `metadata` is text to text; what is not known is left out. */
+/** Serializes a member. `metadata` has only string values and omits unknown ones. */
 function memberBody(
   member: MemberStatus,
   { nowMs, seenBy }: { nowMs: number; seenBy: Readonly<Record<string, unknown>> | undefined },
@@ -70,7 +70,7 @@ function asked(flag: string | undefined): boolean {
   return flag === "" || flag === "1" || flag === "true";
 }
 
-/** By the id of who is seen, and then of who sees. */
+/** Returns peer views by target ID, then by observer ID. */
 async function viewsOfEach(node: Node): Promise<Map<string, Record<string, unknown>>> {
   const seen = new Map<string, Record<string, unknown>>();
   for (const [observer, views] of await node.peerViews()) {

@@ -15,32 +15,29 @@ import { type MoreShown, shownAs } from "./shown.ts";
 import { reviewKeys, sendWarnings } from "./warnings.ts";
 import { idempotencyKey, readWaitMs, writeOptions } from "./write_options.ts";
 
-/** Records in one part of a list. */
+/** Maximum page size. */
 const LIMIT_MAX = 1_000;
-/** Bytes that JSON takes for a character of an old text: two for a line break or a quote, and hardly more for all else together. */
+/** Estimated JSON bytes per character of stored text, allowing for escapes. */
 const ESCAPED_BYTES = 2;
 
-/** What the routes of all kinds have in common. */
+/** Dependencies shared by all collection routes. */
 export interface Shared {
   readonly parts: ApiParts;
   readonly served: ServedVersions;
   readonly awaited: AwaitedRecords;
 }
 
-/** What a kind's routes do in their own way. */
+/** Kind-specific route hooks. */
 export interface Own<T> {
-  /** Asked for once for each answer, so that what its records share is looked up once. */
+  /** Called once per response, so lookups can be shared between records. */
   readonly more?: () => MoreShown<T>;
-  /** Which records are listed, by the query. */
+  /** Builds a list filter from the query string. */
   readonly where?: (c: Context) => ((item: T) => boolean) | undefined;
   /** Returns warnings about a record that was just saved. */
   readonly warnings?: (item: T) => Promise<readonly string[]>;
 }
 
-/**
- * The usual routes of one kind: GET and POST on all, GET, PUT and DELETE on one, by id or name. Who may do what, and what is answered, follows
- * from its definition.
- */
+/** Creates a kind's CRUD routes. Access rules and response shapes are derived from its definition. */
 export function collectionRoutes<T extends Common>(
   collection: Collection<T>,
   { parts, served, awaited }: Shared,
@@ -107,7 +104,8 @@ export function collectionRoutes<T extends Common>(
         item = collection.get(c.var.principal, c.req.param("id"));
       }
       if (item === undefined) throw missing();
-      served.remember(collection.get(OPERATOR, item.id) ?? item); // Whole, for those who read more of it.
+      // Cache the unredacted record, since other callers may see more fields.
+      served.remember(collection.get(OPERATOR, item.id) ?? item);
       c.header("ETag", etag(item.version));
       return answer(c, shown(principal, { isListed: false })(item));
     });
@@ -140,7 +138,7 @@ export function collectionRoutes<T extends Common>(
   return routes;
 }
 
-/** The door of each of the usual routes. */
+/** Returns the auth middleware for each CRUD route. */
 function accessTo({ permission, listedFor, readFor }: Kind, gate: Gate) {
   const everybody = gate.signedIn();
   if (permission === undefined) {
@@ -157,7 +155,7 @@ function accessTo({ permission, listedFor, readFor }: Kind, gate: Gate) {
   };
 }
 
-/** `?limit=`: how many records are wanted; undefined for all. */
+/** Parses `?limit=`. Undefined means no limit. */
 export function limitOf(c: Context): number | undefined {
   const text = c.req.query("limit") ?? "";
   if (text === "") return undefined;

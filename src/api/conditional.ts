@@ -3,21 +3,20 @@ import type { Read } from "../resources/mod.ts";
 import { ApiError } from "./api_error.ts";
 import type { ServedVersions, Versioned } from "./served_versions.ts";
 
-/** A version as the `ETag` and `If-Match` headers have it (RFC 9110 §8.8.3). Answers also tell of what is in no version, so none is a 304. */
+/** Formats a version as an entity tag (RFC 9110 §8.8.3). Responses include unversioned data, so 304 is never sent. */
 export function etag(version: string): string {
   return `"${version}"`;
 }
 
-/** The versions that `If-Match` names. Proxies that compress mark them: `W/"…"` for nginx, `"…-gzip"` for Apache and Caddy. */
+/** Parses `If-Match`, undoing proxy rewrites: `W/"…"` from nginx, `"…-gzip"` from Apache and Caddy. */
 function versionsIn(header: string): string[] {
   return [...header.matchAll(/"([0-9a-f]{16})(?:[-;/]\w+)?"/g)].map(([, version]) => version);
 }
 
 /**
- * What a client had read before its edit: with `If-Match` what that version held, so that only what the author changed counts, whoever edited
- * meanwhile; without, or with `*`, undefined.
+ * Returns the merge base that `If-Match` names, or undefined if the header is absent or `*`.
  *
- * @throws {ApiError} 412 when no version of the header is known
+ * @throws {ApiError} 412 if none of its versions is known
  */
 export function readBefore(
   c: Context,

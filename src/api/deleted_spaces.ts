@@ -9,7 +9,7 @@ import { refusalError } from "./refusal_error.ts";
 import { throwAsApiError } from "./space_connection.ts";
 import { writeOptions } from "./write_options.ts";
 
-/** `GET /api/spaces/deleted` and `POST /api/spaces/{id}/undelete`: for a week, on the server where the volumes are. */
+/** `GET /api/spaces/deleted` and `POST /api/spaces/{id}/undelete`, for volumes retained on this server. */
 export function deletedSpaceRoutes(
   { spaces: { service }, resources: { users }, node }: ApiParts,
   gate: Gate,
@@ -25,7 +25,7 @@ export function deletedSpaceRoutes(
     template_id: space.template_id,
     node_hostname: hostnameOf(node),
     volumes: Object.values(volumes),
-    /** Running time of this server until its volumes go for good. */
+    /** Server uptime remaining until the volumes are purged. */
     seconds_left: Math.round((RETENTION_MS - deleted_ms) / 1_000),
   });
 
@@ -45,7 +45,7 @@ export function deletedSpaceRoutes(
   return routes;
 }
 
-/** `/api/volumes/unused`: what no space of the answering server uses. One's own, and everybody's with Manage Spaces. */
+/** Routes under `/api/volumes/unused`: the caller's unused volumes on this server, or all with Manage Spaces. */
 export function unusedVolumeRoutes(
   { spaces: { unusedVolumes }, resources: { users }, node }: ApiParts,
   gate: Gate,
@@ -57,7 +57,7 @@ export function unusedVolumeRoutes(
     const unused = (await unusedVolumes.list(c.var.principal).catch(throwAsApiError)).map((volume) => ({
       ...volume,
       size_bytes: volume.size_bytes ?? null,
-      /** Null where it stays until somebody deletes it. */
+      /** Null if the volume does not expire. */
       seconds_left: volume.seconds_left ?? null,
       username: users.nameOf(volume.user_id) ?? "",
       node_hostname: hostnameOf(node),

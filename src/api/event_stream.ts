@@ -1,14 +1,14 @@
-/** Bytes that a client may be behind before its stream is closed; it connects anew and reads what is there. */
+/** Maximum backlog before a slow client is disconnected. */
 const BEHIND_BYTES_MAX = 256 * 1024;
 
-/** One server-sent event stream (HTML Standard §9.2): text in, bounded, and closable from our side. */
+/** A server-sent event stream (HTML Standard §9.2) with a bounded buffer. */
 export class EventStream {
   readonly body: ReadableStream<Uint8Array>;
   readonly #encoder = new TextEncoder();
   #controller: ReadableStreamDefaultController<Uint8Array> | undefined;
   #onClose: (() => void) | undefined;
 
-  /** `onClose` is called once, whoever closes. */
+  /** `onClose` is called once, when either side closes. */
   constructor(onClose: () => void) {
     this.#onClose = onClose;
     this.body = new ReadableStream<Uint8Array>({
@@ -22,7 +22,7 @@ export class EventStream {
     this.#write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
   }
 
-  /** A line that clients ignore: it keeps proxies from closing a quiet stream, and finds out who is gone. */
+  /** Sends a comment, which prevents proxy idle timeouts and detects dead clients. */
   keepAlive(): void {
     this.#write(": keep-alive\n\n");
   }
@@ -32,7 +32,7 @@ export class EventStream {
     this.#ended();
     try {
       controller?.close();
-    } catch { // Closed by the other end in this very moment.
+    } catch { // The client closed the stream concurrently.
     }
   }
 

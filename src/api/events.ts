@@ -7,18 +7,18 @@ import { EventStream } from "./event_stream.ts";
 import { credentialsOf, type Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
-/** Streams of one server: each costs a socket and some kilobytes. */
+/** Maximum streams per server. Each costs a socket and a few kilobytes. */
 const STREAMS_MAX = 1_000;
-/** Tabs of one user that may be open. */
+/** Maximum streams per user, typically one per browser tab. */
 const STREAMS_OF_USER_MAX = 20;
-/** Changes are gathered so long, so that many writes are few packets; nobody sees the difference. */
+/** Batching window for changes. */
 const GATHER_MS = 50;
-/** Different records in one gathering; past it the stream closes, and the client reads anew. */
+/** Maximum records per batch. On overflow the stream closes and the client must refetch. */
 const GATHERED_MAX = 1_000;
 /** Shorter than the 60 s after which common proxies close a quiet connection. */
 const KEEP_ALIVE_MS = 15_000;
 
-/** `GET /api/events`: server-sent `{type, payload: {id}}`, such as `users:changed`, of what the caller may see. */
+/** `GET /api/events`: streams `{type, payload: {id}}` events, such as `users:changed`, for visible records. */
 export function eventRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedIn>; close(): void } {
   const streams = new Map<EventStream, string>();
   const routes = new Hono<SignedIn>();
@@ -37,7 +37,7 @@ export function eventRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedI
     streams.set(feed.stream, principal.userId);
     await feed.start(principal);
     c.header("Content-Type", "text/event-stream; charset=utf-8");
-    c.header("X-Accel-Buffering", "no"); // nginx would hold the events back.
+    c.header("X-Accel-Buffering", "no"); // Disable nginx response buffering.
     return c.body(feed.stream.body);
   });
   return {
@@ -46,17 +46,17 @@ export function eventRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedI
   };
 }
 
-/** What one stream tells. Who listens is asked anew each time: rights may be gone since. */
+/** One client's event subscription. Re-authenticates for each batch, because permissions may change. */
 class Feed {
   readonly stream: EventStream;
   readonly #parts: ApiParts;
   readonly #principal: () => Principal | undefined;
   readonly #stops: Array<() => void> = [];
-  /** By the kinds of their records; what everybody has for themselves is not told of. */
+  /** Collections by record kind. Per-user resources produce no events. */
   readonly #collections: ReadonlyMap<string, Collection>;
-  /** Records of kinds that everybody reads some of, and which the listener saw: to tell them of those that vanish. */
+  /** Records that were visible to the client, so it can be notified when they disappear. */
   readonly #seen = new Set<string>();
-  /** Who has each space that the listener saw. */
+  /** Owner of each space that was visible to the client. */
   readonly #seenSpaces = new Map<string, string>();
   readonly #gathered = new Map<string, RecordChange>();
   #statusChanged = false;
@@ -118,7 +118,7 @@ class Feed {
     this.#statusChanged = false;
   }
 
-  /** Undefined for what is none of the listener's business. */
+  /** Returns the event for a change, or undefined if the client may not see it. */
   #ofRecord({ kind, id, change }: RecordChange, principal: Principal) {
     const collection = this.#collections.get(kind)!;
     const { permission = 0, readFor } = collection.kind;
@@ -151,7 +151,7 @@ class Feed {
       }));
   }
 
-  /** No request waits for a timer, to be answered 500: what fails in one ends the stream, never the server. */
+  /** Runs a timer callback so that an exception closes the stream instead of crashing the server. */
   #guarded(work: () => void): void {
     try {
       work();
@@ -161,7 +161,7 @@ class Feed {
     }
   }
 
-  /** Who listens now; a stream of somebody who may not any more says so and ends. */
+  /** Re-authenticates the client. On failure, notifies it and closes the stream. */
   #stillThere(): Principal | undefined {
     const principal = this.#principal();
     if (principal) return principal;

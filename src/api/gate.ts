@@ -12,14 +12,14 @@ import { ApiError } from "./api_error.ts";
 import { callerOf, isCrossSite, sessionCookie, sessionHeader } from "../web/mod.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
-/** Who may use a route. Each route declares one, as its first handler. */
+/** A route's access rule, declared by its first handler. */
 export type Access =
   | { readonly kind: "open" }
-  /** `forEveryToken`: also for a token whose scopes do not reach it. */
+  /** `forEveryToken` admits tokens regardless of their scopes. */
   | { readonly kind: "signed_in"; readonly forEveryToken: boolean }
   /**
-   * `secret`: the answer cannot go without what is secret, so that no token with the scope `read` gets it. `or`: others that are enough;
-   * they may be the original's, and do nothing else here.
+   * `secret`: the response always contains secrets, so the `read` scope is not enough. `or`: alternative permissions,
+   * which may be upstream-only.
    */
   | {
     readonly kind: "permission";
@@ -27,32 +27,32 @@ export type Access =
     readonly secret: boolean;
     readonly or: readonly PermissionNumber[];
   }
-  /** The user named by the path's `id`, and whoever has the permission. */
+  /** The user in the `id` path parameter, or any user with the permission. */
   | { readonly kind: "self_or_permission"; readonly permission: PermissionNumber };
 
 const declared = new WeakMap<object, Access>();
 
-/** What a handler declares, if it is of the gate. */
+/** Returns the access rule of an auth middleware, or undefined for other handlers. */
 export function accessOf(handler: object): Access | undefined {
   return declared.get(handler);
 }
 
 /**
- * Every route's door.
+ * Verifies at startup that every route declares an access rule.
  *
- * @throws {AssertionError} if a route has no declared access: then the server does not start
+ * @throws {AssertionError} if one does not
  */
 export function assertAccessDeclared(app: Pick<Hono, "routes">): void {
   const open = new Map<string, boolean>();
   for (const { method, path, handler } of app.routes) {
-    if (method === "ALL") continue; // Middleware, and the answer to unknown paths.
+    if (method === "ALL") continue; // Middleware and the 404 handler.
     const route = `${method} ${path}`;
     open.set(route, (open.get(route) ?? false) || declared.has(handler));
   }
   for (const [route, hasAccess] of open) assert(hasAccess, `Cannot serve ${route}: the route declares no access`);
 }
 
-/** Makes the handlers that let through, or answer 401, 403 or 503. `used`: tokens that are narrowed to its scope reach these routes, too. */
+/** Creates auth middleware that rejects requests with 401, 403 or 503. Scoped tokens need the scope of `used`. */
 export function createGate(parts: ApiParts, used?: PermissionNumber) {
   const gate = (access: Access, decide: (c: Context<SignedIn>, principal: Principal) => void) => {
     const admit = (c: Context<SignedIn>) => {
@@ -80,14 +80,14 @@ export function createGate(parts: ApiParts, used?: PermissionNumber) {
       throw new ApiError(403, `This action requires the ${permissionName(permission)} permission`);
     }
   };
-  /** For everybody. */
+  /** Allows unauthenticated requests. */
   const open: MiddlewareHandler = (_c, next) => next();
   declared.set(open, { kind: "open" });
   return {
     open,
-    /** For everybody who is signed in. */
+    /** Requires authentication. */
     signedIn: ({ forEveryToken = false } = {}) => gate({ kind: "signed_in", forEveryToken }, () => {}),
-    /** For those who have the permission now. */
+    /** Requires a permission. */
     permit: (
       permission: PermissionNumber,
       { secret = false, or = [] }: { secret?: boolean; or?: readonly PermissionNumber[] } = {},
@@ -95,7 +95,7 @@ export function createGate(parts: ApiParts, used?: PermissionNumber) {
       gate({ kind: "permission", permission, secret, or }, (_c, principal) => {
         if (!or.some((other) => principal.can(other))) demand(principal, permission);
       }),
-    /** For the user that the path names, by id or name, and for those who have the permission now. */
+    /** Requires a permission unless the path names the caller. */
     selfOrPermit: (permission: PermissionNumber) =>
       gate({ kind: "self_or_permission", permission }, (c, principal) => {
         const user = parts.resources.users.get(principal, c.req.param("id") ?? "");
@@ -104,12 +104,12 @@ export function createGate(parts: ApiParts, used?: PermissionNumber) {
   };
 }
 
-/** What {@link createGate} makes. */
+/** Factories for auth middleware. */
 export type Gate = ReturnType<typeof createGate>;
 
 /**
- * What a request is proved with: a bearer value, a session in its header, or else the cookie. Other kinds of `Authorization` are for a proxy in
- * front of us, and browsers send them along.
+ * Extracts the bearer token, session header or session cookie. Ignores other `Authorization` schemes, which are meant
+ * for a reverse proxy.
  */
 export function credentialsOf(c: Context) {
   const [, value] = /^Bearer\b *(.*)$/i.exec(c.req.header("Authorization") ?? "") ?? [];
@@ -133,7 +133,7 @@ export function staleAccessError(): ApiError {
   return new ApiError(503, STALE_ACCESS_MESSAGE, { retryAfterSeconds: 5 });
 }
 
-/** A server without data knows nobody: its clients are told to come back, not that they are signed out. */
+/** Returns 401, or 503 if the server has no data yet, so that clients retry instead of signing out. */
 function strangerError({ node }: ApiParts): ApiError {
   const { readiness } = node.status();
   if (readiness.kind === "ready") {

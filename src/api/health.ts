@@ -5,11 +5,11 @@ import type { Readiness } from "../node/mod.ts";
 import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
-/** Peers of which the reason tells what became of them. */
+/** Maximum number of peers listed in a readiness message. */
 const TRIED_MAX = 3;
 const NUMBERS = new Intl.NumberFormat("en");
 
-/** `/health` and `/healthz`: the process answers. `/readyz`: it has data to serve, and its disk takes writes. */
+/** Liveness (`/health`, `/healthz`) and readiness (`/readyz`) probes. */
 export function healthRoutes({ node }: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   for (const path of ["/health", "/healthz"]) routes.get(path, gate.open, (c) => c.text("OK"));
@@ -45,7 +45,7 @@ function joiningText({ progress, tried }: Extract<Readiness, { kind: "joining" }
   return `${text}: ${received} of ${NUMBERS.format(progress.expected)} records`;
 }
 
-/** With what became of the peers: with a wrong key, say, the cluster is there, and needs no setup. */
+/** Appends the results of join attempts, which can reveal a wrong key rather than a missing cluster. */
 function withTried(text: string, tried: Extract<Readiness, { kind: "joining" }>["tried"]): string {
   const why = tried.slice(0, TRIED_MAX).map(({ address, result }) => `${address}: ${result}`).join("; ");
   return why === "" ? text : `${text}. ${why}`;

@@ -9,17 +9,17 @@ const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true, int64AsTyp
 const MAP_HEADER_BYTES: Readonly<Record<number, number>> = { 0xde: 3, 0xdf: 5 };
 const STRING_HEADER_BYTES: Readonly<Record<number, number>> = { 0xd9: 2, 0xda: 3, 0xdb: 5 };
 
-/** Media type of MessagePack, as the original's client sends and accepts it. */
+/** The MessagePack media type used by upstream's client. */
 export const MESSAGE_PACK = "application/msgpack";
 
-/** MessagePack bytes of a plain value. */
+/** Encodes a value as MessagePack. */
 export function packMessage(value: unknown): Uint8Array<ArrayBuffer> {
   return new Uint8Array(packr.pack(value));
 }
 
 /**
- * The original's client names fields in MessagePack as its Go code does: `SSHPublicKey`, where JSON has `ssh_public_key`. Its server also reads
- * `Name` in JSON. Such names become those of JSON, at any depth; all others stay. It is the only place that knows of Go's names.
+ * Recursively converts Go field names (`SSHPublicKey`) to JSON names (`ssh_public_key`). Upstream's client sends them
+ * in MessagePack, and upstream's server also accepts them in JSON.
  */
 export function withJsonNames(value: unknown): unknown {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
@@ -27,7 +27,7 @@ export function withJsonNames(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, part]) => [jsonName(name), withJsonNames(part)]));
 }
 
-/** A word begins at a capital after a small letter, and at the last capital of several that a small letter follows. */
+/** Converts PascalCase to snake_case, keeping acronyms together. */
 function jsonName(name: string): string {
   if (!/^[A-Z]/.test(name)) return name;
   const words = name.replace("VSCode", "Vscode").replace("GitHub", "Github");
@@ -40,7 +40,7 @@ function jsonName(name: string): string {
  * @throws {Error} unless the bytes are exactly one MessagePack value
  */
 export function unpackMessage(bytes: Uint8Array, binaryField?: string): unknown {
-  if (bytes[0] === 0xc1) throw new Error("Invalid MessagePack: byte 0xc1 is reserved"); // The library has a value for it.
+  if (bytes[0] === 0xc1) throw new Error("Invalid MessagePack: byte 0xc1 is reserved"); // The library would accept it.
   const message = unpackr.unpack(bytes);
   const mapHeaderBytes = bytes[0] >> 4 === 0x8 ? 1 : MAP_HEADER_BYTES[bytes[0]];
   if (binaryField === undefined || mapHeaderBytes === undefined || bytes.length === mapHeaderBytes) return message;

@@ -10,20 +10,20 @@ import { addWebPortMetrics } from "./web_port_metrics.ts";
 import { addOperationGauges } from "./operation_metrics.ts";
 import { addSpaceMetrics } from "./space_metrics.ts";
 
-/** Methods that are counted by name; strangers may invent others, each of which would be a series for ever. */
+/** Known methods. Arbitrary ones would cause unbounded label cardinality. */
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
 const STATES = ["alive", "suspect", "dead", "leaving"] as const;
 const PATHS = ["packets", "streams_blocked", "stream", "relayed"] as const;
 const MEMBER_LABELS = ["node", "zone", "address"] as const;
 
-/** What this server tells of itself to Prometheus. */
+/** The server's Prometheus metrics. */
 export interface Metrics {
   readonly registry: Registry;
-  /** Counts every request that passes, whoever answers it. */
+  /** Middleware that counts requests. */
   readonly count: MiddlewareHandler;
 }
 
-/** Builds the metrics of one server. Gauges are read at each scrape; only requests are counted as they come. */
+/** Creates the metrics registry. Gauges are computed at scrape time. */
 export function createMetrics(parts: ApiParts): Metrics {
   const registry = new Registry();
   const requests = new Counter({
@@ -159,7 +159,7 @@ function addMemberGauges(registry: Registry, { node }: ApiParts): void {
       for (const path of PATHS) this.set({ path }, paths.filter((other) => other === path).length);
     },
   });
-  /** One series for each other server of which the value is known. */
+  /** Adds a gauge with one series per peer whose value is known. */
   const add = (name: string, help: string, read: (member: MemberStatus) => number | undefined) =>
     new Gauge({
       name,
@@ -167,7 +167,7 @@ function addMemberGauges(registry: Registry, { node }: ApiParts): void {
       labelNames: MEMBER_LABELS,
       registers: [registry],
       collect() {
-        this.reset(); // Who has been forgotten is not told of any more.
+        this.reset(); // Drop the series of removed members.
         for (const member of node.status().members) {
           const value = member.self ? undefined : read(member);
           const { zone = "", address = "" } = member.metadata ?? {};

@@ -1,4 +1,4 @@
-/** REST routes, one file a resource. Handlers only translate between HTTP and the services of accounts and templates. */
+/** The REST API. Handlers authenticate, parse the request, call a service and format the response. */
 export { accessOf } from "./gate.ts";
 export type { ApiParts } from "./parts.ts";
 export { type Api, apiRoutes } from "./routes.ts";

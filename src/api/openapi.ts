@@ -13,7 +13,7 @@ const error = z.object({
   fields: z.record(z.string(), z.string()).optional().meta({ description: "Validation errors by field" }),
 });
 
-/** `GET /api/openapi.json`: what the API takes and answers, as OpenAPI 3.1 says it. */
+/** `GET /api/openapi.json`: the OpenAPI 3.1 document. */
 export function openApiRoutes(version: string, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   let document: object | undefined;
@@ -21,7 +21,7 @@ export function openApiRoutes(version: string, gate: Gate): Hono<SignedIn> {
   return routes;
 }
 
-/** The document itself. */
+/** Builds the OpenAPI document. */
 export function openApi(version: string): ReturnType<typeof createDocument> {
   const paths: ZodOpenApiPathsObject = {};
   for (
@@ -38,7 +38,7 @@ export function openApi(version: string): ReturnType<typeof createDocument> {
     paths,
   }, {
     allowEmptySchema: { transform: true },
-    // What is taken for left out, or for an empty list, is looked at before the schema: that is the second part of a pipe.
+    // Null handling is a preprocessing step, so the real schema is the second stage of the pipe.
     override({ zodSchema: { _zod: { def } }, jsonSchema, io }) {
       if (io !== "input" || def.type !== "pipe" || def.in._zod.def.type !== "transform") return;
       const { $schema: _schema, ...schema } = z.toJSONSchema(def.out, { io, unrepresentable: "any" });
@@ -47,7 +47,7 @@ export function openApi(version: string): ReturnType<typeof createDocument> {
   });
 }
 
-/** The usual routes of a kind. */
+/** Describes a kind's CRUD routes. */
 function routesOf(kind: Kind): Readonly<Record<string, Described>> {
   const { many, one, permission } = kind;
   const path = `/api/${apiPath(kind)}`;

@@ -4,9 +4,9 @@ import { ApiError } from "./api_error.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
 /**
- * The user whose sessions or tokens are asked for by `?user_id=`, an id or a name; undefined for the caller's own.
+ * Resolves `?user_id=`, an ID or name. Returns undefined for the caller.
  *
- * @throws {ApiError} 403 without Manage Users, 404 for nobody
+ * @throws {ApiError} 403 without Manage Users, 404 for an unknown user
  */
 export function ownerAskedFor(c: Context<SignedIn>, { resources, accounts }: ApiParts): string | undefined {
   const asked = c.req.query("user_id") ?? "";

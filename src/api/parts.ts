@@ -6,7 +6,7 @@ import type { Node } from "../node/mod.ts";
 import type { WebProxy } from "../proxy/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 
-/** What the routes are built of. */
+/** Dependencies of the API routes. */
 export interface ApiParts {
   readonly node: Node;
   /** Absent if the routes are served without a network. */
@@ -16,11 +16,11 @@ export interface ApiParts {
   /** Absent on a server without web ports. */
   readonly webProxy?: WebProxy;
   readonly spaces: Spaces;
-  /** Of this program. */
+  /** The knot version. */
   readonly version: string;
   /** This server's zone. */
   readonly zone: string;
-  /** `server.url`: cookies are Secure where it is https; its origin counts as our own behind a proxy. */
+  /** The public URL. Determines the cookies' Secure flag and the trusted origin. */
   readonly url: string;
   /** Absent unless scheduled backups are configured. */
   readonly backups?: { readonly lastSuccessMs: number };
@@ -28,11 +28,11 @@ export interface ApiParts {
   readonly log: Logger;
 }
 
-/** Hono's environment behind the gate. */
+/** The Hono environment of authenticated routes. */
 export interface SignedIn {
   Variables: {
     principal: Principal;
-    /** After something was waited for: rights may be gone since. @throws {ApiError} where they are */
+    /** Repeats the access check after a long wait. Throws an `ApiError` if access was revoked. */
     admitAgain: () => void;
   };
 }

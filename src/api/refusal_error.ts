@@ -2,10 +2,10 @@ import type { Refusal } from "../accounts/mod.ts";
 import type { FieldErrors } from "../base/mod.ts";
 import { ApiError } from "./api_error.ts";
 
-/** Soon enough for what passes by itself: a queue that is full, a server that stops. */
+/** Retry delay for transient failures, such as a full queue. */
 const RETRY_AFTER_SECONDS = 1;
 
-/** The one table from what a service refused to an HTTP answer. */
+/** Maps a service rejection to an HTTP error. */
 export function refusalError(refusal: Refusal, what: string): ApiError {
   switch (refusal.kind) {
     case "invalid":
@@ -13,7 +13,7 @@ export function refusalError(refusal: Refusal, what: string): ApiError {
       return new ApiError(400, sentence(what, refusal.fields), { fields: refusal.fields });
     case "not_found":
       return new ApiError(404, `No ${what} found with this ID or name`);
-    case "contested": // A client that sent `If-Match` asked not to write over what it has not seen (RFC 9110 §13.1.1).
+    case "contested": // The client's `If-Match` precondition failed (RFC 9110 §13.1.1).
       return new ApiError(
         412,
         `The ${what} has been modified since you read it: fetch it again and retry`,

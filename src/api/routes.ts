@@ -38,15 +38,14 @@ import { whoamiRoutes } from "./whoami.ts";
 /** The REST API. */
 export interface Api {
   /**
-   * To be mounted at "/", before everything whose requests are to be counted: it answers under `/api` and `/proxy`, and on `/health`,
-   * `/healthz`, `/readyz` and `/metrics`.
+   * Serves `/api`, `/proxy`, the health probes and `/metrics`. Mount it first at "/", so that it counts all requests.
    */
   readonly app: Hono;
-  /** Ends event streams and waiting reads, for which a stopping server would wait. */
+  /** Closes event streams and waiting reads, which would delay shutdown. */
   close(): void;
 }
 
-/** Builds the routes. `app.fetch` wants what `Deno.serve` tells of the socket as its second argument. */
+/** Creates the API. `app.fetch` needs the connection info from `Deno.serve` as its second argument. */
 export function apiRoutes(parts: ApiParts): Api {
   const gate = createGate(parts);
   const awaited = new AwaitedRecords(parts);
@@ -61,7 +60,7 @@ export function apiRoutes(parts: ApiParts): Api {
   app.use("/api/*", securityHeaders);
   app.use("/api/*", async (c, next) => {
     await next();
-    if (c.req.method === "HEAD") await c.res.body?.cancel(); // Nobody reads it: a stream would stay open.
+    if (c.req.method === "HEAD") await c.res.body?.cancel(); // An unread stream would stay open.
   });
   app.route("/metrics", metricsRoutes(metrics, createGate(parts, Permission.ViewClusterInfo)));
   app.route("/", healthRoutes(parts, gate));

@@ -5,12 +5,12 @@ import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 import { searchSpaces } from "./space_list.ts";
 
-/** Hits of one kind, as the original: a palette shows a handful, the page shows all. */
+/** Maximum results per kind, as in upstream. */
 const HITS_MAX = 5;
 /** Longer than any name. */
 const QUERY_CHARACTERS_MAX = 256;
 
-/** `GET /api/search?q=`: names that hold the text, of what the caller may see; kinds without a hit are left out. */
+/** `GET /api/search?q=`: searches visible records. Kinds without results are omitted. */
 export function searchRoutes({ resources, spaces }: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.get("/", gate.signedIn(), async (c) => {

@@ -10,8 +10,8 @@ const HEADERS = Object.entries({
 });
 
 /**
- * Headers of every answer: data, never a page, kept by no cache, read by no other site. They are set on the answer itself: `c.header` would
- * make another one of it, whose body is sent as a stream, and takes longer before there is an answer.
+ * Prevents responses from being rendered, cached or read cross-site. Mutates the response directly, because `c.header`
+ * would copy it into a slower streamed one.
  */
 export const securityHeaders: MiddlewareHandler = async (c, next) => {
   await next();

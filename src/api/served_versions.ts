@@ -4,19 +4,18 @@ export interface Versioned {
   readonly version: string;
 }
 
-/** Served contents are remembered up to so many bytes of JSON: a few templates with large jobs, or all of the small records. */
+/** Cache capacity, in bytes of JSON. */
 const BYTES_MAX = 64 * 1024 * 1024;
 const ENTRIES_MAX = 5_000;
 
 /**
- * What the versions held that clients were given, so that an edit with `If-Match` is compared with what its author saw. Bounded; the
- * longest unused goes first, and whoever edits that one is asked to read it again.
+ * An LRU cache of served record versions, used as merge bases for `If-Match`. After eviction, the client must refetch.
  */
 export class ServedVersions {
   readonly #entries = new Map<string, { item: Versioned; bytes: number }>();
   #bytes = 0;
 
-  /** `item` is kept, not copied: it must not change any more. */
+  /** Caches `item` by reference, so it must not be mutated. */
   remember(item: Versioned): void {
     if (this.find(item.id, item.version)) return; // Equal versions, equal contents.
     const bytes = JSON.stringify(item).length;
@@ -25,7 +24,7 @@ export class ServedVersions {
     while (this.#bytes > BYTES_MAX || this.#entries.size > ENTRIES_MAX) this.#drop(this.#entries.keys().next().value!);
   }
 
-  /** What this version of a record held, if it is still known. */
+  /** Returns a cached version of a record. */
   find(id: string, version: string): Versioned | undefined {
     const key = `${id}:${version}`;
     const entry = this.#entries.get(key);

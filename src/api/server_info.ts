@@ -4,7 +4,7 @@ import { answer } from "./answer.ts";
 import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 
-/** What a client asks about the server itself: `/api/ping`, `/api/server-info`, `/api/permissions`, `/api/icons`. */
+/** `/api/ping`, `/api/server-info`, `/api/permissions` and `/api/icons`. */
 export function serverInfoRoutes({ node, version, zone, webProxy }: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.get("/ping", gate.signedIn({ forEveryToken: true }), (c) => answer(c, { status: true, version, zone }));
@@ -15,7 +15,7 @@ export function serverInfoRoutes({ node, version, zone, webProxy }: ApiParts, ga
     const permissions = PERMISSIONS.map(({ id, name, group, description }) => ({ id, name, group, description }));
     return answer(c, { count: permissions.length, permissions });
   });
-  // Icons that come with the server, for templates: there are none, and a template may have any `icon_url`.
+  // There are no built-in icons; templates may use any `icon_url`.
   routes.get("/icons", gate.signedIn(), (c) => answer(c, []));
   return routes;
 }

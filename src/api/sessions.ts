@@ -5,7 +5,7 @@ import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
 
-/** Routes under `/api/sessions`: the caller's own. Who manages users lists those of another one with `?user_id=`, and ends them. */
+/** Routes under `/api/sessions`. User managers can select another user with `?user_id=`. */
 export function sessionRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   const { sessions } = parts.accounts;
   const signedIn = gate.signedIn();

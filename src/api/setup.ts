@@ -8,11 +8,11 @@ import type { Gate } from "./gate.ts";
 import type { ApiParts, SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
 
-/** Whatever is no text reads as empty: the service then says what is wrong with it. */
+/** Non-strings become empty, so that the service reports the error. */
 const text = z.string().catch("");
 const SetupRequest = z.object({ token: text, username: text, email: text, password: text });
 
-/** `POST /api/setup`: the first admin, made by whoever can read the one-time token. */
+/** `POST /api/setup`: creates the initial administrator, given the setup token. */
 export function setupRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.post("/", gate.open, async (c) => {

@@ -3,10 +3,10 @@ import type { Principal } from "../accounts/mod.ts";
 import { hasAllowlists } from "../records/mod.ts";
 import { type Common, type Field, idName, type Kind } from "../resources/mod.ts";
 
-/** What answers have of a record besides its fields. */
+/** Returns additional response fields for a record. */
 export type MoreShown<T> = (item: T, principal: Principal, where: { readonly isListed: boolean }) => object;
 
-/** Makes answers of the records of one kind: the id in a field of its own name, and neither version nor what is left out. */
+/** Creates a kind's response serializer, which renames the ID and drops the version and omitted fields. */
 export function shownAs<T extends Common>(kind: Kind) {
   const [one, listed] = [fieldsShown<T>(kind, { isListed: false }), fieldsShown<T>(kind, { isListed: true })];
   return (item: T, { isListed }: { readonly isListed: boolean }) => (isListed ? listed : one)(item);
@@ -25,7 +25,7 @@ function fieldsShown<T extends Common>(kind: Kind, where: { readonly isListed: b
   };
 }
 
-/** The schema of what {@link shownAs} makes. What is stored may be older than a rule: so types are all that is promised. */
+/** Returns the response schema. It declares only types, because stored values may predate the validation rules. */
 export function shownSchema(kind: Kind, { isListed, more = {} }: { isListed: boolean; more?: z.ZodRawShape }) {
   const fields = Object.entries(kind.fields).map(([name, field]) => [name, typeOf(field)] as const);
   const common = { created_at: z.string(), updated_at: z.string(), in_conflict: z.boolean() };

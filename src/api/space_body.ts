@@ -4,7 +4,7 @@ import { detailsOf, idleStatusOf, reasonOf, setupOf, type Space, statusOf } from
 import type { ApiParts } from "./parts.ts";
 import { accessFields } from "./space_access_fields.ts";
 
-/** The flags of which the original's clients make a state. */
+/** Returns the flags from which upstream clients derive a space's state. */
 function flagsOf(space: Space) {
   const standing = statusOf(space);
   return {
@@ -14,7 +14,7 @@ function flagsOf(space: Space) {
   };
 }
 
-/** A space in a list. */
+/** Serializes a space for a list response. */
 export function listBody(parts: ApiParts, space: Space) {
   const template = parts.node.get("template", space.template_id)?.fields ?? {};
   const ways = ["ssh", "terminal", "code_server", "vscode_tunnel"];
@@ -70,17 +70,17 @@ function commonBody(parts: ApiParts, space: Space) {
     branch: space.branch,
     setup: setupOf(node, space),
     custom_fields: space.custom_fields,
-    /** Ours: where it is on its way, and why it failed or ended. */
+    /** Extensions to upstream's response. */
     state: statusOf(space, isReached),
     reason: reasonOf(space) || (isReached ? "" : "The space's server is unreachable."),
-    /** Why its last update could not be made; it goes on with its container from before then. */
+    /** Why the last update failed. The space keeps its previous container. */
     update_failed: space.state?.update_failed ?? "",
     published_ports: (isRunning && detailsOf(space)?.ports) || [],
     quota_warning: spaces.service.quotaWarning(space.user_id) ?? "",
   };
 }
 
-/** A space alone. */
+/** Serializes a space for a detail response. */
 export function spaceBody(parts: ApiParts, space: Space) {
   return {
     ...commonBody(parts, space),

@@ -21,7 +21,7 @@ import { listSpaces } from "./space_list.ts";
 import { ignoredSpaceKeys, sendWarnings } from "./warnings.ts";
 import { idempotencyKey, writeOptions } from "./write_options.ts";
 
-/** Routes under `/api/spaces`: shapes and states are the original's. */
+/** Routes under `/api/spaces`, with upstream-compatible responses. */
 export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions): Hono<SignedIn> {
   const { service } = parts.spaces;
   const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
@@ -117,14 +117,18 @@ export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions)
   return routes;
 }
 
-/** The space that the path names. @throws {ApiError} 404 where the caller sees none */
+/**
+ * Returns the space named in the path.
+ *
+ * @throws {ApiError} 404 if it is missing or not visible
+ */
 export function spaceIn(c: Context<SignedIn>, { spaces: { service } }: ApiParts): Space {
   const space = service.get(c.var.principal, c.req.param("id") ?? "");
   if (space === undefined) throw noSpace();
   return space;
 }
 
-/** There is none, or none that the caller may see. */
+/** Creates the 404 error for a missing or invisible space. */
 export function noSpace(): ApiError {
   return new ApiError(404, "No space found with this ID or name");
 }

@@ -12,7 +12,7 @@ import type { SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
 import { writeOptions } from "./write_options.ts";
 
-/** Routes under `/api/templates`: everybody reads what they may use. */
+/** Routes under `/api/templates`. Users can read the templates available to them. */
 export function templateRoutes(shared: Shared): Hono<SignedIn> {
   const { node, spaces, resources: { templates, templateFiles: files } } = shared.parts;
   const gate = createGate(shared.parts, Permission.ManageTemplates);
@@ -44,7 +44,7 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
   routes.get("/:id/export", gate.permit(Permission.ManageTemplates, { secret: true }), (c) => {
     const yaml = files.export(c.var.principal, c.req.param("id"));
     if (yaml === undefined) throw new ApiError(404, "No template found with this ID or name");
-    // The original's client takes the text as a JSON or MessagePack string; a browser or curl rather as it is.
+    // Upstream's client expects an encoded string; other clients can request raw YAML.
     if (!/\byaml\b/i.test(c.req.header("Accept") ?? "")) return answer(c, yaml);
     return c.body(yaml, 200, { "Content-Type": "application/yaml" });
   });

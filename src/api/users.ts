@@ -11,7 +11,7 @@ import type { ApiParts, SignedIn } from "./parts.ts";
 import { refusalError } from "./refusal_error.ts";
 import type { MoreShown } from "./shown.ts";
 
-/** In all zones. There are no tunnels. */
+/** Serializes usage across all zones. Tunnels are not implemented. */
 function shownUse({ spaces, running, computeUnits, storageUnits }: Used) {
   return {
     number_spaces: spaces,
@@ -45,7 +45,7 @@ export function moreOfUserSchema({ isListed }: { isListed: boolean }): z.ZodRawS
   };
 }
 
-/** What is no text reads as none; then it is said that the password is missing. */
+/** Non-strings are reported as a missing password. */
 const ResetRequest = z.object({ current_password: z.string().optional().catch(undefined) }).catch({});
 
 /** Routes under `/api/users`. */
@@ -79,7 +79,7 @@ export function userRoutes(shared: Shared): Hono<SignedIn> {
   return routes;
 }
 
-/** Who it is, what they use, and, of one user, the secrets, which only the owner gets. */
+/** Adds identity and usage fields and, in the owner's detail response, their secrets. */
 export function moreOfUser({ accounts: { access }, spaces }: ApiParts): MoreShown<User> {
   return ({ id }, principal, { isListed }) => {
     const current = id === principal.userId;
@@ -89,13 +89,13 @@ export function moreOfUser({ accounts: { access }, spaces }: ApiParts): MoreShow
       current,
       ...shownUse(used),
       number_spaces_deployed_in_zone: used.runningHere,
-      // The seed is shown by the sign-in that enrols, and never again.
+      // The TOTP secret is shown only at enrollment.
       ...(isListed ? {} : { ...secrets, totp_secret: "" }),
     };
   };
 }
 
-/** What a user may have, their groups' limits added, and what they have. */
+/** Returns a user's effective quota and current usage. */
 function quotaOf({ spaces }: ApiParts, { id }: User) {
   const { limits, used } = spaces.service.quotaOf(id);
   return { ...limits, ...shownUse(used) };

@@ -11,10 +11,7 @@ import { moreOfUser } from "./users.ts";
 
 const ONE = { isListed: false };
 
-/**
- * What the caller reads and changes of their own user without knowing its id. `GET /api/users/whoami` is the one thing that a token narrowed
- * to scopes may ask too; secrets are left out then.
- */
+/** Routes for the current user. Scoped tokens may also call `GET /api/users/whoami`, but receive no secrets. */
 export function whoamiRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   const { users, gitKeys } = parts.resources;
   const own = (c: Context<SignedIn>) => {
@@ -22,7 +19,7 @@ export function whoamiRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
     if (!user) throw new ApiError(401, "Authentication required: your user no longer exists");
     return user;
   };
-  /** Changes what the body has of `names`; the first is needed. */
+  /** Updates the fields in `names`, of which the first is required. */
   const change = async (c: Context<SignedIn>, names: readonly [string, ...string[]]) => {
     const body = Object(await readBody(c, users.kind.bodyBytesMax));
     if (!Object.hasOwn(body, names[0])) {

@@ -2,19 +2,19 @@ import type { Context } from "hono";
 import type { WriteOptions } from "../node/mod.ts";
 import { ApiError } from "./api_error.ts";
 
-/** How long a request may wait for copies, in milliseconds: less than proxies wait for an answer. */
+/** Maximum wait for replication, below common proxy timeouts. */
 const WAIT_MS_MAX = 30_000;
 const WAIT_MS_DEFAULT = 1_000;
-/** More servers than a cluster has. */
+/** Larger than any cluster. */
 const COPIES_MAX = 1_000;
-/** Longer than any key that a program makes. */
+/** Maximum length of an idempotency key. */
 const KEY_CHARACTERS_MAX = 255;
 
 /**
- * `?wait=1s&copies=all|majority|N`: the write is answered when so many servers hold it, or the time is over; either alone takes the other's
- * default, 1 s and all.
+ * Parses `?wait=1s&copies=all|majority|N`, which delays the response until that many servers have the write or the time
+ * is up. If only one is given, the other defaults to 1 s or all.
  *
- * @throws {ApiError} 400 for what is neither
+ * @throws {ApiError} 400 for invalid values
  */
 export function writeOptions(c: Context): WriteOptions | undefined {
   const wait = c.req.query("wait") || undefined;
@@ -24,19 +24,16 @@ export function writeOptions(c: Context): WriteOptions | undefined {
 }
 
 /**
- * `?wait=1s` on a read: what another server has just acknowledged is waited for. Milliseconds, 0 without it.
+ * Parses `?wait=` on a read: how long to wait for the record to replicate. Defaults to 0.
  *
- * @throws {ApiError} 400 for what is no time
+ * @throws {ApiError} 400 for an invalid duration
  */
 export function readWaitMs(c: Context): number {
   const wait = c.req.query("wait");
   return wait ? waitMs(wait) : 0;
 }
 
-/**
- * `Idempotency-Key`: the request makes one record, on whichever servers it arrives (draft-ietf-httpapi-idempotency-key-header). Without the
- * header every request makes one.
- */
+/** Returns the `Idempotency-Key` header (draft-ietf-httpapi-idempotency-key-header), or "". */
 export function idempotencyKey(c: Context): string {
   const key = (c.req.header("Idempotency-Key") ?? "").replace(/^"(.*)"$/, "$1"); // Many clients leave the quotes out.
   if (key.length <= KEY_CHARACTERS_MAX) return key;

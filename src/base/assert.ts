@@ -1,10 +1,10 @@
-/** Thrown by {@link assert}: a bug of ours, never something that a peer, a file or a browser sent. */
+/** A violated internal invariant. Never used for invalid external input. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }
 
 /**
- * Checks what only our own bug can break. Stays on in production.
+ * Asserts an internal invariant, also in production.
  *
  * @throws {AssertionError} if `condition` is false
  */

@@ -1,15 +1,15 @@
 import { z } from "zod";
 
-/** Why, by field, in words that complete the field's name: `{ username: "is taken" }`. */
+/** Validation errors by field. Each message follows the field name: `{ username: "is taken" }`. */
 export type FieldErrors = Readonly<Record<string, string>>;
 
-/** What a schema says of an input: the value to use, or every broken field. */
+/** A validated value, or the errors of every invalid field. */
 export type Checked<T> = { readonly ok: true; readonly value: T } | {
   readonly ok: false;
   readonly fields: FieldErrors;
 };
 
-/** Checks what somebody sent. Messages complete the field's name: "username" "must be text". */
+/** Validates external input against a schema. */
 export function check<T>(schema: z.ZodType<T>, input: unknown): Checked<T> {
   const result = schema.safeParse(input, { error: explain });
   if (result.success) {
@@ -20,12 +20,12 @@ export function check<T>(schema: z.ZodType<T>, input: unknown): Checked<T> {
   const fields: Record<string, string> = {};
   for (const issue of result.error.issues) {
     const name = issue.path.length === 0 ? "body" : issue.path.join(".");
-    fields[name] ??= issue.message; // The first is the plainest: a wrong type, before what follows from it.
+    fields[name] ??= issue.message; // Keep the first issue: later ones often follow from it.
   }
   return { ok: false, fields };
 }
 
-/** Where a checked value holds half a character (a lone surrogate): stored and read back it would be another text. */
+/** Returns the path of a string with a lone surrogate, which would not survive storage. */
 function illFormed(value: unknown, path = ""): string | undefined {
   if (typeof value === "string") return value.isWellFormed() ? undefined : path;
   if (typeof value !== "object" || value === null) return undefined;
@@ -41,7 +41,7 @@ function explain(issue: z.core.$ZodRawIssue): string | undefined {
       if (issue.input === undefined) return "is required";
       return `must be ${TYPE_WORDS[issue.expected] ?? issue.expected}`;
     case "too_small":
-      if (issue.minimum === 1 && issue.origin !== "number") return "is required"; // It is an empty text or list.
+      if (issue.minimum === 1 && issue.origin !== "number") return "is required"; // An empty string or list.
       return issue.origin === "string"
         ? `must have at least ${issue.minimum} characters`
         : `must be ${issue.minimum} or more`;
@@ -66,22 +66,22 @@ const TYPE_WORDS: Readonly<Record<string, string>> = {
   object: "an object",
 };
 
-/** A list that Go clients send as `null` when it is empty; left out it stays left out. */
+/** Schema for a list that also accepts `null`, which Go clients send for an empty slice. */
 export function list<T extends z.ZodType>(element: T, entriesMax: number) {
   return z.preprocess((value) => value === null ? [] : value, z.array(element).max(entriesMax));
 }
 
-/** `null` counts as left out, as the original's server reads it. */
+/** Treats `null` as omitted, like upstream. */
 export function orNull<T extends z.ZodType>(schema: T) {
   return z.preprocess((value) => value === null ? undefined : value, schema.optional());
 }
 
-/** `null` and "" count as left out: the field keeps its value, or gets its default. */
+/** Treats `null` and "" as omitted. */
 export function orLeftOut<T extends z.ZodType>(schema: T) {
   return z.preprocess((value) => value === null || value === "" ? undefined : value, schema.optional());
 }
 
-/** Text of so many bytes in UTF-8; `words` say how many. */
+/** Schema for a string of at most `bytesMax` UTF-8 bytes. `words` is the limit as shown in errors. */
 export function textOfBytes(bytesMax: number, words: string) {
   return z.string().refine(
     (text) => text.length * 3 <= bytesMax || new TextEncoder().encode(text).length <= bytesMax,

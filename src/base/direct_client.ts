@@ -1,11 +1,11 @@
 import { BlockList, isIP } from "node:net";
 
-/** What the runtime reads when it makes a client; in small letters as well. */
+/** Proxy variables that the runtime reads, also in lowercase, when creating a client. */
 const VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"].flatMap((name) => [name, name.toLowerCase()]);
 
 /**
- * An HTTP client that goes where it is told to, whatever the proxies of the environment: for this machine and for the servers of a cluster.
- * `NO_PROXY` has to go, too: for its hosts the runtime passes over a `proxy` of the options.
+ * Creates an HTTP client that ignores proxy environment variables. That includes `NO_PROXY`, which would override an
+ * explicit `proxy` option.
  */
 export function directClient(
   options: Deno.CreateHttpClientOptions & Partial<Deno.TlsCertifiedKeyPem>,
@@ -16,12 +16,12 @@ export function directClient(
   for (const [name] of before) Deno.env.delete(name);
   try {
     return Deno.createHttpClient(options);
-  } finally { // Nothing else runs in between.
+  } finally { // Safe because client creation is synchronous.
     for (const [name, value] of before) Deno.env.set(name, value!);
   }
 }
 
-/** The variable that names a proxy for requests to `url`, and its host; undefined where they go directly. */
+/** Returns the environment variable and host of the proxy for `url`, if any. */
 export function proxyFor(
   url: string,
   env: Readonly<Record<string, string | undefined>>,
@@ -36,7 +36,7 @@ export function proxyFor(
   return { variable, host: URL.parse(value)?.host || URL.parse(`http://${value}`)?.host || "an unknown host" };
 }
 
-/** Whether an entry of `NO_PROXY` means a host, as the runtime takes it: a name with all below it, an address, or a network (`10.0.0.0/8`). */
+/** Matches a host against a `NO_PROXY` entry: a domain with its subdomains, an address or a CIDR range. */
 function isWithin(host: string, entry: string): boolean {
   if (isIP(host) === 0) return entry === "*" || host === entry || (entry !== "" && host.endsWith(`.${entry}`));
   const [address, bits] = entry.split("/");
@@ -46,12 +46,12 @@ function isWithin(host: string, entry: string): boolean {
   try {
     network.addSubnet(address, Number(bits), family);
   } catch {
-    return false; // It is none of this family.
+    return false; // Different address family.
   }
   return network.check(host, family);
 }
 
-/** Whether a host of a URL is this machine itself (RFC 6761 §6.3). */
+/** Checks whether a URL host is a loopback name or address (RFC 6761 §6.3). */
 export function isLoopback(hostname: string): boolean {
   return /^(127(\.\d+){3}|\[?::1\]?|(.+\.)?localhost)$/i.test(hostname);
 }

@@ -1,6 +1,6 @@
 import type { Random } from "./random.ts";
 
-/** The two clocks at an event, in milliseconds. */
+/** Wall and monotonic clock readings, in milliseconds. */
 export interface Now {
   /** Since the Unix epoch. May jump in either direction. */
   readonly wallMs: number;
@@ -8,12 +8,12 @@ export interface Now {
   readonly monotonicMs: number;
 }
 
-/** The world of a module that decides and does nothing itself. What happens reaches it as events; what it wants done, it emits. */
+/** The environment of a pure state machine, which receives events and emits effects instead of performing I/O. */
 export interface Env<Effect> {
   readonly random: Random;
-  /** When the event that is being handled happened. */
+  /** The time of the current event. */
   readonly now: Now;
-  /** Plans a `timer` event for this name, in place of the one that was planned for it. */
+  /** Schedules a `timer` event, replacing any pending one with the same name. */
   after(delayMs: number, timer: string, id?: string): void;
   cancel(timer: string, id?: string): void;
   emit(effect: Effect): void;

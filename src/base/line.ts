@@ -1,20 +1,20 @@
 import { z } from "zod";
 
-/** Nobody's name, address or label is longer, in UTF-16 units; longer texts are left as they are, for their bound to refuse. */
+/** Longer strings (in UTF-16 units) skip normalization and fail their length check. */
 const LINE_LENGTH_MAX = 4_096;
 
-/** Nothing to see: space, direction and joining characters, and the empty Braille cell. Control characters are refused, not taken off. */
+/** Whitespace, format characters and the blank Braille cell. Control characters are rejected rather than trimmed. */
 const UNSEEN = /^[\s\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]$/u;
-/** The same without what people see as a gap between words. */
+/** Invisible characters other than word separators. */
 const HIDDEN = /[[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800]--\p{Zs}]/v;
-/** What makes no difference when lines are compared. */
+/** Characters ignored in comparisons. */
 const IGNORED = /[\p{Cf}\p{Default_Ignorable_Code_Point}]+/gu;
 const PLAIN_WORDS = /^[!-~]+(?: [!-~]+)*$/;
 
 /** One emoji, with the joiners, selectors and tags that it may have inside, or one character. */
 const CHARACTER = /\p{RGI_Emoji}|./gsv;
 const EMOJI = /\p{RGI_Emoji}/gv;
-/** Between two letters, Persian, Sinhala and others need a joiner or its opposite. Latin, Greek and Cyrillic never do. */
+/** Joiners between letters, which Persian, Sinhala and other scripts need, but not Latin, Greek or Cyrillic. */
 const JOINER =
   /(?<=[[\p{L}\p{M}]--[\p{scx=Latin}\p{scx=Greek}\p{scx=Cyrillic}]])[\u200c\u200d](?=[[\p{L}\p{M}]--[\p{scx=Latin}\p{scx=Greek}\p{scx=Cyrillic}]])/gv;
 
@@ -24,7 +24,7 @@ const LATIN = "ABESIJKMHOPCTXYaeijopcyxshdqwABEZHIKMNOPTYXopv";
 const TWIN = new RegExp(`[${TWINS}]`);
 const WORD = /[\p{L}\p{M}]+/gu;
 
-/** A line as it was typed or pasted, without what nobody sees at its ends. */
+/** Trims whitespace and invisible characters. */
 export function trimLine(text: string): string {
   if (isAscii(text) || text.length > LINE_LENGTH_MAX) return text.trim();
   const characters = text.match(CHARACTER) ?? [];
@@ -33,8 +33,8 @@ export function trimLine(text: string): string {
 }
 
 /**
- * Why a trimmed line could pass for another one, as the end of "must not have …"; undefined where it cannot. Joiners are fine where a script
- * or an emoji needs them.
+ * Describes characters that could spoof another name, or returns undefined. Allows joiners that a script or emoji
+ * requires.
  */
 export function deceptionIn(line: string): string | undefined {
   if (line.length > LINE_LENGTH_MAX || (isAscii(line) && !HIDDEN.test(line))) return undefined;
@@ -48,28 +48,28 @@ export function deceptionIn(line: string): string | undefined {
   }
 }
 
-/** Two lines that look the same have the same: composed letters, one plain space for each gap, and nothing invisible. */
+/** Returns a comparison key: composed characters, collapsed whitespace and no invisible characters. */
 export function lineKey(text: string): string {
-  if (PLAIN_WORDS.test(text)) return text; // Nearly all are.
+  if (PLAIN_WORDS.test(text)) return text; // Fast path.
   return trimLine(text).replace(IGNORED, "").replace(/\s+/g, " ").normalize("NFC");
 }
 
-/** Two lines that hardly anybody could tell apart have the same: also where one has letters of another script, of another width, or ligatures. */
+/** Returns a key that also folds confusable letters, character widths and ligatures. */
 export function lookOfLine(text: string): string {
   const key = lineKey(text);
   if (isAscii(key)) return key;
   return Array.from(key.normalize("NFKC"), (letter) => LATIN[TWINS.indexOf(letter)] ?? letter).join("");
 }
 
-/** As lines are searched: whatever the case, the accents and the width of the letters. */
+/** Returns a search key that ignores case, accents and character width. */
 export function searchKey(text: string): string {
   const key = lineKey(text).toLowerCase();
   return isAscii(key) ? key : lookOfLine(key).normalize("NFD").replace(/\p{M}/gu, "");
 }
 
 /**
- * Names, addresses and labels of one line, wherever they come in. Not for passwords, keys, values of variables, jobs and volumes, which stay
- * what they are.
+ * Schema for single-line names, addresses and labels. Not for passwords, keys, variable values, jobs or volumes, which
+ * must be preserved exactly.
  */
 export const line = z.string().overwrite(trimLine)
   .refine((text) => deceptionIn(text) === undefined, {

@@ -9,17 +9,19 @@ export interface Logger {
   error(message: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
-/** What a line is worth: per packet, state change, degraded, needs a person. */
+/**
+ * Log severity: `debug` for detail, `info` for state changes, `warn` for degradation, `error` if an operator must act.
+ */
 export type LogLevel = keyof Logger;
 
-/** All our modules log below this category; libraries that use LogTape too stay out of our lines. */
+/** Separates knot's log from libraries that also use LogTape. */
 const ROOT_CATEGORY = "knot";
 
 /**
- * Says where and how the lines of all loggers go, from now on; before the first call nothing is written.
+ * Configures all loggers. Nothing is logged before the first call.
  *
- * @param options `level`: the least to write; "trace", which the original knows, is the same as "debug". `format`:
- * "text" for people, "json" for one object a line. `write`: takes each line, without line end; standard error by default.
+ * @param options `level` is the minimum severity, with upstream's "trace" as an alias of "debug". `write` receives each
+ * line without a newline and defaults to standard error.
  */
 export async function configureLog({ level, format, write }: {
   level: "trace" | LogLevel;
@@ -39,7 +41,7 @@ export async function configureLog({ level, format, write }: {
   });
 }
 
-/** The log of one module; `module` begins each of its lines. */
+/** Returns the logger for a module. */
 export function logger(module: string): Logger {
   const sink = getLogger([ROOT_CATEGORY, module]);
   return {
@@ -50,7 +52,7 @@ export function logger(module: string): Logger {
   };
 }
 
-/** Says nothing: the default of modules that take a logger, and of most tests. */
+/** A logger that discards everything. */
 export const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} };
 
 function entryOf({ timestamp, level, category, rawMessage, properties }: LogRecord) {
@@ -84,6 +86,6 @@ function writeToStandardError(line: string): void {
   try {
     for (let written = 0; written < bytes.length;) written += Deno.stderr.writeSync(bytes.subarray(written));
   } catch {
-    // Nowhere is left to say so.
+    // There is nowhere left to report the failure.
   }
 }

@@ -2,7 +2,7 @@ import type { LogLevel } from "./log.ts";
 import { plain } from "./log_value.ts";
 import { printable } from "./printable.ts";
 
-/** How lines look. */
+/** Log output options. */
 export interface LineFormat {
   /** "text": `2026-11-22 16:58:40.123 INF cluster: Member joined zone=au`, in local time; "json": one object. */
   readonly format: "text" | "json";
@@ -10,7 +10,7 @@ export interface LineFormat {
   readonly colour: boolean;
 }
 
-/** One line, before it is text. */
+/** An unformatted log entry. */
 export interface LogEntry {
   /** Milliseconds since the Unix epoch. */
   readonly timeMs: number;
@@ -22,10 +22,10 @@ export interface LogEntry {
 
 const LEVEL_LETTERS: Record<LogLevel, string> = { debug: "DBG", info: "INF", warn: "WRN", error: "ERR" };
 const LEVEL_COLOURS: Record<LogLevel, number> = { debug: 90, info: 36, warn: 33, error: 31 };
-/** Keys that every JSON line has; a field of such a name gets an underscore, so that nothing can pose as another level. */
+/** Reserved JSON keys. Fields with these names get an underscore, so they cannot spoof the level. */
 const JSON_KEYS: ReadonlySet<string> = new Set(["time", "level", "module", "message"]);
 
-/** The line of `entry`, without line end. Never throws, whatever the fields are. */
+/** Formats an entry without a trailing newline. Never throws. */
 export function formatLine(entry: LogEntry, { format, colour }: LineFormat): string {
   return format === "json" ? jsonLine(entry) : textLine(entry, colour);
 }
@@ -45,14 +45,14 @@ function textLine({ timeMs, level, module, message, fields }: LogEntry, colour: 
 
 function fieldsOf(fields: Readonly<Record<string, unknown>>): Array<[string, unknown]> {
   const shown = plain(fields);
-  // A proxy that cannot even be listed is shown as one word.
+  // A proxy that throws on enumeration becomes a single value.
   const entries: Array<[string, unknown]> = typeof shown === "object" && shown !== null
     ? Object.entries(shown)
     : [["fields", shown]];
   return entries.filter(([, value]) => value !== undefined);
 }
 
-/** A value as one word of a text line: quoted where its end would not be plain. */
+/** Formats a field value, quoting it if necessary. */
 function word(value: unknown): string {
   const text = typeof value === "string" ? value : JSON.stringify(value);
   const quote = typeof value === "string" && (text === "" || /[\s"=\\]/.test(text));

@@ -1,12 +1,12 @@
 import type { Clock } from "./clock.ts";
 import type { Logger, LogLevel } from "./log.ts";
 
-/** As {@link Logger}; `key` tells apart what is limited separately under one message: an address, a peer, a reason. */
+/** A {@link Logger} whose `key`, such as a peer address, selects a separate rate limit. */
 export type RateLimitedLogger = {
   [Level in LogLevel]: (message: string, fields?: Readonly<Record<string, unknown>>, key?: string) => void;
 };
 
-/** Stands for all keys beyond the limit together, so that a flood of fresh keys is limited too. */
+/** Shared by all keys over the limit, so a flood of unique keys is also limited. */
 const OTHER_KEYS = "\0other";
 
 interface Limit {
@@ -15,15 +15,14 @@ interface Limit {
 }
 
 /**
- * Passes one line for each level, message and key to `logger` in each `perKeyMs`; the next one carries how many were left
- * out between, as field `suppressed`. Remembers `keysMax` of them; when all of those are busy, further keys share one
- * limit for each message. For lines that strangers can cause.
+ * Logs at most one line per level, message and key every `perKeyMs`, and reports skipped lines in a `suppressed` field.
+ * Keys beyond `keysMax` share one limit per message. Use it for lines that unauthenticated clients can trigger.
  */
 export function rateLimited(
   logger: Logger,
   { perKeyMs, clock, keysMax }: { perKeyMs: number; clock: Clock; keysMax: number },
 ): RateLimitedLogger {
-  /** In the order of their last line, the oldest first: all have the same interval, so the first ones end first. */
+  /** Ordered by last output, which is also expiry order. */
   const limits = new Map<string, Limit>();
 
   function log(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>> = {}, key = ""): void {

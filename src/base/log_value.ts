@@ -1,18 +1,15 @@
-/** Nesting shown; what lies deeper is an ellipsis. */
+/** Maximum nesting depth logged. */
 const DEPTH_MAX = 6;
-/** Items of a list or object shown. */
+/** Maximum array items or object properties logged. */
 const ITEMS_MAX = 100;
-/** Characters of a text shown: a log line is read by people. */
+/** Maximum string length logged. */
 const TEXT_CHARS_MAX = 2_000;
 /** Bytes shown, as hex. */
 const BYTES_SHOWN_MAX = 32;
 /** Causes of an error followed, outermost first. */
 const CAUSES_MAX = 4;
 
-/**
- * Any value as plain JSON data for a log line: errors by message, bytes as hex, cycles and depths cut off. `undefined`
- * stays. Never throws, also when a getter or proxy does.
- */
+/** Converts any value to bounded JSON data: errors to messages, bytes to hex, cycles truncated. Never throws. */
 export function plain(value: unknown): unknown {
   return plainWithin(value, new Set(), 0);
 }

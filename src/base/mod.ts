@@ -1,6 +1,6 @@
 /**
- * What every module may use: assertions, checks of what came in, clocks, seeded randomness, the log, text that is safe to show, the name that
- * was meant, work in turns, and bytes for a short time. A closed list.
+ * Primitives available to every module: assertions, input validation, clocks, randomness, logging, text handling,
+ * locking, rate limiting, caching and cooperative scheduling.
  */
 export { assert, AssertionError } from "./assert.ts";
 export { type BuildInfo, buildInfo } from "./build_info.ts";

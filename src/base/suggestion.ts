@@ -1,9 +1,9 @@
-/** Longest name that is compared; longer ones are cut, so that a hostile key costs next to nothing. */
+/** Longer names are truncated to bound the comparison cost. */
 const NAME_LENGTH_MAX = 64;
 
 /**
- * The candidate that `name` most likely meant, or undefined where none is near. Case and `-` against `_` do not count;
- * one candidate being the beginning of the other counts as near.
+ * Returns the closest candidate for a "did you mean" hint, if any. Ignores case, treats `-` and `_` alike, and accepts
+ * prefixes.
  */
 export function closest(name: string, candidates: Iterable<string>): string | undefined {
   const wanted = plain(name);
@@ -25,7 +25,7 @@ function isPrefix(a: string, b: string): boolean {
   return a.startsWith(b) || b.startsWith(a);
 }
 
-/** One slip in three letters: more would suggest words that merely have the same length. */
+/** Allows one edit per three characters; more would match unrelated words. */
 function distanceMax(name: string): number {
   return Math.max(1, Math.floor(name.length / 3));
 }

@@ -1,4 +1,4 @@
-/** Bytes that are no text in any encoding that is known of them. The message ends a sentence: "it is …". */
+/** Input that is not valid text. The message is a clause starting with "it is". */
 export class NotTextError extends Error {
   override readonly name = "NotTextError";
 }
@@ -11,18 +11,18 @@ const MARKS: ReadonlyArray<readonly [mark: readonly number[], encoding: string]>
   [[0xfe, 0xff], "utf-16be"],
 ];
 
-/** Zero bytes among the first ones tell UTF-16 and binary files from text. */
+/** Length of the prefix scanned for NUL bytes, which indicate UTF-16 or binary data. */
 const LOOKED_AT_BYTES = 1_024;
 
 /**
- * Decodes text part by part, by its mark where it has one, else as UTF-8. Windows PowerShell 5 writes UTF-16 with a mark.
+ * A streaming text decoder that honors byte order marks and defaults to UTF-8. Windows PowerShell 5 writes UTF-16.
  *
- * Each method throws {@link NotTextError}.
+ * Methods throw {@link NotTextError} on invalid input.
  */
 export class TextBytes {
   #decoder: TextDecoder | undefined;
 
-  /** As its mark says; undefined before the first part. */
+  /** The detected encoding, or undefined before the first chunk. */
   get encoding(): string | undefined {
     return this.#decoder?.encoding;
   }
@@ -46,7 +46,11 @@ export class TextBytes {
   }
 }
 
-/** The same for all bytes at once. @throws {NotTextError} */
+/**
+ * Decodes a complete buffer.
+ *
+ * @throws {NotTextError} if it is not valid text
+ */
 export function decodeText(bytes: Uint8Array): string {
   const text = new TextBytes();
   return text.add(bytes) + text.end();

@@ -1,12 +1,12 @@
-/** RFC 3339 text of a wall clock reading; the epoch for what no calendar holds. */
+/** Formats Unix milliseconds as RFC 3339. Out-of-range values become the epoch. */
 export function timeText(wallMs: number): string {
   const time = new Date(wallMs);
   return Number.isNaN(time.getTime()) ? new Date(0).toISOString() : time.toISOString();
 }
 
 /**
- * The moment that somebody wrote as RFC 3339 has it, or nearly so, in ms since the epoch; undefined for what is none. `Date` would take
- * 30 February for 2 March, 05.01. for 1 May, and a time without a zone for one where this server stands. It counts as UTC here.
+ * Parses an RFC 3339 date or timestamp to Unix milliseconds, or returns undefined. Unlike `Date`, it rejects February
+ * 30 and ambiguous formats, and assumes UTC if there is no offset.
  */
 export function momentIn(text: string): number | undefined {
   const [day] = /^\d{4}-\d\d-\d\d/.exec(text) ?? [];

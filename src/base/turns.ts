@@ -1,17 +1,14 @@
-/** Work in one turn of the event loop, in ms: nobody notices so short a wait. */
+/** Maximum time to block the event loop. */
 const TURN_MS_MAX = 5;
 
 let lastTurn: Promise<void> = Promise.resolve();
 
-/**
- * Resolves in a turn of the event loop that no other caller gets. Who works on something long waits for it first: between two of them
- * the server does whatever else waits, however many there are.
- */
+/** Yields to the event loop. Each caller resumes in its own iteration, so pending I/O runs between long tasks. */
 export function nextTurn(): Promise<void> {
   return lastTurn = lastTurn.then(() => new Promise((resolve) => setTimeout(resolve, 0)));
 }
 
-/** Goes over `items`, and lets others have their turn whenever `look` has taken some ms of this one. */
+/** Iterates over `items`, yielding to the event loop every few milliseconds. */
 export async function eachInTurns<T>(items: Iterable<T>, look: (item: T) => void): Promise<void> {
   let startedMs = performance.now();
   for (const item of items) {

@@ -1,21 +1,21 @@
 import { isIPv4, isIPv6 } from "node:net";
 import type { KnotConfig } from "./config.ts";
 
-/** How this server speaks with the others: not at all, over UDP and TCP, or over websockets. */
+/** The cluster transport: none, UDP and TCP, or WebSocket. */
 export type ClusterMode = "off" | "host_port" | "websocket";
 
-/** Cluster mode is on exactly where `advertise_addr` is set; its form chooses the transport. */
+/** Returns the transport implied by `advertise_addr`. */
 export function clusterMode(config: KnotConfig): ClusterMode {
   return addressMode(config.server.cluster.advertiseAddr);
 }
 
-/** The transport that an address of the cluster belongs to, by its form alone; '' is `off`. */
+/** Returns the transport implied by an address, or `off` if it is empty. */
 export function addressMode(address: string): ClusterMode {
   if (address === "") return "off";
   return /^[a-z][a-z0-9.-]*:\/\//i.test(address) ? "websocket" : "host_port";
 }
 
-/** An address with the ASCII form of its host, which is what name servers know: `knöt.example:3100` → `xn--knt-sna.example:3100`. */
+/** Converts the host to Punycode: `knöt.example:3100` → `xn--knt-sna.example:3100`. */
 export function withAsciiHost(address: string): string {
   return address.replace(
     /(^srv\+|:\/\/|^)([^\s:/@[\]?#]*[\u0080-\uffff][^\s:/@[\]?#]*)/,
@@ -26,13 +26,13 @@ export function withAsciiHost(address: string): string {
   );
 }
 
-/** `host` has no brackets and is '' where it was left out (`:3000`). */
+/** A parsed address. `host` has no brackets and is empty for `:3000`. */
 export interface HostPort {
   readonly host: string;
   readonly port: number;
 }
 
-/** Takes `host:port`, `:port` and `[IPv6]:port` apart; undefined where the form is none of them. The port is not checked. */
+/** Parses `host:port`, `:port` or `[IPv6]:port`, without checking the port range. */
 export function parseHostPort(address: string): HostPort | undefined {
   const match = /^(?:\[([0-9a-f:.]+(?:%[\w.-]+)?)\]|([^:[\]\s/]*)):(\d{1,6})$/i.exec(address);
   if (match === null) return undefined;
@@ -41,25 +41,19 @@ export function parseHostPort(address: string): HostPort | undefined {
   return valid ? { host: inBrackets ?? plain, port: Number(port) } : undefined;
 }
 
-/** True for a host that stands for every address of this machine: good to bind to, useless to be found at. */
+/** Checks for a wildcard address, which can be bound but not advertised. */
 export function isUnspecified(host: string): boolean {
   return host === "" || host === "0.0.0.0" || /^[0:]+$/.test(host);
 }
 
-/**
- * Why `address` cannot be bound to, as the end of "… must"; undefined where it can.
- * `portMin` is 0 where a free port may be taken, else 1.
- */
+/** Validates a listen address and returns the unmet requirement, if any. `portMin` 0 allows an ephemeral port. */
 export function bindProblem(address: string, portMin: 0 | 1): string | undefined {
   const parsed = parseHostPort(address);
   if (parsed === undefined) return `be "host:port" or ":port"${formHint(address) || ', such as ":3000"'}`;
   if (parsed.port < portMin || parsed.port > 65535) return `have a port from ${portMin} to 65535`;
 }
 
-/**
- * Why `address` is none where a server of the cluster can be found, as the end of "… must"; undefined where it is.
- * `srv+name` stands for SRV records and needs no port.
- */
+/** Validates a peer address and returns the unmet requirement, if any. `srv+name` needs no port. */
 export function clusterAddressProblem(address: string): string | undefined {
   if (addressMode(address) === "websocket") return urlProblem(address, ["wss:", "https:", "ws:", "http:"]);
   if (address.startsWith("srv+") && isHostName(address.slice(4))) return undefined;
@@ -69,7 +63,7 @@ export function clusterAddressProblem(address: string): string | undefined {
   if (isUnspecified(parsed.host)) return "name a host that other servers can reach";
 }
 
-/** Why `address` is no URL of one of `protocols`, as the end of "… must"; undefined where it is. */
+/** Validates a URL with one of `protocols` and returns the unmet requirement, if any. */
 export function urlProblem(address: string, protocols: readonly string[]): string | undefined {
   const url = URL.parse(address);
   const forms = protocols.map((protocol) => `${protocol}//`);
@@ -82,7 +76,7 @@ export function urlProblem(address: string, protocols: readonly string[]): strin
   if (isUnspecified(url.hostname.replace(/^\[|\]$/g, ""))) return "name a host that clients can reach";
 }
 
-/** Why `address` is none of a container engine, as the end of "… must"; undefined where it is, or where there is none. */
+/** Validates an optional container engine address and returns the unmet requirement, if any. */
 export function engineProblem(address: string): string | undefined {
   if (address === "" || /^unix:\/\/\/[^/]/.test(address)) return undefined;
   if (address.startsWith("/")) return `start with unix:// (perhaps "unix://${address}")`;
@@ -91,7 +85,7 @@ export function engineProblem(address: string): string | undefined {
   return urlProblem(address.replace(/^tcp:/, "http:"), ["http:", "https:"]);
 }
 
-/** Why `text` is neither an IP address nor a network such as `10.0.0.0/8`, as the end of "… must"; undefined where it is. */
+/** Validates an IP address or CIDR range and returns the unmet requirement, if any. */
 export function networkProblem(text: string): string | undefined {
   const [address, bits, ...rest] = text.split("/");
   const bitsMax = isIPv4(address) ? 32 : isIPv6(address) && !address.includes("%") ? 128 : undefined;

@@ -8,27 +8,27 @@ import { sharesCookieDomain } from "./wildcard_domain.ts";
 import { checkAcme } from "./check_acme.ts";
 import { checkOidc } from "./check_oidc.ts";
 
-/** What the checks between keys look at. */
+/** Input to cross-key validation. */
 export interface Checked {
-  /** Values of the keys that are valid by themselves; defaults elsewhere, and of a list its valid entries. */
+  /** Individually valid values, with defaults in place of invalid ones. */
   readonly values: Values;
-  /** Keys that have a problem of their own: nothing is concluded from them. */
+  /** Keys that failed their own validation and are skipped here. */
   readonly invalid: ReadonlySet<Key>;
-  /** The beginning of a message about a key: `knot.toml:5: server.cluster.key`, or just its name where it was given nowhere. */
+  /** Returns a key's message prefix, such as `knot.toml:5: server.cluster.key`. */
   readonly name: (key: Key) => string;
   readonly cwd: string;
   readonly readFile: ReadFile;
-  /** Milliseconds since the Unix epoch: certificates end. */
+  /** Unix milliseconds, for certificate expiry checks. */
   readonly nowMs: number;
 }
 
-/** Findings as whole lines. */
+/** Printable errors and warnings. */
 export interface Findings {
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** Checks what involves more than one key, or the files that keys name. */
+/** Validates combinations of keys and the files they reference. */
 export function checkTogether(checked: Checked): Findings {
   const findings = [
     checkTls(checked),
@@ -72,7 +72,7 @@ function checkUrl({ values, name }: Checked): Findings {
   return { problems: [], warnings: [warning] };
 }
 
-/** Someone who filled in the section but not the address believes to be in a cluster. */
+/** Warns about cluster settings that have no effect without an advertised address. */
 function checkClusterOff({ values, name }: Checked): Findings {
   const set = (["server.cluster.key", "server.cluster.peers", "server.cluster.bind_addr"] as const)
     .filter((key) => values[key].length > 0);
@@ -112,7 +112,7 @@ function foreignPeers({ values, name }: Checked): string[] {
     );
 }
 
-/** What the others are told is where they look: on their own machines, for an address like 127.0.0.1. */
+/** Detects an advertised loopback address, which remote peers cannot reach. */
 function leadsToItself({ values, name }: Checked): string[] {
   const address = values["server.cluster.advertise_addr"];
   const isHere = (one: string) => isLoopback(parseHostPort(one)?.host ?? URL.parse(one)?.hostname ?? "");
@@ -138,7 +138,7 @@ function websocketWarnings({ values, name }: Checked): string[] {
   return warnings;
 }
 
-/** Websockets come in at server.listen. Where the address names another port, or TLS that is not on, a proxy must help. */
+/** Warns if the advertised URL's port or TLS differs from `server.listen`, which requires a proxy. */
 function leadsElsewhere({ values, invalid, name }: Checked): string[] {
   const address = values["server.cluster.advertise_addr"];
   const url = URL.parse(address);
@@ -159,7 +159,7 @@ function leadsElsewhere({ values, invalid, name }: Checked): string[] {
   return [`${key}: "${address}" requires TLS: set server.tls.cert_file and key_file, unless a proxy terminates it`];
 }
 
-/** SRV records tell others the port; this server has to know it before. */
+/** Requires a bind address if the advertised address is an SRV name. */
 function withoutPort({ values, invalid, name }: Checked): string[] {
   const isKnown = !values["server.cluster.advertise_addr"].startsWith("srv+") ||
     values["server.cluster.bind_addr"] !== "" || invalid.has("server.cluster.bind_addr");
@@ -167,7 +167,7 @@ function withoutPort({ values, invalid, name }: Checked): string[] {
   return isKnown ? [] : [`${key} has no port to listen on: set server.cluster.bind_addr, such as ":3100"`];
 }
 
-/** Pages and cluster both listen on TCP: one port on overlapping addresses would stop the second at start. */
+/** Detects the HTTP and cluster listeners sharing a port. */
 function portClash({ values, invalid, name }: Checked): string[] {
   if (invalid.has("server.listen") || invalid.has("server.cluster.bind_addr")) return [];
   const listen = parseHostPort(values["server.listen"]);
@@ -182,7 +182,7 @@ function portClash({ values, invalid, name }: Checked): string[] {
   return [`${name(key)} uses the same port (${cluster.port}) as server.listen: choose another, such as 3100`];
 }
 
-/** Whether a socket on `all` has the port of `host` as well: "" and "::" stand for both families, "0.0.0.0" for IPv4. */
+/** Checks whether binding `all` also binds `host`. "" and "::" cover both families, "0.0.0.0" only IPv4. */
 function includes(all: string, host: string): boolean {
   return isUnspecified(all) && (all !== "0.0.0.0" || isUnspecified(host) || !host.includes(":"));
 }

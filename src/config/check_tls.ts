@@ -8,10 +8,10 @@ import { reasonOf } from "./file_source.ts";
 type FileKey = "server.tls.cert_file" | "server.tls.key_file" | "server.tls.ca_file";
 
 const DAY_MS = 86_400_000;
-/** Whoever renews certificates by program does so a month before their end: less than this means that it does not work. */
+/** Automated renewal runs a month before expiry, so less than this means that it is failing. */
 const EXPIRES_SOON_DAYS = 14;
 
-/** Checks the files that `server.tls` names. What would keep the server from starting is a problem, the rest a warning. */
+/** Validates the `server.tls` files. Only problems that would prevent startup are errors. */
 export function checkTls(checked: Checked): Findings {
   const { values, name } = checked;
   const problems: string[] = [];
@@ -47,7 +47,7 @@ export function checkTls(checked: Checked): Findings {
   return { problems, warnings };
 }
 
-/** The file's text, or the problem with it; undefined where none is named. */
+/** Reads a PEM file, returning its contents or an error. Returns undefined if none is configured. */
 function readPem(
   { values, invalid, name, cwd, readFile }: Checked,
   key: FileKey,
@@ -63,7 +63,7 @@ function readPem(
         name(key)
       }: "${path}" is encrypted with a passphrase: store it unencrypted and readable only by this user`;
     }
-    // "EC PRIVATE KEY", "RSA PRIVATE KEY", "TRUSTED CERTIFICATE": what stands before the name does not matter here.
+    // Accept prefixed labels such as "EC PRIVATE KEY" and "TRUSTED CERTIFICATE".
     const found = pem.includes("-----BEGIN ") && pem.includes(`${content}-----`);
     return found ? { pem, facts } : `${name(key)}: "${path}" contains no PEM ${content}`;
   } catch (error) {
@@ -71,13 +71,13 @@ function readPem(
   }
 }
 
-/** Why the runtime would not serve with this pair, tried on a free port of this machine, or not trust this authority. */
+/** Tries the key pair or CA with the runtime and returns its error, if any. */
 function refusal(pem: { readonly cert: string; readonly key: string } | { readonly ca: string }): string | undefined {
   try {
     if ("ca" in pem) Deno.createHttpClient({ caCerts: [pem.ca] }).close();
     else Deno.listenTls({ hostname: "127.0.0.1", port: 0, ...pem }).close();
   } catch (error) {
-    if (error instanceof Error && "code" in error) return undefined; // Of the network: the start will tell.
+    if (error instanceof Error && "code" in error) return undefined; // Network errors are reported at startup.
     const reason = reasonOf(error);
     return reason.includes("KeyMismatch")
       ? "server.tls.key_file does not match the first certificate in the file"
@@ -85,7 +85,7 @@ function refusal(pem: { readonly cert: string; readonly key: string } | { readon
   }
 }
 
-/** Warnings where people or other servers come by a name that the certificate does not have. A proxy may show another one. */
+/** Warns about configured hostnames that the certificate does not cover. */
 function otherNames({ values, name }: Checked, pem: string | undefined): string[] {
   const names = pem === undefined ? undefined : certificateIn(pem)?.subjectAltName;
   if (names === undefined || values["server.trusted_proxies"].length > 0) return [];
@@ -101,7 +101,7 @@ function otherNames({ values, name }: Checked, pem: string | undefined): string[
   );
 }
 
-/** A warning where the first certificate of a file is not valid now, or not for long. */
+/** Warns if the first certificate is not yet valid, expired or about to expire. */
 function validity({ values, name, nowMs }: Checked, key: FileKey, pem: string | undefined): string[] {
   const dates = pem === undefined ? undefined : datesOf(pem);
   if (dates === undefined) return [];
@@ -121,8 +121,9 @@ function datesOf(pem: string): { readonly fromMs: number; readonly toMs: number 
 
 function certificateIn(pem: string): X509Certificate | undefined {
   try {
-    return new X509Certificate(pem.slice(pem.indexOf("-----BEGIN CERTIFICATE"))); // Some keep the key in front of it.
+    // The file may start with a private key.
+    return new X509Certificate(pem.slice(pem.indexOf("-----BEGIN CERTIFICATE")));
   } catch {
-    return undefined; // Whether it can be used is not asked here.
+    return undefined; // Malformed certificates are reported separately.
   }
 }

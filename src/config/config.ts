@@ -4,7 +4,7 @@ import type { TemplateConfig } from "./template_keys.ts";
 import type { AcmeConfig } from "./acme_keys.ts";
 import type { OidcConfig } from "./oidc_keys.ts";
 
-/** The whole configuration after all sources were read, checked and defaulted. Units are in the names. */
+/** The validated server configuration, with defaults applied. */
 export interface KnotConfig {
   readonly server: {
     /** `host:port` or `:port`; port 0 takes a free one. */
@@ -20,12 +20,12 @@ export interface KnotConfig {
     readonly ssh: { readonly listen: string };
     readonly zone: string;
     readonly hostname: string;
-    /** '' or 32 characters: seals the reversible secrets. */
+    /** Encryption key for stored secrets: 32 characters, or empty to disable encryption. */
     readonly encrypt: string;
     readonly timezone: string;
     readonly auditRetentionDays: number;
     readonly authIpRateLimiting: boolean;
-    /** Addresses and networks of proxies whose `X-Forwarded-For` counts. */
+    /** Addresses and CIDR ranges whose `X-Forwarded-For` is trusted. */
     readonly trustedProxies: readonly string[];
     readonly dataDir: string;
     readonly cluster: {
@@ -36,7 +36,7 @@ export interface KnotConfig {
       readonly peers: readonly string[];
       readonly compression: boolean;
       readonly tcpOnly: boolean;
-      /** Websockets to other servers go through the proxy of the environment. */
+      /** Whether WebSocket connections to peers use the environment's proxy. */
       readonly useProxy: boolean;
     };
     readonly tls: {
@@ -67,7 +67,7 @@ export interface KnotConfig {
       readonly storageClass: string;
       readonly volumeSize: string;
     };
-    /** The first that runs is taken where a template leaves the choice. */
+    /** Settings shared by the Docker and Podman drivers. */
     readonly localContainers: {
       readonly runtimePref: ReadonlyArray<"docker" | "podman">;
       readonly networkRanges: readonly string[];

@@ -8,7 +8,7 @@ import { ACME_DEFAULTS } from "./acme_keys.ts";
 import { OIDC_DEFAULTS } from "./oidc_keys.ts";
 import { acmeDomains } from "./check_acme.ts";
 
-/** What the defaults take from the machine. */
+/** Host properties used for defaults. */
 export interface Machine {
   readonly hostname: string;
   /** IANA name. */
@@ -18,7 +18,7 @@ export interface Machine {
 /** Longest zone name; a longer hostname is cut when it becomes the zone. */
 const ZONE_LENGTH_MAX = 64;
 
-/** Values of the keys that were given nowhere. '' stands for what only {@link completed} can know. */
+/** Default values. Empty strings may be filled in by {@link completed}. */
 export const DEFAULTS: Values = {
   "server.listen": ":3000",
   "server.url": "",
@@ -74,7 +74,7 @@ export const DEFAULTS: Values = {
   "log.format": "text",
 };
 
-/** Fills in what follows from other values or from the machine where it was left empty. */
+/** Fills in defaults that depend on other keys or on the host. */
 export function completed(
   values: Values,
   machine: Machine,
@@ -95,7 +95,7 @@ export function completed(
   };
 }
 
-/** Where a browser on this machine finds the server: `http://127.0.0.1:3000` unless `listen` or TLS say otherwise. */
+/** Derives the local URL from the listen address and TLS settings. */
 function localUrl(values: Values): string {
   const listen = parseHostPort(values["server.listen"]);
   const protocol = values["server.tls.cert_file"] === "" ? "http" : "https";
@@ -104,7 +104,7 @@ function localUrl(values: Values): string {
   return `${protocol}://${host.includes(":") ? `[${host}]` : host}:${listen?.port ?? 3000}`;
 }
 
-/** Hostname and time zone of this machine, with names that work where the system does not tell. */
+/** Returns the system hostname and time zone, with fallbacks. */
 export function thisMachine(): Machine {
   return { hostname: systemHostname() || "localhost", timezone: systemTimezone() };
 }
@@ -113,11 +113,11 @@ function systemHostname(): string {
   try {
     return Deno.hostname();
   } catch {
-    return ""; // Without the permission to ask.
+    return ""; // The runtime denied permission.
   }
 }
 
-/** With an empty `TZ`, or an offset in it, the runtime names a zone that it does not take back. */
+/** Returns the system time zone. With an empty or offset `TZ`, the runtime reports a name that it then rejects. */
 function systemTimezone(): string {
   return timezoneNamed(new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "") ?? "UTC";
 }

@@ -1,24 +1,24 @@
-/** Whose a file or folder is, and what others may do with it. */
+/** Ownership and permissions of a file or directory. */
 export interface FileFacts {
   readonly uid: number;
-  /** It belongs to root, or to the user that this command runs as. */
+  /** Owned by root or the current user. */
   readonly isOurs: boolean;
-  /** Permission bits; 0 for what is neither file nor folder, such as a link or a pipe. */
+  /** Permission bits, or 0 for special files such as links and pipes. */
   readonly mode: number;
 }
 
 /**
- * Reads a whole text file; throws where it cannot, as `Deno.readTextFileSync` does.
+ * Reads a text file, throwing like `Deno.readTextFileSync`.
  *
- * Before anything is read, `look` sees what lies at the path, perhaps a link, and then the file that was opened. It
- * throws to refuse it. On systems without numbered owners (Windows) it is never called.
+ * Before reading, the callback receives the metadata of the path and then of the opened file, and may throw to reject
+ * it. It is not called on Windows.
  */
 export type ReadFile = (path: string, look?: (file: FileFacts) => void) => string;
 
 const GROUP_OR_OTHERS_WRITE = 0o022;
 const OTHERS_READ = 0o004;
 
-/** Warnings about a file that other users of this machine can change, or read although it holds a secret. */
+/** Warns if a file is writable by other users, or readable by them while containing a secret. */
 export function tooOpen(
   file: FileFacts | undefined,
   { path, isSecret }: { path: string; isSecret: boolean },

@@ -6,36 +6,36 @@ import type { Reading } from "./given.ts";
 import { definitionOf } from "./keys.ts";
 import { tomlLines } from "./toml_lines.ts";
 
-/** Where a file is looked for. */
+/** Inputs to the configuration file search. */
 export interface Places {
-  /** Named by `--config` or `KNOT_CONFIG`; then nothing else is looked at. */
+  /** The path from `--config` or `KNOT_CONFIG`, which disables the search. */
   readonly named: string | undefined;
   readonly cwd: string;
-  /** The home folder; undefined where there is none. */
+  /** The home directory, if any. */
   readonly home: string | undefined;
   readonly readFile: ReadFile;
 }
 
-/** What looking for the file came to; no file at all is fine unless one was named. */
+/** The result of reading the configuration file. A missing file is an error only if it was requested. */
 export type FileReading = Reading & {
-  /** The file as messages call it; absent where there is none. */
+  /** The file's display path, if one was found. */
   readonly file?: string;
-  /** The file could not be taken in, so that nothing can be said about what it lacks. */
+  /** The file could not be parsed, so missing keys should not be reported. */
   readonly unreadable: boolean;
 };
 
-/** A configuration is a page long; a file past 1 MiB is something else, named by mistake. */
+/** A larger file is almost certainly not a configuration file. */
 const FILE_LENGTH_MAX = 1024 * 1024;
 
 const SYSTEM_FILE = "/etc/knot/knot.toml";
 
-/** The file names that are tried in turn where none is named, as KNOT.md's "looked up" has them. */
+/** Returns the default configuration paths in search order. */
 export function lookupPaths({ cwd, home }: Pick<Places, "cwd" | "home">): string[] {
   const folders = home ? [cwd, home, join(home, ".config", "knot")] : [cwd];
   return [...folders.map((folder) => join(folder, "knot.toml")), SYSTEM_FILE];
 }
 
-/** Finds, reads and takes apart the configuration file. */
+/** Finds, reads and parses the configuration file. */
 export function readConfigFile(places: Places): FileReading {
   const { named, cwd, readFile } = places;
   if (named !== undefined) {
@@ -46,17 +46,14 @@ export function readConfigFile(places: Places): FileReading {
   for (const path of lookupPaths(places)) {
     const file = path === join(cwd, "knot.toml") ? "knot.toml" : path;
     const content = attempt(readFile, path, (found) => refuseForeign(found, file));
-    // After "sudo -u knot", the folder at hand is often one that this user may not enter: no file there is meant for them.
+    // After "sudo -u knot", the working directory is often inaccessible. Skip it.
     const isPassedOver = content.kind === "unreadable" && content.isHidden && path !== SYSTEM_FILE;
     if (content.kind !== "missing" && !isPassedOver) return takenIn(file, content);
   }
   return { given: [], problems: [], warnings: [], unreadable: false };
 }
 
-/**
- * In a shared folder, such as /tmp, anybody can put a file. It would choose the server that a command talks to, and so
- * who gets a password.
- */
+/** Rejects another user's file. One planted in a shared directory could redirect passwords to another server. */
 function refuseForeign({ uid, isOurs }: FileFacts, file: string): void {
   if (isOurs) return;
   throw new Error(`it is owned by another user (uid ${uid}). To use it anyway, pass --config "${file}"`);
@@ -65,7 +62,7 @@ function refuseForeign({ uid, isOurs }: FileFacts, file: string): void {
 type Content =
   | { readonly kind: "read"; readonly text: string; readonly facts: FileFacts | undefined }
   | { readonly kind: "missing" }
-  /** `isHidden`: its folder is closed to this user, so that nobody can tell whether there is a file. */
+  /** `isHidden`: the directory is inaccessible, so the file may not exist. */
   | { readonly kind: "unreadable"; readonly reason: string; readonly isHidden: boolean };
 
 function attempt(readFile: ReadFile, path: string, check: (file: FileFacts) => void = () => {}): Content {
@@ -114,7 +111,7 @@ function failed(file: string, problem: string): FileReading {
   return { file, given: [], problems: [problem], warnings: [], unreadable: true };
 }
 
-/** Only the reason: the parser's message goes on with the lines of the file, which may hold a key. */
+/** Extracts the reason from a parser error, without the quoted lines, which may contain a key. */
 function syntaxReason(error: unknown): string {
   const reason = reasonOf(error).replace(/^Invalid TOML document: /, "");
   const hint = reason === "invalid value" ? " (strings must be quoted)" : "";

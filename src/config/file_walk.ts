@@ -4,10 +4,10 @@ import { meantKey } from "./meant_key.ts";
 import { insteadOf, isOriginal } from "./original.ts";
 import { lineOf } from "./toml_lines.ts";
 
-/** Unknown keys that are reported one by one: past it, the file is none of ours, and finding meant keys takes time. */
+/** Limits reported unknown keys, because computing suggestions is slow. */
 const UNKNOWN_KEYS_MAX = 50;
 
-/** Sorts what a parsed file has into keys of ours, keys of the original, and mistakes. */
+/** Classifies a file's keys as supported, upstream-only or unknown. */
 export class FileWalk {
   readonly given: Given[] = [];
   readonly problems: string[] = [];
@@ -21,7 +21,7 @@ export class FileWalk {
     this.#lines = lines;
   }
 
-  /** Takes a table apart; depth is bounded by our own sections: only those are entered. */
+  /** Visits a table. Only known sections are entered, which bounds the depth. */
   table(section: string, table: object): void {
     for (const [name, value] of Object.entries(table)) {
       const full = section === "" ? name : `${section}.${name}`;
@@ -64,7 +64,7 @@ function isTable(value: unknown): value is object {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Date);
 }
 
-/** Most keys of one passed-over section that its warning names; the rest is counted. */
+/** Maximum keys listed in the warning for an ignored section. */
 const PASSED_OVER_NAMES_MAX = 12;
 
 function passedOver(full: string, value: unknown): string {

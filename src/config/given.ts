@@ -1,24 +1,24 @@
 import { type Key } from "./keys.ts";
 
-/** A value that some source gives for a key, before it is checked. */
+/** An unvalidated value for a key from one source. */
 export interface Given {
   readonly key: Key;
   readonly value: unknown;
-  /** Where it stands, as the beginning of a message: `knot.toml:5`, `KNOT_LISTEN`, `--listen`. */
+  /** The source, as a message prefix: `knot.toml:5`, `KNOT_LISTEN` or `--listen`. */
   readonly origin: string;
 }
 
-/** What reading one source came to. Problems and warnings are whole lines, ready to be printed, without secrets. */
+/** The values read from one source, with printable errors and warnings that contain no secrets. */
 export interface Reading {
   readonly given: readonly Given[];
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
 }
 
-/** Longest part of a value that a message repeats: enough to recognise it. */
+/** Truncation limit for values in messages. */
 const SHOWN_LENGTH_MAX = 80;
 
-/** A value as messages show it: on one line, in quotes where it is text, and cut. */
+/** Formats a value for a message: single-line, quoted and truncated. */
 export function shown(value: unknown): string {
   if (typeof value === "string") return JSON.stringify(cut(value));
   if (typeof value === "number" || typeof value === "boolean") return String(value);

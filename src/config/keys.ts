@@ -10,36 +10,36 @@ import { TEMPLATE_KEYS } from "./template_keys.ts";
 import { ACME_KEYS } from "./acme_keys.ts";
 import { OIDC_KEYS } from "./oidc_keys.ts";
 
-/** How one key is checked, and what it is called outside the file. */
+/** A configuration key's schema, flag and environment variable. */
 export interface KeyDefinition {
   readonly schema: z.ZodType;
-  /** How text from a flag or the environment is read. In a path, `~` stands for the home folder, from a file too. */
+  /** How to parse a flag or environment value. Paths expand `~` in every source. */
   readonly form: "text" | "path" | "integer" | "boolean" | "list";
   /** Flag without its dashes. */
   readonly flag: string;
   /** Letter of the short flag, where there is one. */
   readonly short?: string;
   readonly environment: string;
-  /** Stands for the value in `--help`. */
+  /** The value's placeholder in `--help`. */
   readonly placeholder: string;
   /** One line for `--help`, without full stop. */
   readonly help: string;
   /** Never shown in a message. */
   readonly secret?: true;
-  /** Other full names under which a file may have it. */
+  /** Alternative full names accepted in the file. */
   readonly aliases?: readonly string[];
 }
 
-/** Peers are only the way in; members are discovered from there. More than this is a mistake in the file. */
+/** Peers are only seeds, so a longer list is a mistake. */
 const PEERS_MAX = 1000;
-/** A cloud's balancers have some dozen networks. */
+/** Cloud load balancers use a few dozen ranges. */
 const PROXIES_MAX = 256;
-/** 100 years: whoever wants more wants "for ever". */
+/** 100 years, effectively unlimited. */
 const AUDIT_RETENTION_DAYS_MAX = 36_500;
-/** Codes of 30 s to either side: more than 5 minutes would make a stolen code useful. */
+/** More than 5 minutes of 30-second steps would keep a stolen code valid too long. */
 const TOTP_WINDOW_MAX = 10;
 
-/** Letters and digits of a cluster key: 190 bits, which nobody guesses. */
+/** 32 alphanumeric characters provide 190 bits. */
 export const CLUSTER_KEY_LENGTH = 32;
 
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error"] as const;
@@ -268,7 +268,7 @@ export const KEYS = {
   ...ENGINE_KEYS,
   ...SCHEDULER_KEYS,
   "server.local_containers.runtime_pref": {
-    // The original also knows Apple's containers. A file that names them is no mistake.
+    // "apple" is accepted for compatibility with upstream configurations.
     schema: list(choice(["docker", "podman", "apple"]), { lengthMax: 3 }),
     form: "list",
     flag: "local-container-runtime-pref",
@@ -343,17 +343,17 @@ export type Values = { -readonly [Name in Key]: z.output<(typeof KEYS)[Name]["sc
 /** All full names, in the order of the example file. */
 export const KEY_NAMES = Object.keys(KEYS) as readonly Key[];
 
-/** What is known about `key`. */
+/** Returns the definition of `key`. */
 export function definitionOf(key: Key): KeyDefinition {
   return KEYS[key];
 }
 
-/** The key that a file calls `name`, aliases included. */
+/** Resolves a full name or alias to its key. */
 export function keyNamed(name: string): Key | undefined {
   return KEY_NAMES.find((key) => key === name || definitionOf(key).aliases?.includes(name));
 }
 
-/** True where `name` is a section that has keys of ours, such as `server.cluster`. */
+/** Checks whether `name` is a known section, such as `server.cluster`. */
 export function isSection(name: string): boolean {
   return KEY_NAMES.some((key) => key.startsWith(`${name}.`));
 }

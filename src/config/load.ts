@@ -14,22 +14,22 @@ import { templateConfig } from "./template_keys.ts";
 import { acmeConfig } from "./acme_keys.ts";
 import { oidcConfig } from "./oidc_keys.ts";
 
-/** Everything that configuration is read from. */
+/** The inputs to {@link loadConfig}. */
 export interface Sources {
   /** By long name without dashes; `config` names the file. */
   readonly flags: Flags;
   readonly env: Environment;
-  /** Folder that relative file names start from, and the first in which `knot.toml` is looked for. */
+  /** Base for relative paths, and the first directory searched for `knot.toml`. */
   readonly cwd: string;
   readonly home: string | undefined;
   readonly readFile: ReadFile;
-  /** Hostname and time zone for the defaults; this machine's where left out. */
+  /** Overrides the system hostname and time zone used for defaults. */
   readonly machine?: Machine;
   /** Milliseconds since the Unix epoch; default: now. */
   readonly nowMs?: number;
 }
 
-/** Lines are ready to be printed one by one; none holds a secret. */
+/** A configuration or its errors. Messages are printable and contain no secrets. */
 export type Loaded =
   | {
     readonly kind: "loaded";
@@ -40,7 +40,7 @@ export type Loaded =
   }
   | { readonly kind: "invalid"; readonly problems: readonly string[]; readonly warnings: readonly string[] };
 
-/** Reads file, environment and flags (the latter beat the former), and reports all problems at once. */
+/** Loads the file, environment and flags, in increasing precedence, and reports all errors together. */
 export function loadConfig(sources: Sources): Loaded {
   const { flags, env, cwd, home, readFile, machine = thisMachine(), nowMs = Date.now() } = sources;
   const named = typeof flags.config === "string" ? flags.config : env.KNOT_CONFIG || undefined;
@@ -53,7 +53,7 @@ export function loadConfig(sources: Sources): Loaded {
   const checked = checkEach(given);
   problems.push(...checked.problems);
   warnings.push(...checked.warnings);
-  if (!file.unreadable) { // Else whatever the file may have set would be reported as missing.
+  if (!file.unreadable) { // Otherwise keys in the unreadable file would be reported as missing.
     const name = (key: Key) => given.has(key) ? `${given.get(key)!.origin}: ${key}` : key;
     const found = checkTogether({ values: checked.values, invalid: checked.invalid, name, cwd, readFile, nowMs });
     problems.push(...found.problems);
@@ -68,13 +68,13 @@ export function loadConfig(sources: Sources): Loaded {
   };
 }
 
-/** As people go through a file: by line; what is about no line comes last. */
+/** Sorts messages by line number, with those that have none last. */
 function inOrder(messages: readonly string[]): string[] {
   const line = (message: string) => Number(/^[^"]*?:(\d+):/.exec(message)?.[1] ?? Infinity);
   return messages.toSorted((a, b) => line(a) === line(b) ? 0 : line(a) - line(b));
 }
 
-/** Sources come in rising order of precedence. Only the value that counts is checked: the others have no effect. */
+/** Keeps the highest-precedence value of each key. Overridden values are not validated. */
 function lastOfEach(given: readonly Given[]): ReadonlyMap<Key, Given> {
   return new Map(given.map((one) => [one.key, one]));
 }
@@ -106,7 +106,7 @@ function checkEach(given: ReadonlyMap<Key, Given>) {
       problems.push(...issueLines(one, result.error));
     }
   }
-  // Each value came from the schema of its own key, which is what Values is made of.
+  // Safe: each value passed its key's schema.
   const values = { ...DEFAULTS, ...accepted } as Values;
   return { values, invalid, problems, warnings };
 }
@@ -117,7 +117,7 @@ function validEntries(value: readonly unknown[], error: z.ZodError): unknown[] {
   return value.filter((_, index) => !bad.has(index));
 }
 
-/** The original has two levels above `error` that say nothing more. */
+/** Maps upstream's two log levels above `error` to `error`. */
 function translated({ key, value, origin }: Given): { value: unknown; warning?: string } {
   if (key !== "log.level" || (value !== "fatal" && value !== "panic")) return { value };
   return { value: "error", warning: `${origin}: log.level ${shown(value)} is treated as "error"` };
@@ -142,12 +142,12 @@ function notThis({ key, origin }: Given, value: unknown): string {
     const end = /\s$/.test(value) ? ", including trailing whitespace" : "";
     return `; got ${characters([...value].length)}${end}`;
   }
-  // In a file a number in quotes is the mistake; on the command line everything is text.
+  // Point out a quoted number in a file. Flag values are always strings.
   const quoted = typeof value === "string" && (form === "integer" || form === "boolean") && /:\d+$/.test(origin);
   return `, not ${quoted ? "the string " : ""}${shown(redacted(value))}`;
 }
 
-/** A password inside a URL is none of the log's business. */
+/** Redacts passwords in URLs. */
 function redacted(value: unknown): unknown {
   return typeof value === "string" ? value.replace(/^([a-z.+-]+:\/*)[^/]*@/i, "$1…@") : value;
 }

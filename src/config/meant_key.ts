@@ -5,8 +5,8 @@ import { KEY_NAMES } from "./keys.ts";
 const NAMES = [...new Set(KEY_NAMES.flatMap(prefixes))];
 
 /**
- * The key or section that an unknown `name` in `section` likely meant: one of this very name elsewhere (by its full name),
- * else a similar one beside it (by its last part), else a similar one elsewhere; undefined where none is near.
+ * Suggests a replacement for an unknown key: the same name in another section, else a similar name in this section,
+ * else a similar name anywhere.
  */
 export function meantKey(section: string, name: string): string | undefined {
   const sameElsewhere = NAMES.find((known) => lastSegment(known) === name);

@@ -1,7 +1,6 @@
 /**
- * Configuration: every key with its flag, environment variable, default and check, and the reading of all of them into
- * one frozen shape. Problems come as readable lines, all at once; what an existing `knot.toml` of the original has and
- * this server does not serve is a warning.
+ * Server configuration. Declares each key with its flag, environment variable, default and schema, and loads them into
+ * one frozen object. All errors are reported together. Unsupported upstream settings only produce warnings.
  */
 export { type ClusterMode, clusterMode, type HostPort, parseHostPort } from "./address.ts";
 export type { KnotConfig } from "./config.ts";

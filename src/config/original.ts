@@ -1,7 +1,4 @@
-/**
- * Sections of the original server's configuration that stand for features this server does not have. Everything in them
- * is passed over with one warning, so that an existing `knot.toml` starts.
- */
+/** Unsupported upstream sections. Each is ignored with one warning, so existing files keep working. */
 const ORIGINAL_SECTIONS: ReadonlySet<string> = new Set([
   "agent",
   "backup",
@@ -28,7 +25,7 @@ const ORIGINAL_SECTIONS: ReadonlySet<string> = new Set([
 
 const OWN_DATABASE = 'records are stored in "server.data_dir"';
 
-/** Keys and sections of the original that are not served, with what to do instead where there is something. */
+/** Unsupported upstream keys and sections, with the alternative if there is one. */
 const ORIGINAL_KEYS: ReadonlyMap<string, string> = new Map([
   ["server.agent_path", ""],
   ["server.agent_url", ""],
@@ -73,7 +70,7 @@ const ORIGINAL_KEYS: ReadonlyMap<string, string> = new Map([
   ["shell", ""],
 ]);
 
-/** Flags of the original's `knot server` that stand for features this server does not have. Each may have a value. */
+/** Unsupported flags of upstream's `knot server`. Each accepts an optional value. */
 export const ORIGINAL_FLAGS: readonly string[] = `
   agent-path agent-use-tls allow-leaf-nodes audit-routing audit-stream
   badgerdb-enabled badgerdb-path
@@ -92,12 +89,12 @@ export const ORIGINAL_FLAGS: readonly string[] = `
   template-path terminal-webgl tunnel-domain tunnel-server use-tls
 `.trim().split(/\s+/);
 
-/** True for a key or section of the original that this server passes over. */
+/** Checks whether `key` is an unsupported upstream key or section. */
 export function isOriginal(key: string): boolean {
   return ORIGINAL_SECTIONS.has(key) || ORIGINAL_KEYS.has(key);
 }
 
-/** What to set instead of a passed-over key, as a clause; '' where there is nothing to set. */
+/** Describes the alternative to an unsupported key, or returns "". */
 export function insteadOf(key: string): string {
   return ORIGINAL_KEYS.get(key) ?? "";
 }

@@ -9,7 +9,7 @@ export type Flags = Readonly<Record<string, string | boolean | readonly string[]
 /** Environment variables by name. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Reads the flags that stand for keys; `config`, and flags of single commands, are passed over, the original's with a warning. */
+/** Reads configuration flags. Ignores command-specific flags and warns about unsupported upstream ones. */
 export function readFlags(flags: Flags): Reading {
   const given: Given[] = [];
   for (const key of KEY_NAMES) {
@@ -27,18 +27,18 @@ export function readFlags(flags: Flags): Reading {
   return { given, problems: [], warnings: unused.map((flag) => passedOver(`--${flag}`, flag)) };
 }
 
-/** `flag`: of the original; its first word is a section there. */
+/** Formats the warning for an upstream flag, whose first word is its section. */
 function passedOver(origin: string, flag: string): string {
   const instead = insteadOf(`server.${flag.split("-")[0]}`);
   return `${origin} is unsupported and ignored${instead && `: ${instead}`}`;
 }
 
-/** Variables that are read elsewhere, and so are no slip of somebody's hand. */
+/** Variables read elsewhere, which must not be reported as typos. */
 const OTHER_VARIABLES = ["KNOT_CONFIG", "KNOT_DEBUG", "KNOT_PASSWORD", "KNOT_SERVER", "KNOT_TOKEN"];
 
 /**
- * Reads the `KNOT_*` variables. An empty one counts as absent, since compose files and units cannot leave one out.
- * An unknown one is no error, for orchestrators add their own (`KNOT_SERVICE_HOST`); one near a known name is a warning.
+ * Reads `KNOT_*` variables. Empty values count as unset, for Compose files and systemd units. Unknown names only warn
+ * if they look like typos, because orchestrators add their own (`KNOT_SERVICE_HOST`).
  */
 export function readEnvironment(environment: Environment): Reading {
   const given: Given[] = [];
@@ -71,7 +71,7 @@ const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
   ["no", false],
 ]);
 
-/** What a text means for `key`; a text that means nothing stays as it is, for the check to report. */
+/** Converts a string to the key's type. Invalid input is returned unchanged for validation to report. */
 function fromText(key: Key, raw: string): unknown {
   switch (definitionOf(key).form) {
     case "text":

@@ -1,10 +1,7 @@
 /** Keys that are looked up have at most four segments; a longer one is found by its beginning. */
 const SEGMENTS_MAX = 8;
 
-/**
- * The 1-based line on which each key and section of a TOML text stands, by full dotted name. The text must have been
- * parsed before: this scan only finds places, it does not check. Keys inside inline tables are not listed.
- */
+/** Maps dotted key and section names to 1-based line numbers. Requires valid TOML, and skips inline tables. */
 export function tomlLines(text: string): ReadonlyMap<string, number> {
   const lines = new Map<string, number>();
   const scan = new Scan(text);
@@ -31,7 +28,7 @@ export function lineOf(lines: ReadonlyMap<string, number>, key: string): number 
   }
 }
 
-/** A key makes the sections around it. They may come again (`[[name]]`): the first place is the one to show. */
+/** Records the first line of a key and of each enclosing section. */
 function note(lines: Map<string, number>, key: readonly string[], line: number): void {
   for (let count = 1; count <= Math.min(key.length, SEGMENTS_MAX); count++) {
     const name = key.slice(0, count).join(".");

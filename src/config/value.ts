@@ -1,9 +1,7 @@
 import { z } from "zod";
 import { deceptionIn, trimLine } from "../base/mod.ts";
 
-/*
- * Messages complete the sentence "<key> must …", so that every source (file, environment, flag) is reported alike.
- */
+/** Messages complete the sentence "<key> must …". */
 
 /** Text of `lengthMin` to `lengthMax` characters, without control characters. */
 export function text({ lengthMin = 0, lengthMax = 4096 }: { lengthMin?: number; lengthMax?: number } = {}) {
@@ -14,27 +12,27 @@ export function text({ lengthMin = 0, lengthMax = 4096 }: { lengthMin?: number; 
     .refine((value) => !/[\u0000-\u001f\u007f]/.test(value), { error: "not contain control characters" });
 }
 
-/** Text that names a file or a folder, after `~` has become the home folder. */
+/** Schema for a path, after `~` expansion. */
 export function path(bounds: Parameters<typeof text>[0] = {}) {
   return text(bounds).refine((value) => !isInHome(value), { error: "be an absolute path, because HOME is not set" });
 }
 
-/** Whether `path` begins with the sign for the home folder. Shells put the folder there, but not in each place. */
+/** Checks whether `path` starts with an unexpanded `~`. */
 export function isInHome(path: string): boolean {
   return /^~(?:\/|$)/.test(path);
 }
 
-/** A name or an address, as `line` of the base has them: without what nobody sees. Paths stay what they are. */
+/** Schema for a name or address, normalized like `line` in `base`. */
 export function label(bounds: Parameters<typeof text>[0] = {}) {
   return text(bounds).overwrite(trimLine).refine((value) => deceptionIn(value) === undefined, {
     error: ({ input }) => `not contain ${deceptionIn(String(input))}`,
   });
 }
 
-/** A {@link label} that `problem` has nothing against; it returns the end of "… must", or undefined. */
+/** Schema for a {@link label} with a custom check. `problem` returns the text after "must", or undefined. */
 export function checkedText(
   problem: (value: string) => string | undefined,
-  /** Gives the one of several spellings that others know. */
+  /** Normalizes the value. */
   spelled: (value: string) => string = (value) => value,
 ) {
   return label().overwrite(spelled).superRefine((value, context) => {
@@ -54,13 +52,13 @@ export function toggle() {
   return z.boolean({ error: "be true or false" });
 }
 
-/** One of `choices`, in whatever case it was written. */
+/** Schema for a case-insensitive choice. */
 export function choice<const Choice extends string>(choices: readonly Choice[]) {
   const error = `be one of ${choices.join(", ")}`;
   return z.string({ error }).toLowerCase().pipe(z.enum(choices, { error }));
 }
 
-/** A list of `item`, of at most `lengthMax` different ones; repeated items are taken once. */
+/** Schema for a deduplicated list of at most `lengthMax` items. */
 export function list<Item extends z.ZodType<string>>(item: Item, { lengthMax }: { lengthMax: number }) {
   return z.array(item, { error: 'be a list in brackets, such as ["a", "b"]' })
     .max(lengthMax, { error: `have at most ${lengthMax} entries` })

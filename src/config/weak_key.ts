@@ -1,14 +1,13 @@
-/** Keys that stand in documentation, where everybody can read them. */
+/** Keys published in documentation. */
 const PUBLISHED_KEYS = ["NDJuIFxrRbWLp6tKhVzyqNs5H5fCK1Cl"];
 
 /**
- * From one character to the next is a step: 1 from "a" to "b", 0 from "a" to "a". A key of up to ten characters that are
- * repeated has at most ten different steps, and one that counts up has two. One made by chance has about 27 of them,
- * and practically never fewer than 18; one of hexadecimal digits has about 21.
+ * Threshold on distinct differences between adjacent characters. A repeated pattern of up to ten characters has at most
+ * 10, a random key about 27 (practically never below 18), and a hex key about 21.
  */
 const WEAK_STEPS_MAX = 10;
 
-/** Why a key is easy to guess, as the end of "… is"; undefined where it is not, or is empty. */
+/** Describes why a key is weak, or returns undefined for a strong or empty key. */
 export function weakness(key: string): string | undefined {
   if (key === "") return undefined;
   if (PUBLISHED_KEYS.includes(key)) return "the publicly known example key";

@@ -20,39 +20,36 @@ import { type InputSchema, inputSchema } from "./input_schema.ts";
 import type { ResourceParts } from "./parts.ts";
 import { RecordList } from "./record_list.ts";
 
-/** An edit meets others of the same record at the same moment so often; each time one of them was made. */
+/** Retry limit for optimistic updates. Each retry means that a competing update succeeded. */
 const TRIES_MAX = 20;
 
 const TASKS = { create: "Create", update: "Update", delete: "Delete" } as const;
 
-/** What can be said of any write. */
+/** Options for any write. */
 export interface ChangeOptions {
   readonly write?: WriteOptions;
-  /** How, for the audit log, where it was no plain edit. */
+  /** The method to record in the audit log, such as an import. */
   readonly by?: string;
 }
 
-/** What can be said of a creation. */
+/** Options for creating a record. */
 export interface CreateOptions extends ChangeOptions {
-  /** The same when the same request is sent again: it makes one record, on whichever servers it arrives. */
+  /** Idempotency key. Retries create one record, even across servers. */
   readonly key?: string;
-  /** A key that has made something else is refused. */
+  /** Rejects a key that was used with different input. */
   readonly isKeyStrict?: boolean;
 }
 
-/** What can be said of an edit. */
+/** Options for updating a record. */
 export interface UpdateOptions extends ChangeOptions {
   /**
-   * What the author had read, in the names of the fields. Only what differs from it counts as changed, whoever edited meanwhile. What
-   * somebody else has changed, too, is `contested`. Without it the record as it is now is compared, and the last edit wins.
+   * The base for a three-way merge: the values that the caller last read. Fields that both sides changed are rejected
+   * as `contested`. Without a base, the last write wins.
    */
   readonly read?: Read;
 }
 
-/**
- * All records of one kind, for programs, pages and the command line alike: who may do what, what is legal, how concurrent edits are merged,
- * and what is noted of it.
- */
+/** CRUD operations for one resource kind, with authorization, validation, edit merging and auditing. */
 export class Collection<T extends Common = Common> extends RecordList<T> {
   readonly #newInput: InputSchema;
   readonly #changedInput: InputSchema;
@@ -66,7 +63,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     this.#defaults = Object.fromEntries(fields.map(([name, field]) => [name, field.default]));
   }
 
-  /** The records of `kind`. */
+  /** Creates the collection for `kind`. */
   static of<Fields extends Values, Inputs extends Values, Computed extends Values>(
     kind: KindOf<Fields, Inputs, Computed>,
     parts: ResourceParts,
@@ -74,7 +71,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     return new Collection(kind, kind.rules?.(parts) ?? {}, parts);
   }
 
-  /** Makes a record of what somebody sent. */
+  /** Validates `input` and creates a record. */
   async create(principal: Principal, input: unknown, options: CreateOptions = {}): Promise<CreateOutcome> {
     const { key = "", isKeyStrict, write } = options;
     const { isMadeOf, renewed } = this.rules;
@@ -85,7 +82,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     });
   }
 
-  /** Changes a record, by id or name, to what somebody sent. What is left out stays. */
+  /** Updates a record by ID or name. Omitted fields keep their values. */
   async update(
     principal: Principal,
     idOrName: string,
@@ -98,7 +95,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     }
   }
 
-  /** Deletes a record for ever, by id or name. */
+  /** Permanently deletes a record by ID or name. */
   async delete(
     principal: Principal,
     idOrName: string,
@@ -186,11 +183,12 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     return outcome;
   }
 
-  /** The record to change, or why it is not changed. */
+  /** Finds the record and authorizes the change. */
   #changeable(principal: Principal, task: Change["task"], idOrName: string): RecordView | Refusal {
     const builtIn = this.builtIn(idOrName);
     const record = builtIn ? undefined : this.find(idOrName);
-    const refused = this.#refusal(principal, task, record); // Before it is told whether there is one.
+    // Authorize first to avoid revealing whether the record exists.
+    const refused = this.#refusal(principal, task, record);
     if (refused) return refused;
     if (builtIn === undefined) return record ?? { kind: "not_found" };
     const { one, nameField } = this.kind;
@@ -226,7 +224,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     return Object.keys(fields).length === 0 ? undefined : { kind: "invalid", fields };
   }
 
-  /** Names that others have. The write itself refuses what another server has just taken, and what is told apart by its place. */
+  /** Rejects names already in use. The write itself catches races and zone-scoped duplicates. */
   async #takenNames({ task, id, given }: Change): Promise<Refusal | undefined> {
     const { records: [kind], nameField, isNameOnceInAnyCase } = this.kind;
     const unique = Object.entries(kindDefinition(kind)?.uniqueNames ?? {}).filter(([, { within, withinEach }]) =>
@@ -260,12 +258,12 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     };
   }
 
-  /** Nobody else will ever have what stays here. */
+  /** Returns write options. Local records never wait for replication. */
   #writeOptions(kind: string, write: WriteOptions | undefined): WriteOptions | undefined {
     return kind === this.kind.records[0] ? write : undefined;
   }
 
-  /** In the audit log, in the original's words: "Group Create". Fields are named, and their values never. */
+  /** Records an audit event such as "Group Create", with field names but never values. */
   #note({ task, principal, id }: Change, { name = this.nameOf(id) ?? id, changed = [], by }: {
     name?: string;
     changed?: readonly string[];

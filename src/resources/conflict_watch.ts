@@ -3,16 +3,13 @@ import type { Clock, Logger } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Kind } from "./definition.ts";
 
-/** Records that were told of; the oldest may be told of again. */
+/** Maximum remembered conflicts. An evicted one may be logged again. */
 const TOLD_MAX = 1_000;
 
-/** After a change of a user, in milliseconds: many may come at once. */
+/** Debounce delay after a user record changes. */
 const LOOK_AFTER_MS = 1_000;
 
-/**
- * Logs what two sides of a partition can do together and neither alone: a name given twice, and the last admins taken by each other.
- * Returns the end of it.
- */
+/** Logs name conflicts and the loss of the last admin after a partition heals. Returns a stop function. */
 export function watchConflicts(
   { node, accounts, clock, log, kinds }: {
     node: Node;

@@ -7,38 +7,38 @@ import type { Stored } from "./definition.ts";
 
 const USE = "ids of creations";
 
-/** Inputs that are compared with the record itself: an id that followed from them could be used to guess them. */
+/** Excluded from ID derivation, where they could be brute-forced, and compared with the record instead. */
 const SECRETS = new Set(["password", "value"]);
 
-/** Characters of an id that follow from the key alone: `01234567-89ab-8cde`. */
+/** Length of the ID prefix derived from the key alone: `01234567-89ab-8cde`. */
 const KEY_CHARACTERS = 18;
 
-/** A request to make a record, which may come twice. */
+/** A create request that may be retried. */
 export interface Creation {
   readonly principal: Principal;
-  /** Kinds that the record may be of, the first one usually. */
+  /** Possible record kinds, default first. */
   readonly kinds: readonly [RecordKind, ...RecordKind[]];
-  /** The form's, or the client's own: the same when the same request is sent again. */
+  /** Idempotency key from the form or client. */
   readonly key: string;
   readonly input: unknown;
-  /** A key that has made something else is refused. */
+  /** Rejects a key that was used with different input. */
   readonly isKeyStrict?: boolean;
   readonly write?: WriteOptions;
 }
 
-/** How a kind makes its records. */
+/** Kind-specific callbacks for idempotent creation. */
 export interface Maker {
-  /** Makes the record, with this id or another one. */
+  /** Creates the record, generating an ID if none is given. */
   create(id?: string): Promise<CreateOutcome>;
-  /** Whether a record was made of this request, as far as its id does not tell. */
+  /** Checks that an existing record matches the inputs that its ID does not cover. */
   isMadeOf?(record: RecordView): boolean | Promise<boolean>;
-  /** What a record that was made already gets anew, such as a secret that is told once. */
+  /** Returns values to reissue on a retry, such as a one-time secret. */
   renewed?(): Stored;
 }
 
 /**
- * Gives each request to make a record an id that follows from it, by a secret that all servers share. So every server knows what a request
- * has made, and none keeps a list. Nobody can choose an id.
+ * Makes creation idempotent by deriving the record ID from the request and the cluster secret. Any server recognizes a
+ * retry without extra state, and clients cannot choose IDs.
  */
 export class Creations {
   readonly #node: Node;
@@ -50,7 +50,7 @@ export class Creations {
     this.#secret = secret;
   }
 
-  /** Makes one record for each key and input; one at each call where there is no key. */
+  /** Creates at most one record per key and input. Without a key, every call creates one. */
   async make(creation: Creation, maker: Maker): Promise<CreateOutcome> {
     const { kinds, key, isKeyStrict } = creation;
     const id = key === "" ? undefined : await this.#idOf(creation);
@@ -69,13 +69,15 @@ export class Creations {
       const isSame = await maker.isMadeOf?.(made) ?? true;
       return isSame ? await this.#again(made, creation, maker) : await maker.create();
     }
-    const isDeleted = kinds.some((kind) => this.#node.ids(kind).includes(id)); // Somebody wants another one.
+    // After a deletion, the same request creates a new record.
+    const isDeleted = kinds.some((kind) => this.#node.ids(kind).includes(id));
     const outcome = await maker.create(isDeleted ? undefined : id);
-    const quicker = outcome.kind === "created" ? undefined : find(); // The same request, on another server.
+    // Another server may have handled the same request.
+    const quicker = outcome.kind === "created" ? undefined : find();
     return quicker === undefined ? outcome : await this.#again(quicker, creation, maker);
   }
 
-  /** Tells of a record that was made already. */
+  /** Returns the result for a retry whose record already exists. */
   async #again(record: RecordView, { kinds: [kind], write }: Creation, { renewed }: Maker): Promise<CreateOutcome> {
     const { id } = record;
     const { values, secret } = renewed?.() ?? { values: {} };
@@ -87,7 +89,10 @@ export class Creations {
     return secret === undefined ? { kind: "created", id, copies: 1, members: 1 } : outcome;
   }
 
-  /** A UUIDv8 (RFC 9562 §5.8): 60 bits of who asks for which kind with which key, and 60 of what for. Undefined where no secret can be made. */
+  /**
+   * Derives a UUIDv8 (RFC 9562 §5.8): 60 bits from caller, kind and key, and 60 from the input. Returns undefined if
+   * the cluster secret is unavailable.
+   */
   async #idOf({ principal, kinds: [kind], key, input }: Creation): Promise<string | undefined> {
     await this.#secret.ensure();
     const secretKey = this.#secret.keyFor(USE);
@@ -98,7 +103,7 @@ export class Creations {
     return `${who.slice(0, 8)}-${who.slice(8, 12)}-8${who.slice(12)}-8${what.slice(0, 3)}-${what.slice(3)}`;
   }
 
-  /** Whether the key of this request has made something else. */
+  /** Checks whether the key was already used with different input. */
   #isKeyReused(kinds: readonly RecordKind[], id: string): boolean {
     const begin = id.slice(0, KEY_CHARACTERS);
     return kinds.some((kind) => this.#node.ids(kind).some((other) => other.startsWith(begin) && other !== id));

@@ -3,19 +3,16 @@ import type { PermissionNumber, Principal, Refusal } from "../accounts/mod.ts";
 import type { RecordKind, RecordView, Value } from "../records/mod.ts";
 import type { ResourceParts } from "./parts.ts";
 
-/** Bodies and forms of records whose kind does not say otherwise. */
+/** Default size limit for request bodies and forms. */
 export const BODY_BYTES_MAX = 64 * 1024;
 
-/**
- * The same for a template with job and volumes of 256 KiB, or a variable of 1 MiB, each of whose characters may take six bytes of JSON:
- * `\u00e9`.
- */
+/** Size limit for templates and variables: 1 MiB of text at up to six JSON bytes per character (`\u00e9`). */
 export const LONG_BODY_BYTES_MAX = 6.25 * 1024 * 1024;
 
-/** Values by the names of their fields. */
+/** Values by field name. */
 export type Values = Readonly<Record<string, Value>>;
 
-/** What a field holds: decides its control in forms, its cell in lists, and how the command line reads it. */
+/** A field's type, which determines its form control, table cell and CLI parsing. */
 export type Control =
   | "line"
   | "text"
@@ -27,59 +24,58 @@ export type Control =
   | "zones"
   | "records"
   | "rows"
-  /** Neither in general forms nor on the command line. */
+  /** Omitted from generated forms and the CLI. */
   | "hidden";
 
-/** A titled part of a form. Fields that follow each other and have the same one stand in it together. */
+/** A titled form section that groups fields. */
 export interface FormPart {
   readonly title: string;
   readonly about: string;
 }
 
-/** One field of a kind. */
+/** The definition of a resource field. */
 export interface Field<T = Value> {
   readonly control: Control;
-  /** As people call it. */
+  /** Display name. */
   readonly label: string;
   readonly hint?: string;
-  /** What may be written. Messages complete the label. */
+  /** Validation schema. Its messages follow the label. */
   readonly rule: z.ZodType<T>;
-  /** What a record holds where nobody said otherwise. */
   readonly default: T;
-  /** Has to be given when a record is made. */
+  /** Required on creation. */
   readonly isRequired?: true;
-  /** Given as nothing (`null` or ""), it stays as it is. */
+  /** `null` or "" leaves the value unchanged. */
   readonly emptyStays?: true;
-  /** Given only when a record is made, or only later. */
+  /** Restricts the field to creation or to updates. */
   readonly only?: "create" | "edit";
-  /** May hold what is secret: shown only to those who manage the kind. */
+  /** Visible only to users who manage the kind. */
   readonly isPrivate?: true;
-  /** Never shown, and never an argument of a command. */
+  /** Write-only, and never accepted as a command-line argument. */
   readonly isSecret?: true;
-  /** The command line asks for it, and takes it by no argument: others may read those. */
+  /** The CLI prompts for the value, because arguments are visible to other users. */
   readonly isAsked?: true;
-  /** Proves who asks, and is no part of the record. */
+  /** Re-authenticates the caller and is not stored. */
   readonly isProof?: true;
-  /** What a `choice` is among. */
+  /** The options of a `choice` field. */
   readonly choices?: readonly string[];
-  /** What `records` are the ids of. */
+  /** The kind that a `records` field references. */
   readonly of?: "group" | "role" | "permission";
   /** The keys of each of the `rows`. */
   readonly cells?: readonly string[];
   readonly part?: FormPart;
-  /** Reads what is stored, where other versions may have stored another shape. */
+  /** Parses the stored value, whose shape may differ between versions. */
   read?(stored: Value | undefined): T;
-  /** The type in answers, where `control` does not say it. */
+  /** Response schema, if `control` does not imply it. */
   readonly shown?: z.ZodType;
 }
 
-/** What every record has besides its fields. */
+/** Metadata common to all resources. */
 export interface Common {
   readonly id: string;
   /** RFC 3339. */
   readonly created_at: string;
   readonly updated_at: string;
-  /** Another record owns this one's name, since a partition: mended by renaming or deleting. */
+  /** Another record won this name after a partition. Resolved by renaming or deleting. */
   readonly in_conflict: boolean;
   /** Set when concurrent edits removed all of its groups or zones. */
   readonly applies_to_nobody?: true;
@@ -87,105 +83,105 @@ export interface Common {
   readonly version: string;
 }
 
-/** What is known of a kind without a server: by programs, pages and the command line alike. */
+/** The static definition of a resource kind, shared by the API, web UI and CLI. */
 export interface Kind {
-  /** Kinds of the records, that of new ones first. Those of the others never leave their server. */
+  /** Underlying record kinds. The first is the default; the others are not replicated. */
   readonly records: readonly [RecordKind, ...RecordKind[]];
-  /** In words: "group" and "groups". Pages, commands, audit entries and search go by them. */
+  /** Singular and plural display names, such as "group" and "groups". */
   readonly one: string;
   readonly many: string;
-  /** In the API where it is another one: `templatevar` has the path `/api/templatevars` and the id `templatevar_id`. `one`: in errors. */
+  /** API naming override: `templatevar` gives `/api/templatevars` and `templatevar_id`. `one` is used in errors. */
   readonly api?: { readonly name: string; readonly one: string };
-  /** What they are for, for those who have none yet. */
+  /** Description for the empty state. */
   readonly about?: string;
   readonly icon: "user" | "users" | "shield" | "layout-template" | "braces" | "scroll-text";
-  /** The part of the menu that it stands in; the first where absent. */
+  /** Navigation section. Defaults to the first. */
   readonly menu?: string;
-  /** Needed to change them. Undefined where everybody has their own. */
+  /** Permission required for writes. Undefined for per-user resources. */
   readonly permission: PermissionNumber | undefined;
-  /** Who lists them besides. */
+  /** Who may list records, in addition to managers. */
   readonly listedFor?: "everybody" | readonly PermissionNumber[];
-  /** Who reads one besides: everybody those that are listed to them, or users themselves. */
+  /** Who may read a record, in addition to managers. */
   readonly readFor?: "everybody" | "self";
-  /** Stored, shown and given. */
+  /** Stored fields, both readable and writable. */
   readonly fields: Readonly<Record<string, Field>>;
-  /** Given, and stored in another form, or not at all. */
+  /** Write-only inputs, transformed or discarded before storage. */
   readonly inputs: Readonly<Record<string, Field>>;
-  /** Shown, and never given. */
+  /** Read-only computed fields. */
   readonly computed: Readonly<Record<string, z.ZodType>>;
-  /** The field that people call a record by; `name` unless given. */
+  /** The field that holds the record's name. Defaults to `name`. */
   readonly nameField: string;
   /** Fields that are searched besides the name. */
   readonly searched?: readonly string[];
-  /** No two names differ in capital letters alone. */
+  /** Names are unique regardless of case. */
   readonly isNameOnceInAnyCase?: true;
-  /** Fields in lists after the name. `id`: for the command line, where the name is not enough to tell them apart. */
+  /** List columns after the name. Include `id` for the CLI if names are ambiguous. */
   readonly columns: readonly string[];
-  /** The dashboard counts them. */
+  /** Shows a count on the dashboard. */
   readonly hasTile?: true;
-  /** Who belongs to them, where users do: "Members". Lists count them. */
+  /** Heading of the user count column, such as "Members". */
   readonly members?: string;
-  /** What answers leave out, and what their lists leave out besides. */
+  /** Fields omitted from all responses. `unlisted` fields are omitted from lists only. */
   readonly untold?: readonly string[];
   readonly unlisted?: readonly string[];
-  /** Longest body or form that a legal record needs. */
+  /** Size limit for request bodies and forms. */
   readonly bodyBytesMax: number;
-  /** For the command line's help. */
+  /** Examples for CLI help. */
   readonly example: { readonly name: string; readonly create: string; readonly edit: string };
 }
 
-/** A change that somebody asks for. */
+/** A requested create, update or delete. */
 export interface Change<Given extends object = Values> {
   readonly task: "create" | "update" | "delete";
   readonly principal: Principal;
   readonly id: string;
-  /** Undefined for a new one. */
+  /** The existing record, or undefined on creation. */
   readonly record: RecordView | undefined;
-  /** What is given and legal, and differs from what its author had read. */
+  /** Validated values that differ from the caller's base. */
   readonly given: Partial<Given>;
   /** Names of all fields that an update sent, including unchanged ones. */
   readonly sent?: readonly string[];
-  /** The sets as the author had read them. */
+  /** Set fields as the caller last read them. */
   readonly sets: Readonly<Record<string, readonly string[]>>;
 }
 
-/** What is written for a change: the record's fields, its sets among them. */
+/** The values to write for a change, including set fields. */
 export interface Stored {
   readonly values: Readonly<Record<string, Value | undefined>>;
-  /** Of a new record; the first of its kind's unless given. */
+  /** Overrides the default record kind on creation. */
   readonly recordKind?: RecordKind;
-  /** Told to the author alone, and this once. */
+  /** Returned once, to the caller only. */
   readonly secret?: string;
 }
 
-/** What a kind does in its own way. All of it is optional, and plain functions. */
+/** Optional hooks that customize a resource kind. */
 export interface Rules<
   Fields extends object = Values,
   Inputs extends object = Values,
   Computed extends object = Values,
 > {
-  /** By id, or by whatever names it. */
+  /** Finds a record by ID or name. */
   find?(idOrName: string): RecordView | undefined;
   computed?(record: RecordView, fields: Fields): Computed;
-  /** Whether somebody sees it who does not manage the kind. */
+  /** Checks whether the record is visible to a non-manager. */
   isFor?(principal: Principal, item: Fields & Computed & Common, record: RecordView): boolean;
-  /** No records: listed first, and changed by nobody. */
+  /** Immutable built-in items, listed first. */
   readonly builtIn?: ReadonlyArray<Fields & Computed & Common>;
-  /** Where everybody has their own: those of `owner`. */
+  /** Lists the records of `owner`, for per-user resources. */
   ownedBy?(principal: Principal, owner: string): RecordView[];
-  /** Why somebody may not do this at all; those who manage the kind may unless given. */
+  /** Authorizes an operation. By default, the kind's permission is required. */
   access?(principal: Principal, task: Change["task"], record: RecordView | undefined): Refusal | undefined;
-  /** Why this very change is refused. */
+  /** Validates a change beyond its field schemas. */
   refuse?(change: Change<Fields & Inputs>): Refusal | undefined;
-  /** What is stored for what was given; the same unless given. */
+  /** Transforms the input into stored values. Defaults to identity. */
   store?(change: Change<Fields & Inputs>): Stored | Refusal | Promise<Stored | Refusal>;
-  /** Runs a write that must not meet others. */
+  /** Wraps the write, for example to hold a lock. */
   commit?<T>(change: Change<Fields & Inputs>, write: () => Promise<T>): Promise<T | Refusal>;
-  /** What follows from a change that was made. */
+  /** Runs after a successful write. */
   committed?(change: Change<Fields & Inputs>): Promise<void>;
-  /** Whether a record holds the secrets of a request to make it, which came again. */
+  /** Checks that a retried create request has the same secrets as the record. */
   isMadeOf?(record: RecordView, input: unknown): boolean | Promise<boolean>;
-  /** Another secret, for a request that comes again: nobody can tell the first one any more. */
+  /** Issues a new secret for a retried request, because the first cannot be recovered. */
   renewed?(): Stored;
 }
 
@@ -194,14 +190,14 @@ export interface KindOf<Fields extends object, Inputs extends object, Computed e
   rules?(parts: ResourceParts): Rules<Fields, Inputs, Computed>;
 }
 
-/** A record as it is shown. */
+/** The item type that readers of a kind receive. */
 export type ItemOf<K> = K extends KindOf<infer Fields, infer _Inputs, infer Computed>
   ? Readonly<Fields> & Readonly<Computed> & Common
   : never;
 
 type FieldsOf<T extends object> = { readonly [Name in keyof T]: Field<T[Name]> };
 
-/** A {@link KindOf} as it is written down. */
+/** The argument of {@link defineKind}. */
 type Definition<Fields extends object, Inputs extends object, Computed extends object> =
   & Omit<Kind, "fields" | "inputs" | "computed" | "nameField" | "bodyBytesMax">
   & Partial<Pick<Kind, "nameField" | "bodyBytesMax">>
@@ -213,7 +209,8 @@ type Definition<Fields extends object, Inputs extends object, Computed extends o
   };
 
 /**
- * Defines a kind of record. Its types, checks, routes, pages, commands, audit entries, events and search follow from it.
+ * Defines a resource kind. Its types, validation, routes, pages, commands, audit entries, events and search are derived
+ * from the definition.
  *
  * @example
  * defineKind({
@@ -235,17 +232,17 @@ export function defineKind<
   return { inputs: {}, computed: {}, nameField: "name", bodyBytesMax: BODY_BYTES_MAX, ...definition };
 }
 
-/** The path below `/api/`, which also begins the names of events. */
+/** Returns the path below `/api/`, which is also the event name prefix. */
 export function apiPath({ many, api }: Kind): string {
   return api === undefined ? many : `${api.name}s`;
 }
 
-/** The name of the id in answers: `group_id`. */
+/** Returns the ID's field name in responses, such as `group_id`. */
 export function idName({ one, api }: Kind): string {
   return `${api?.name ?? one}_id`;
 }
 
-/** Characters of a record's long texts: those may be older than today's limits, and an edit may send them back. */
+/** Returns the total length of `code` fields. They may predate the current limits, and an update may resend them. */
 export function longTextLength({ fields }: Kind, item: object): number {
   const texts = Object.entries(item).filter(([name, value]) =>
     fields[name]?.control === "code" && typeof value === "string"
@@ -253,7 +250,7 @@ export function longTextLength({ fields }: Kind, item: object): number {
   return texts.reduce((sum, [, text]) => sum + String(text).length, 0);
 }
 
-/** The value of a field whose name is known by the definition alone. */
+/** Reads a field by a name that is only known at runtime. */
 export function valueOf(item: object, name: string): unknown {
   return Reflect.get(item, name);
 }

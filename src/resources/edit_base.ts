@@ -1,30 +1,30 @@
 import { createHash } from "node:crypto";
 
-/** What somebody had read before an edit, by the names of the fields. A long text may stand as its {@link Hashed}. */
+/** The field values that a caller read before editing. Long values may be {@link Hashed}. */
 export type Read = Readonly<Record<string, unknown>>;
 
-/** In place of a long value, so that a form does not carry it twice. */
+/** A digest that replaces a long base value, so a form does not carry it twice. */
 export interface Hashed {
   readonly sha256: string;
 }
 
-/** A text as a browser gives it back that was shown it: with other line breaks, and without the character U+0000. */
+/** Normalizes line breaks and NUL characters as a round trip through a browser form does. */
 export function givenBack(text: string): string {
   return text.replace(/\r\n?/g, "\n").replaceAll("\0", "\ufffd");
 }
 
-/** The hash of a text as {@link givenBack}, or of another value. */
+/** Hashes a value, normalizing strings with {@link givenBack}. */
 export function hashed(value: unknown): Hashed {
   const text = typeof value === "string" ? givenBack(value) : JSON.stringify(value) ?? "";
   return { sha256: createHash("sha256").update(text).digest("hex") };
 }
 
-/** Whether a value stands for another one. */
+/** Checks whether a value is a digest. */
 export function isHashed(value: unknown): value is Hashed {
   return typeof value === "object" && value !== null && "sha256" in value && typeof value.sha256 === "string";
 }
 
-/** The fields of `sent` that differ from what was read, or were not read at all. */
+/** Returns the fields of `sent` that differ from the base or are missing from it. */
 export function changesIn<T>(
   sent: Readonly<Record<string, T>>,
   read: Read,
@@ -35,8 +35,8 @@ export function changesIn<T>(
 }
 
 /**
- * Fields of `changes` that somebody else has changed since they were read, to something else: one of the two edits would be lost without a
- * word. Sets are merged element by element, unless that leaves nothing of what either chose: no groups are all groups.
+ * Returns the fields that a concurrent edit set to a different value. Sets merge by element and conflict only if the
+ * result is empty, because an empty set means unrestricted.
  */
 export function contestedFields(
   { changes, read, now, sets }: { changes: Read; read: Read; now: Read; sets: ReadonlySet<string> },
@@ -44,12 +44,12 @@ export function contestedFields(
   return Object.keys(changes).filter((name) => {
     if (!Object.hasOwn(read, name) || !Object.hasOwn(now, name)) return false;
     if (sets.has(name)) return isEmptied({ wanted: changes[name], read: read[name], now: now[name] });
-    return (isHashed(read[name]) || typeof read[name] === typeof now[name]) && // What else a client sends was never read here.
+    return (isHashed(read[name]) || typeof read[name] === typeof now[name]) && // Ignore base values of the wrong type.
       !isSame(now[name], read[name]) && !isSame(changes[name], now[name]);
   });
 }
 
-/** Whether each of two edits of a set keeps only what the other one takes out. */
+/** Checks whether merging two edits would empty a set. */
 function isEmptied({ wanted, read, now }: Readonly<Record<"wanted" | "read" | "now", unknown>>): boolean {
   if (!Array.isArray(wanted) || !Array.isArray(read) || !Array.isArray(now) || wanted.length === 0) return false;
   return now.length > 0 && !now.some((element) => wanted.includes(element)) &&

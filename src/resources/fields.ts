@@ -5,38 +5,38 @@ import type { Field } from "./definition.ts";
 
 type More<T> = Partial<Omit<Field<T>, "label">>;
 
-/** What every client's 32-bit integer holds. */
+/** Fits a client's signed 32-bit integer. */
 const INTEGER_MAX = 2_147_483_647;
 const ID_CHARACTERS_MAX = 64;
-/** More zones than any cluster names. */
+/** Far above any realistic zone count. */
 const ZONES_MAX = 256;
 const ZONE_CHARACTERS_MAX = 64;
 
-/** Text: one line unless `control` says otherwise. */
+/** Defines a string field, single-line by default. */
 export function textField(label: string, more: More<string> = {}): Field<string> {
   return { control: "line", label, rule: line.max(255), default: "", ...more };
 }
 
-/** The name of a record, which people know it by. */
+/** The standard name field. */
 export const nameField = textField("Name", { rule: line.min(1).max(64), isRequired: true });
 
-/** A whole number from 0. */
+/** Defines a non-negative integer field. */
 export function numberField(label: string, { max = INTEGER_MAX, ...more }: More<number> & { max?: number } = {}) {
   return { control: "number", label, rule: z.int().min(0).max(max), default: 0, ...more } satisfies Field<number>;
 }
 
-/** Yes or no. */
+/** Defines a boolean field. */
 export function flagField(label: string, more: More<boolean> = {}): Field<boolean> {
   return { control: "yes_no", label, rule: z.boolean(), default: false, ...more };
 }
 
-/** One of a few words, the first unless `default` says otherwise. Given as nothing it stays. */
+/** Defines an enum field that defaults to its first choice. Empty input leaves it unchanged. */
 export function choiceField(label: string, choices: readonly [string, ...string[]], more: More<string> = {}) {
   const field: Field<string> = { control: "choice", label, rule: z.enum(choices), default: choices[0], choices };
   return { ...field, emptyStays: true, ...more } satisfies Field<string>;
 }
 
-/** Ids of other records. */
+/** Defines a field that references other records by ID. */
 export function recordsField(
   label: string,
   { of, idsMax, ...more }: More<string[]> & { of: "group" | "role"; idsMax: number },
@@ -44,12 +44,12 @@ export function recordsField(
   return { control: "records", label, of, rule: list(z.string().max(ID_CHARACTERS_MAX), idsMax), default: [], ...more };
 }
 
-/** Words in any order. */
+/** Defines an unordered list of strings. */
 export function wordsField(label: string, rule: Field<string[]>["rule"], more: More<string[]> = {}): Field<string[]> {
   return { control: "words", label, rule, default: [], ...more };
 }
 
-/** Where something applies: names of zones, and `!name` for exclusions, each once. */
+/** A zone filter: unique zone names, with `!name` for exclusions. */
 export const zonesField = wordsField(
   "Zones",
   list(
@@ -64,11 +64,7 @@ export const zonesField = wordsField(
   },
 );
 
-/**
- * Rows of cells. `row` is an empty one: of what is stored, cells of another type read as its.
- *
- * @param rule what may be written
- */
+/** Defines a list of objects. `row` supplies defaults for stored cells that are missing or have the wrong type. */
 export function rowsField<Row extends { [cell: string]: string | number | boolean }>(
   label: string,
   { row, rule, ...more }: More<Row[]> & { row: Row; rule: Field<Row[]>["rule"] },
@@ -93,7 +89,7 @@ function shownAs(value: string | number | boolean): z.ZodType {
   return typeof value === "string" ? z.string() : typeof value === "number" ? z.number() : z.boolean();
 }
 
-/** What spaces may use. `whose`: what is said above them in forms. */
+/** Defines the quota fields. `about` introduces their form section. */
 export function limitFields(about: string) {
   const part = { title: "Quotas", about };
   return {

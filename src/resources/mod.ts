@@ -1,6 +1,6 @@
 /**
- * What people manage: users, groups, roles, API tokens, templates and variables. Each kind is defined once, in `kinds/`. One collection does the
- * same for all: who may do what, what is legal, how edits are merged, what is noted, listed and searched.
+ * Managed resources: users, groups, roles, API tokens, templates and variables. Each kind is declared once in `kinds/`.
+ * {@link Collection} provides authorization, validation, edit merging, auditing, listing and search for all of them.
  */
 export { Collection, type CreateOptions } from "./collection.ts";
 export {

@@ -4,7 +4,7 @@ import type { RecordKind, RecordView } from "../records/mod.ts";
 import type { Common, Kind, Values } from "./definition.ts";
 import { SortedEntries } from "./sorted_entries.ts";
 
-/** What lists and search know of a record without reading it. */
+/** An index entry for listing and searching without decoding the record. */
 export interface Entry {
   readonly kind: RecordKind;
   readonly id: string;
@@ -18,17 +18,14 @@ export interface Entry {
 /** Longer numbers in names are compared digit by digit. */
 const DIGITS_MAX = 12;
 
-/**
- * A text that sorts, letter by letter, as people look for `value`: numbers by their size, and whatever the case and the accents. Made once, since a
- * list of 100,000 is compared a million times.
- */
+/** Returns a natural sort key that ignores case and accents. Precomputed, because large sorts compare it often. */
 export function sortKey(value: string | number): string | number {
   if (typeof value === "number") return value;
   const plain = /^[\x20-\x7e]*$/.test(value) ? value : value.normalize("NFD").replace(/\p{M}/gu, "");
   return plain.toLowerCase().replace(/\d+/g, (digits) => digits.padStart(DIGITS_MAX, "0"));
 }
 
-/** A record in its list. */
+/** Builds a record's index entry. */
 export function entryOf(
   { nameField, searched = [] }: Kind,
   { kind, id, fields, sets }: Pick<RecordView, "kind" | "id" | "fields" | "sets">,
@@ -39,16 +36,13 @@ export function entryOf(
   return { kind, id, name, key: sortKey(name), text: searchKey(texts.join("\n")) };
 }
 
-/**
- * The records of one kind in the order of their names. Takes up changes when somebody looks, in turns: then a list of 100,000 records reads
- * only those that it shows.
- */
+/** A name-ordered index of one kind. Changes are applied lazily, in time slices. */
 export class NameList {
   readonly #node: Node;
   readonly #kind: Kind;
   readonly #byId = new Map<string, Entry>();
   readonly #sorted = new SortedEntries();
-  /** Kinds of the records that have changed since the last look, by their id. */
+  /** Pending changes: record kind by ID. */
   readonly #changed = new Map<string, RecordKind>();
   #updating: Promise<void> | undefined;
   readonly #unsubscribe: () => void;
@@ -66,7 +60,7 @@ export class NameList {
     });
   }
 
-  /** All that exist. To be used at once: the next change is made in this very list. */
+  /** Returns the up-to-date index. Use it immediately, because later changes mutate it. */
   async entries(): Promise<SortedEntries> {
     while (this.#changed.size > 0) {
       this.#updating ??= eachInTurns(this.#changed, ([id, kind]) => this.#update(kind, id))
@@ -76,7 +70,7 @@ export class NameList {
     return this.#sorted;
   }
 
-  /** Ends the watching, and what is being taken up. */
+  /** Unsubscribes and cancels pending index updates. */
   close(): void {
     this.#unsubscribe();
     this.#changed.clear();

@@ -4,17 +4,17 @@ import type { Node } from "../node/mod.ts";
 import type { YamlReader } from "../templates/mod.ts";
 import type { Creations } from "./creations.ts";
 
-/** What the module is built of. */
+/** Dependencies of the resource collections. */
 export interface ResourceParts {
   readonly node: Node;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly accounts: Accounts;
   readonly creations: Creations;
-  /** Reads long texts without holding up others. */
+  /** Parses large documents off the main thread. */
   readonly yaml: YamlReader;
-  /** This server's: templates of other zones are shown only to those who manage them. */
+  /** This server's zone. Only managers see templates of other zones. */
   readonly zone: string;
-  /** IANA name: of users who choose none when they are made. */
+  /** Default IANA time zone for new users. */
   readonly timezone: string;
 }

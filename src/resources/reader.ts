@@ -4,10 +4,10 @@ import type { Node } from "../node/mod.ts";
 import { appliesToNobody, hasAllowlists, kindDefinition, type RecordView, type Value } from "../records/mod.ts";
 import type { Common, Field, Kind, Rules, Values } from "./definition.ts";
 
-/** A record as it is read here: fields, what is computed, and what all have. */
+/** A decoded record with its computed fields and metadata. */
 export type Item = Values & Common;
 
-/** Reads the records of one kind. */
+/** Decodes the records of one kind and applies visibility rules. */
 export class Reader {
   readonly #kind: Kind;
   readonly #rules: Rules;
@@ -15,9 +15,9 @@ export class Reader {
   readonly #fields: ReadonlyArray<[string, Field]>;
   readonly #private: Values;
   readonly #isRestricted: boolean;
-  /** By the view that they were read from: a changed record has another one. */
+  /** Keyed by record view, which is replaced when the record changes. */
   readonly #items = new WeakMap<RecordView, Item>();
-  /** Fields that are sets of the record. */
+  /** Names of the fields stored as sets. */
   readonly sets: ReadonlySet<string>;
 
   constructor({ kind, rules, node }: { kind: Kind; rules: Rules; node: Node }) {
@@ -32,7 +32,7 @@ export class Reader {
     );
   }
 
-  /** The record whole, as those read it who see everything. */
+  /** Decodes a record without redaction. */
   whole(record: RecordView): Item {
     const inConflict = this.#node.inConflict(record.kind, record.id);
     const known = this.#items.get(record);
@@ -60,7 +60,7 @@ export class Reader {
     };
   }
 
-  /** The record as somebody may see it; undefined where they may not. */
+  /** Returns the record redacted for the principal, or undefined if it is not visible. */
   shown(principal: Principal, record: RecordView): Item | undefined {
     const item = this.whole(record);
     const manages = this.seesAll(principal);
@@ -68,12 +68,12 @@ export class Reader {
     return manages && principal.seesSecrets ? item : { ...item, ...this.#private };
   }
 
-  /** Whether none of the records is hidden from somebody. */
+  /** Checks whether every record is visible to the principal. */
   seesAll(principal: Principal): boolean {
     return this.#kind.permission !== undefined && principal.can(this.#kind.permission);
   }
 
-  /** The record with this id, of whichever of the kinds. */
+  /** Finds a record by ID across the underlying record kinds. */
   byId(id: string): RecordView | undefined {
     return this.#kind.records.map((kind) => this.#node.get(kind, id)).find((record) => record !== undefined);
   }
@@ -84,7 +84,7 @@ export class Reader {
   }
 }
 
-/** What is absent, or of another type, was written by another version. */
+/** Checks a stored value's type, which may differ if another version wrote it. */
 function isLike(value: Value | undefined, model: Value): value is Value {
   return value !== undefined && value !== null && typeof value === typeof model &&
     Array.isArray(value) === Array.isArray(model);

@@ -8,40 +8,40 @@ import type { ResourceParts } from "./parts.ts";
 import { type Item, Reader } from "./reader.ts";
 import { countBefore, type Place, SortedEntries } from "./sorted_entries.ts";
 
-/** Which part of a list is wanted. */
+/** Pagination, sorting and filtering options. */
 export interface PageQuery<T> {
   readonly itemsMax: number;
-  /** How many are left out at the beginning. */
+  /** Number of items to skip. */
   readonly start?: number;
-  /** `next` of the page before, in a list by name. */
+  /** The previous page's `next` cursor. Requires sorting by name. */
   readonly after?: string;
   readonly search?: string;
   readonly descending?: boolean;
-  /** What is sorted by; the name unless given. All records are read for another one, in turns. */
+  /** Sort key, by default the name. A custom key requires a full scan. */
   readonly by?: (item: T) => string | number;
-  /** Which ones; all are read for it, in turns. */
+  /** Filter predicate. Requires a full scan. */
   readonly where?: (item: T) => boolean;
 }
 
-/** A part of a list. */
+/** One page of results. */
 export interface Page<T> {
   readonly items: readonly T[];
-  /** Of the search, on all pages. */
+  /** Number of search matches across all pages. */
   readonly matching: number;
-  /** Whatever was searched. */
+  /** Number of items before the search is applied. */
   readonly total: number;
   /** For {@link PageQuery.after}; undefined on the last page. */
   readonly next: string | undefined;
 }
 
-/** A record as others name it. */
+/** A reference to a record, for selection lists. */
 export interface Choice {
   readonly id: string;
   readonly name: string;
   readonly in_conflict: boolean;
 }
 
-/** The records of one kind, as somebody may read them. */
+/** Read access to the records of one kind, filtered by principal. */
 export class RecordList<T extends Common> {
   readonly kind: Kind;
   protected readonly parts: ResourceParts;
@@ -57,14 +57,14 @@ export class RecordList<T extends Common> {
     this.#names = new NameList({ node: parts.node, kind, builtIn: rules.builtIn ?? [] });
   }
 
-  /** By id or name. */
+  /** Finds a visible record by ID or name. */
   get(principal: Principal, idOrName: string): T | undefined {
     const builtIn = this.builtIn(idOrName);
     const record = builtIn ? undefined : this.find(idOrName);
     return this.#typed(builtIn ?? (record && this.reader.shown(principal, record)));
   }
 
-  /** All, what is built in first, then in the order of their names. `owner`: whose, where everybody has their own. */
+  /** Lists visible records by name, built-in ones first. `owner` applies to per-user resources. */
   async list(principal: Principal, { owner = principal.userId } = {}): Promise<T[]> {
     if (this.rules.ownedBy !== undefined) return this.owned(principal, owner);
     const items: T[] = [];
@@ -75,36 +75,36 @@ export class RecordList<T extends Common> {
     return items;
   }
 
-  /** Those of one user, where everybody has their own; the oldest first. */
+  /** Lists a user's own records, oldest first. */
   owned(principal: Principal, owner = principal.userId): T[] {
     const records = this.rules.ownedBy?.(principal, owner) ?? [];
     return records.map((record) => this.#typed(this.reader.whole(record))).filter((item) => item !== undefined);
   }
 
-  /** All in the same order, for those who choose among them: no record is read. */
+  /** Lists IDs and names from the index, without decoding records. */
   async choices(): Promise<Choice[]> {
     const { node } = this.parts;
     return (await this.#entries()).map(({ kind, id, name }) => ({ id, name, in_conflict: node.inConflict(kind, id) }));
   }
 
-  /** Those that have lost a name in a partition. */
+  /** Lists records with a name conflict. */
   conflicts(): Array<Pick<Choice, "id" | "name">> {
     const ids = this.kind.records.flatMap((kind) => this.parts.node.conflicts(kind));
     return ids.map((id) => ({ id, name: this.nameOf(id) ?? "" }));
   }
 
-  /** What a record is called; undefined where there is none. */
+  /** Returns a record's name, if it exists. */
   nameOf(id: string): string | undefined {
     const name = (this.builtIn(id) ?? this.reader.byId(id)?.fields)?.[this.kind.nameField];
     return name === undefined ? undefined : String(name);
   }
 
-  /** The id of what somebody calls by its name, or by its id. */
+  /** Resolves an ID or name to an ID. */
   idOf(idOrName: string): string | undefined {
     return (this.builtIn(idOrName) ?? this.find(idOrName))?.id;
   }
 
-  /** Whether it is no record, and nobody can change it. */
+  /** Checks whether the ID belongs to an immutable built-in item. */
   isBuiltIn(id: string): boolean {
     return this.builtIn(id) !== undefined;
   }
@@ -113,7 +113,7 @@ export class RecordList<T extends Common> {
     return this.kind.records.reduce((sum, kind) => sum + this.parts.node.count(kind), 0);
   }
 
-  /** A part of the list. By name, only the records on it are read. */
+  /** Returns one page. When sorted by name, only that page's records are decoded. */
   async page(principal: Principal, query: PageQuery<T>): Promise<Page<T>> {
     const { itemsMax, start = 0, after, search = "", descending = false, by, where } = query;
     const wanted = searchKey(search);
@@ -132,7 +132,7 @@ export class RecordList<T extends Common> {
     };
   }
 
-  /** The first whose searched text has `text` in it. */
+  /** Returns the first records that match `text`. */
   async search(principal: Principal, text: string, itemsMax: number): Promise<T[]> {
     const wanted = searchKey(text);
     const owned = this.rules.ownedBy?.(principal, principal.userId).map((record) => entryOf(this.kind, record));
@@ -147,7 +147,7 @@ export class RecordList<T extends Common> {
     return found;
   }
 
-  /** Makes the list ready, in turns, so that the first who looks does not wait for it. */
+  /** Builds the index in the background so that the first request is fast. */
   async prepare(): Promise<void> {
     await this.#names.entries();
   }
@@ -156,7 +156,7 @@ export class RecordList<T extends Common> {
     this.#names.close();
   }
 
-  /** Another record whose name differs by capital letters alone, or looks the same: nobody could tell the two apart. */
+  /** Finds another record whose name differs only in case or looks identical. */
   protected async namesake({ id, name }: { id: string; name: string }): Promise<string | undefined> {
     const folded = (text: string) => lineKey(text).toLowerCase();
     const look = (text: string) => lookOfLine(text).toLowerCase();
@@ -187,7 +187,7 @@ export class RecordList<T extends Common> {
     return [...builtIn, ...others];
   }
 
-  /** Those that somebody may see and wants, by another order. Reads all, in turns. */
+  /** Scans, filters and sorts all visible records, in time slices. */
   async #seen(principal: Principal, { by, where }: Pick<PageQuery<T>, "by" | "where">): Promise<SortedEntries> {
     const seen = new SortedEntries();
     await eachInTurns([...(await this.#names.entries()).matching()], (entry) => {
@@ -198,13 +198,13 @@ export class RecordList<T extends Common> {
     return seen;
   }
 
-  /** The reader knows no types: what the definition says of the kind's items holds for what it read by that definition. */
+  /** Casts an item to its type. Safe because it was decoded with this kind's definition. */
   #typed(item: Item | undefined): T | undefined {
     return item as T | undefined;
   }
 }
 
-/** Where a page ends, to begin the next one behind it, whatever was deleted meanwhile. */
+/** Encodes a pagination cursor that stays valid after deletions. */
 function cursorOf({ name, id }: Entry): string {
   return Buffer.from(`${id} ${name}`).toString("base64url");
 }

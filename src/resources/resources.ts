@@ -16,7 +16,7 @@ import type { ResourceParts } from "./parts.ts";
 import { TemplateFiles } from "./template_files.ts";
 import { variableValues } from "./variable_values.ts";
 
-/** Every kind of record that people manage, in the order of the menu. */
+/** All resource kinds, in menu order. */
 export const KINDS = {
   templates: template,
   variables: variable,
@@ -26,10 +26,10 @@ export const KINDS = {
   tokens: token,
 } as const satisfies Readonly<Record<string, Kind>>;
 
-/** Names a kind: its plural. */
+/** The plural name of a resource kind. */
 export type KindName = keyof typeof KINDS;
 
-/** Builds the collections of all kinds. Watches for names that were given twice from now on. */
+/** Creates all collections and starts watching for name conflicts. */
 export function createResources(given: Omit<ResourceParts, "yaml" | "creations"> & { readonly log: Logger }) {
   const creations = new Creations({ node: given.node, secret: new ClusterSecret(given) });
   const parts: ResourceParts = { ...given, creations, yaml: new YamlReader(given.clock) };
@@ -45,13 +45,13 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
   const stopWatching = watchConflicts({ ...given, kinds: all.map(({ kind }) => kind) });
   return {
     ...collections,
-    /** For what is the same for all of them. */
+    /** All collections, for generic code. */
     all,
-    /** For records of other modules that requests make once, too. */
+    /** Idempotent creation for records of other modules. */
     creations,
-    /** Variables as templates on this server use them, protected ones, too, by name. */
+    /** Returns this server's effective variable values by name, including protected ones. */
     variableValues: () => variableValues({ ...parts, sealer: parts.accounts.sealer }),
-    /** What a space is made of, or why it cannot be made. */
+    /** Renders a template's job and volumes, or returns the errors. */
     renderJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
       renderJob(template, values, parts.yaml),
     /** Renders a template whose job is Nomad HCL. */
@@ -71,5 +71,5 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
   };
 }
 
-/** Everything that people manage. */
+/** The collections and services of the resources module. */
 export type Resources = ReturnType<typeof createResources>;

@@ -1,21 +1,21 @@
 import type { Entry } from "./name_list.ts";
 
-/** Entries that lie together: putting one among them, or searching them, takes microseconds. */
+/** Small enough that inserting into or searching a block takes microseconds. */
 const BLOCK_ENTRIES_MAX = 512;
 
-/** Between texts: nobody can type it into a search. */
+/** Separates entries in a block's search text. Cannot occur in a query. */
 const SEPARATOR = "\n\0\n";
 
-/** Where something stands in order: by its key, and between equal ones by age. */
+/** A sort position: by key, then by ID. */
 export type Place = Pick<Entry, "key" | "id">;
 
 interface Block {
   readonly entries: Entry[];
-  /** Their searched texts in one, made when somebody searches. */
+  /** The entries' concatenated search text, built lazily. */
   text: string | undefined;
 }
 
-/** A sorted list that stays quick with 100,000 entries. */
+/** A sorted list split into blocks, for fast updates with 100,000 entries. */
 export class SortedEntries {
   readonly #blocks: Block[] = [];
   #count = 0;
@@ -34,7 +34,7 @@ export class SortedEntries {
     this.#blocks.splice(at + 1, 0, { entries: entries.splice(BLOCK_ENTRIES_MAX / 2), text: undefined });
   }
 
-  /** Takes out what was inserted. */
+  /** Removes a previously inserted entry. */
   remove(entry: Entry): void {
     const at = this.#blockOf(entry);
     const block = this.#blocks[at];
@@ -44,7 +44,7 @@ export class SortedEntries {
     if (block.entries.length === 0) this.#blocks.splice(at, 1);
   }
 
-  /** Those in whose searched text `text` is, in order; all for "". */
+  /** Yields the entries that contain `text`, in order. */
   *matching(text = ""): Generator<Entry> {
     for (const block of this.#blocks) {
       if (text === "") yield* block.entries;
@@ -52,14 +52,14 @@ export class SortedEntries {
     }
   }
 
-  /** The block in which something stands, or belongs. */
+  /** Returns the index of the block for a position. */
   #blockOf(place: Place): number {
     const at = countWhile(this.#blocks, ({ entries }) => isBefore(entries[entries.length - 1], place));
     return Math.min(at, Math.max(0, this.#blocks.length - 1));
   }
 }
 
-/** Looks through all texts of a block at once: what does not match costs nothing. */
+/** Searches a block's concatenated text, which avoids per-entry work for non-matches. */
 function* entriesWith(text: string, block: Block): Generator<Entry> {
   const { entries } = block;
   const all = block.text ??= entries.map((entry) => entry.text).join(SEPARATOR);
@@ -70,7 +70,7 @@ function* entriesWith(text: string, block: Block): Generator<Entry> {
   }
 }
 
-/** How many of `sorted` come before `place`, or are there. */
+/** Counts the entries at or before a position. */
 export function countBefore(sorted: readonly Place[], place: Place): number {
   return countWhile(sorted, (other) => isBefore(other, place) || other.id === place.id);
 }
@@ -79,7 +79,7 @@ function isBefore(a: Place, b: Place): boolean {
   return a.key < b.key || (a.key === b.key && a.id < b.id);
 }
 
-/** How many are in front for which `test` holds; it holds for none behind the first for which it does not. */
+/** Binary-searches for the length of the prefix that satisfies `test`. */
 function countWhile<T>(sorted: readonly T[], test: (item: T) => boolean): number {
   let [from, to] = [0, sorted.length];
   while (from < to) {

@@ -30,7 +30,7 @@ const FEATURES = [
 /** Fields that are written also when they are empty. */
 const ALWAYS = new Set(["name", "platform", "active", "compute_units"]);
 
-/** Order of the file: what a reader looks for first, the long texts last. */
+/** Field order in exported files, with long values last. */
 const ORDER = [
   "name",
   "description",
@@ -141,7 +141,7 @@ export class TemplateFiles {
       schedule: template.schedule.some((day) => day.enabled) ? template.schedule : undefined,
     };
     const kept = ORDER.filter((name) => ALWAYS.has(name) || !isEmpty(source[name])).map((name) => [name, source[name]]);
-    // No folding: `${{ }}` and whatever else a job holds stays as it is, character for character.
+    // Disable line folding to preserve jobs exactly.
     return dump(Object.fromEntries(kept), { lineWidth: -1, noRefs: true });
   }
 

@@ -3,10 +3,7 @@ import type { Node } from "../node/mod.ts";
 import { readFields, type RecordView } from "../records/mod.ts";
 import { zoneAllowed } from "../templates/mod.ts";
 
-/**
- * The variables as templates on this server use them, protected ones, too: by name the server's own value, else that of its zone, else the one
- * for all.
- */
+/** Resolves variables by name, including protected ones: the local value, else the zone's, else the global one. */
 export function variableValues(
   { node, zone, sealer }: { node: Node; zone: string; sealer: Pick<Sealer, "open"> },
 ): Readonly<Record<string, string>> {

@@ -1,8 +1,8 @@
 import { getPath } from "hono/utils/url";
 
 /**
- * The path that a request asks for, for `new Hono({ getPath })`. `https://knot1/` + `/api/users` is `//api/users`, and some people end each
- * address with a slash. Slashes in the middle stay: between them a script's variable may have been empty.
+ * Returns the request path without repeated leading slashes or trailing slashes, for Hono's `getPath`. Inner slashes
+ * are kept, because they may indicate an empty variable in a script.
  */
 export function askedPath(request: Request): string {
   return getPath(request).replace(/^\/+/, "/").replace(/(?<=.)\/$/, "");

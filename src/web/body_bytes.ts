@@ -1,12 +1,9 @@
 import { type Clock, systemClock, within } from "../base/mod.ts";
 
-/** Bodies of at most so many announced bytes are taken whole: the runtime takes no more than was announced. */
+/** Bodies up to this `Content-Length` are read in one call. The runtime enforces the declared length. */
 export const WHOLE_BYTES_MAX = 64 * 1024;
 
-/**
- * The bytes of a short body; why there are none else: not there within `withinMs`, or the client went away. The runtime hands them over at
- * once, which costs a fraction of a stream.
- */
+/** Reads a small body without the overhead of a stream, or reports a timeout or disconnect. */
 export async function readWhole(
   request: Pick<Request, "bytes">,
   { withinMs, clock = systemClock }: { withinMs: number; clock?: Clock },
@@ -14,10 +11,7 @@ export async function readWhole(
   return await within(clock, withinMs, request.bytes().catch(() => "broken_off" as const)) ?? "late";
 }
 
-/**
- * The body's bytes as they come. The last item says why there are no more of them: more than `bytesMax`, not there within `withinMs`, or the
- * client went away.
- */
+/** Yields body chunks. The last item reports an exceeded `bytesMax`, a timeout or a disconnect. */
 export async function* readParts(
   body: ReadableStream<Uint8Array> | null,
   { bytesMax, withinMs, clock = systemClock }: { bytesMax: number; withinMs: number; clock?: Clock },
@@ -36,6 +30,6 @@ export async function* readParts(
     }
   } finally {
     cancel();
-    reader?.cancel().catch(() => {}); // Whatever else the client sends is nobody's.
+    reader?.cancel().catch(() => {}); // Discard the rest of the body.
   }
 }

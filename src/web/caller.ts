@@ -1,16 +1,16 @@
 import type { Context } from "hono";
 import { browserCookie } from "./cookies.ts";
 
-/** Where a request comes from. */
+/** The client behind an HTTP request. */
 export interface WebCaller {
   /** Address of the client, without port; "" where there is no socket. */
   readonly ip: string;
   readonly userAgent: string;
-  /** What the browser was given at an earlier sign-in, as it sent it; "" for none. */
+  /** The unverified device cookie, or "". */
   readonly browser: string;
 }
 
-/** Who calls. The address is what the web server's door made of the socket and of trusted proxies. */
+/** Returns the request's client, with its address resolved through trusted proxies. */
 export function callerOf(c: Context): WebCaller {
   const { remoteAddr } = (c.env ?? {}) as { readonly remoteAddr?: { readonly hostname?: string } };
   return {

@@ -1,25 +1,24 @@
 import { BlockList, isIP } from "node:net";
 
-/** What a request is answered with once it has come through the door. */
+/** A check that runs on every request before routing. */
 export interface Door {
-  /** The request's answer where it is refused; else who sent it, as IPv4 or IPv6 text. */
+  /** Returns an error response, or the client's IP address if the request is accepted. */
   enter(request: Request, peer: string): Response | string;
 }
 
 /** `Host` of RFC 9110 §7.2: a name, an IPv4 address or an IPv6 address in brackets, and a port. */
 const HOST = /^(?:[a-z0-9._-]+|\[[0-9a-f:.]+\])(?::\d{1,5})?$/i;
 
-/** More proxies in a row than anybody has. */
+/** Maximum `X-Forwarded-For` entries examined. */
 const PROXIES_MAX = 16;
 
 /**
- * Looks at every request before the routes do.
+ * Creates the filter that validates `Host` and resolves the client address.
  *
- * The runtime builds the request's URL from its `Host` header. A host that is none would lead to another path than the one that was asked
- * for, so it is refused with 400.
+ * The runtime builds the request URL from `Host`, so a malformed value could change the path and is rejected with 400.
  *
- * A proxy's entry in `X-Forwarded-For` is believed only where the proxy is in `trustedProxies` (addresses, and networks as
- * `10.0.0.0/8`): anybody can send such a header. `onUntrusted` hears of proxies that are not on the list.
+ * `X-Forwarded-For` is honored only from `trustedProxies` (addresses or CIDR ranges). Other senders are reported to
+ * `onUntrusted`.
  */
 export function openDoor(
   { trustedProxies, onUntrusted = () => {} }: {
@@ -36,7 +35,7 @@ export function openDoor(
   }
   const isTrusted = (address: string) => trusted.check(address, isIP(address) === 6 ? "ipv6" : "ipv4");
 
-  /** From the last entry, which the nearest proxy wrote, back to the first address that is no proxy of ours. */
+  /** Walks the header from right to left to the first untrusted address. */
   const clientOf = (peer: string, forwarded: string): string => {
     let client = peer;
     for (const entry of forwarded.split(",").slice(-PROXIES_MAX).reverse()) {
@@ -64,7 +63,7 @@ export function openDoor(
   };
 }
 
-/** An entry of `X-Forwarded-For`: an address, with some proxies with a port. */
+/** Parses an `X-Forwarded-For` entry, which may include a port. */
 function addressIn(entry: string): string | undefined {
   const text = entry.trim();
   const [, inBrackets, beforePort] = /^\[([^\]]+)\](?::\d+)?$|^([\d.]+):\d+$/.exec(text) ?? [];
@@ -72,7 +71,7 @@ function addressIn(entry: string): string | undefined {
   return isIP(address) === 0 ? undefined : address;
 }
 
-/** A socket for both families has IPv4 addresses as `::ffff:192.0.2.1`; people and logs know them as `192.0.2.1`. */
+/** Converts an IPv4-mapped address such as `::ffff:192.0.2.1` to IPv4. */
 function plainAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
 }

@@ -1,6 +1,6 @@
 import type { CancelTimer, Clock, Logger } from "../base/mod.ts";
 
-/** Pause before the server listens again after it could not accept any more, in ms. */
+/** Delay before restarting a failed listener. */
 const RELISTEN_MS = 1_000;
 
 /** A certificate with its chain, and its private key, in PEM. */
@@ -9,10 +9,10 @@ export interface TlsPair {
   readonly key: string;
 }
 
-/** What a {@link Listener} needs. */
+/** Options for {@link Listener}. */
 export interface ListenerOptions {
   readonly hostname: string;
-  /** 0 for a free one. */
+  /** 0 selects a free port. */
   readonly port: number;
   /** Without it the listener speaks plain HTTP. */
   readonly tls?: TlsPair;
@@ -21,20 +21,20 @@ export interface ListenerOptions {
   readonly log: Logger;
 }
 
-/** One listening socket of the web server. It keeps its port until it is shut down, whatever happens in between. */
+/** An HTTP listener that rebinds its port after failures and certificate changes. */
 export class Listener {
   readonly hostname: string;
-  /** What the hostname led to. */
+  /** The resolved listen address. */
   readonly address: string;
   readonly port: number;
   readonly #options: ListenerOptions;
   #tls: TlsPair | undefined;
   #http: Deno.HttpServer<Deno.NetAddr>;
-  /** Servers that accept nothing more, while their last requests run. */
+  /** Replaced servers that are draining their requests. */
   readonly #retired = new Map<Deno.HttpServer, Promise<void>>();
   #cancelRelisten: CancelTimer = () => {};
 
-  /** @throws {Error} when the address or the port cannot be had, or the certificate is unusable */
+  /** @throws {Error} if the address cannot be bound or the certificate is invalid */
   constructor(options: ListenerOptions) {
     this.#options = options;
     this.hostname = options.hostname;
@@ -46,8 +46,8 @@ export class Listener {
   }
 
   /**
-   * New connections get this certificate. Requests under way finish on the old one; the runtime closes websockets (1001),
-   * and whoever is behind one connects anew. For some milliseconds between, connections are refused.
+   * Switches to a new certificate. In-flight requests finish, WebSockets close with 1001, and new connections are
+   * refused for a few milliseconds.
    */
   renew(tls: TlsPair): void {
     this.#tls = tls;
@@ -55,7 +55,7 @@ export class Listener {
     this.#relistenAfter(0);
   }
 
-  /** Resolves when the last request is answered, which may be never: an event stream has no end. */
+  /** Resolves once all requests finish. Open event streams can delay this indefinitely. */
   async shutdown(): Promise<void> {
     this.#cancelRelisten();
     this.#retire();
@@ -77,7 +77,7 @@ export class Listener {
     this.#retired.set(http, http.shutdown().catch(() => {}).finally(() => this.#retired.delete(http)));
   }
 
-  /** The runtime gives up accepting when it runs out of open files; a server must not stay deaf when that is over. */
+  /** Restarts the listener if the runtime stops accepting, as it does when file descriptors run out. */
   #watch(): void {
     const http = this.#http;
     http.finished.catch((error) => {
@@ -87,7 +87,7 @@ export class Listener {
     });
   }
 
-  /** The port is free a moment after the last server was retired: the pause doubles until then. */
+  /** Rebinds with exponential backoff, because the port is not released immediately. */
   #relistenAfter(pauseMs: number): void {
     this.#cancelRelisten();
     this.#cancelRelisten = this.#options.clock.after(pauseMs, () => {

@@ -1,4 +1,6 @@
-/** What the API and the pages share: the web server, who sends a request and from where, bounded bodies, and cookies. */
+/**
+ * HTTP infrastructure shared by the API and web UI: listeners, client addresses, body limits, cookies and CSRF checks.
+ */
 export { askedPath } from "./asked_path.ts";
 export { readParts, readWhole, WHOLE_BYTES_MAX } from "./body_bytes.ts";
 export { callerOf } from "./caller.ts";

@@ -3,22 +3,22 @@ import { type Clock, decodeText, isLoopback, type Logger, within } from "../base
 import { openDoor } from "./door.ts";
 import { Listener } from "./listener.ts";
 
-/** Requests under way get so long to finish when the server stops, in ms; all of the stop takes less than 5 s. */
+/** Grace period for in-flight requests, which keeps the whole shutdown under 5 s. */
 const SHUTDOWN_MS_MAX = 2_500;
 
-/** Where the server listens, and whom it believes. */
+/** Listen address, TLS and proxy settings. */
 export interface WebOptions {
   /** As configured, for messages. */
   readonly listen: string;
   /** Name of the setting that `listen` came from. Default: `server.listen`. */
   readonly configKey?: string;
-  /** "" for every address. */
+  /** Empty for all interfaces. */
   readonly host: string;
-  /** 0 for a free one. */
+  /** 0 selects a free port. */
   readonly port: number;
   /** PEM files; without them the server speaks plain HTTP. */
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
-  /** Addresses and networks of proxies whose `X-Forwarded-For` counts. */
+  /** Addresses and CIDR ranges whose `X-Forwarded-For` is trusted. */
   readonly trustedProxies: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -32,25 +32,25 @@ export interface VirtualHosts {
   needsHostCookies(request: Request): boolean;
 }
 
-/** The web server. It has its port from the first moment, so that a port in use is known before anything else is told. */
+/** The HTTP server. Binds on creation, so a port conflict is reported early in startup. */
 export interface WebServer {
   readonly port: number;
   /** Routes requests to `app` from now on, except those that `virtualHosts` handles. */
   serve(app: Hono, virtualHosts?: VirtualHosts): void;
   /**
-   * Takes up certificate and key as their files are now; false where they are the same, or there are none.
+   * Reloads the certificate and key, and returns whether they changed.
    *
-   * @throws {Error} when they cannot be used; then the old ones stay
+   * @throws {Error} if the files are invalid; the previous certificate stays in use
    */
   renewCertificate(): boolean;
   shutdown(): Promise<void>;
 }
 
 /**
- * Listens and answers with `app` until {@link WebServer.serve} names another one. Routes find the client's address in
- * `c.env.remoteAddr.hostname`, behind trusted proxies too.
+ * Serves `app` until {@link WebServer.serve} replaces it. The resolved client address is in
+ * `c.env.remoteAddr.hostname`.
  *
- * @throws {Error} when the address or the port cannot be had
+ * @throws {Error} if the address cannot be bound
  */
 export function serveWeb(
   first: Hono,
@@ -103,7 +103,7 @@ export function serveWeb(
     renewCertificate() {
       const renewed = readTls();
       if (renewed === undefined || JSON.stringify(renewed) === JSON.stringify(pair)) return false;
-      // Whether the runtime takes it is tried on another port, while the old one still serves.
+      // Validate the certificate on a spare port before replacing the listener.
       Deno.listenTls({ hostname: listeners[0].hostname, port: 0, ...renewed }).close();
       pair = renewed;
       for (const listener of listeners) listener.renew(renewed);
@@ -115,12 +115,9 @@ export function serveWeb(
   };
 }
 
-/**
- * Most systems serve IPv4 with the socket for IPv6. Some do not (`net.ipv6.bindv6only`), and some have no IPv6: then there
- * are two sockets, or one for IPv4.
- */
+/** Listens on all interfaces: one dual-stack socket, two under `net.ipv6.bindv6only`, or IPv4 only. */
 function listenEverywhere(port: number, listenOn: (hostname: string, port: number) => Listener): readonly Listener[] {
-  // With two sockets, a program that has the port on IPv4 alone would go unnoticed below.
+  // Detect an IPv4-only port conflict, which the code below would mistake for dual-stack support.
   if (port !== 0) Deno.listen({ hostname: "0.0.0.0", port }).close();
   let both: Listener;
   try {
@@ -132,7 +129,7 @@ function listenEverywhere(port: number, listenOn: (hostname: string, port: numbe
   try {
     return [both, listenOn("0.0.0.0", both.port)];
   } catch {
-    return [both]; // It has IPv4 as well.
+    return [both]; // The socket is dual-stack.
   }
 }
 

@@ -2,7 +2,7 @@ import { Permission } from "../../accounts/mod.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
 import { limitFields, nameField } from "../fields.ts";
 
-/** Groups of users: templates can be for some of them, and their limits add to those of their members. */
+/** User groups, which restrict templates and add to their members' quotas. */
 export const group = defineKind({
   records: ["group"],
   one: "group",
@@ -26,5 +26,5 @@ export const group = defineKind({
   example: { name: "developers", create: "--set max_spaces=5", edit: "--set name=engineers" },
 });
 
-/** A group as it is shown. Limits of 0 are unlimited. */
+/** A group as returned to readers. */
 export type Group = ItemOf<typeof group>;

@@ -14,12 +14,12 @@ import { ADMIN_ROLE_ID } from "../../records/mod.ts";
 import { defineKind, type Field, type ItemOf } from "../definition.ts";
 import { nameField } from "../fields.ts";
 
-/** More numbers than will ever be given out; keeps one role's record small. */
+/** Bounds the size of a role record. */
 const PERMISSIONS_OF_ROLE_MAX = 1_024;
-/** Of those that a role may not get, named in a refusal. */
+/** Maximum permissions listed in an error message. */
 const NAMED_MAX = 10;
 
-/** Equal sets are equal lists, so that sending a role back unchanged changes nothing. Numbers unknown here are kept. */
+/** Normalized so that resending a role is a no-op. Unknown permission numbers are preserved. */
 const permissions: Field<number[]> = {
   control: "records",
   of: "permission",
@@ -30,7 +30,7 @@ const permissions: Field<number[]> = {
   read: permissionsIn,
 };
 
-/** Roles: what their holders may do. */
+/** Roles: named sets of permissions. */
 export const role = defineKind({
   records: ["role"],
   one: "role",
@@ -74,10 +74,10 @@ export const role = defineKind({
   }),
 });
 
-/** A role as it is shown. The admin role is built in: it has every permission, and is no record. */
+/** A role as returned to readers. The admin role is built in and has no record. */
 export type Role = ItemOf<typeof role>;
 
-/** Nobody hands out, or takes from others, what they do not hold themselves. */
+/** Rejects granting or revoking permissions that the caller does not hold. */
 function lacks(principal: Principal, numbers: readonly PermissionNumber[]): Refusal | undefined {
   const missing = numbers.filter((number) => !principal.can(number));
   if (missing.length === 0) return undefined;

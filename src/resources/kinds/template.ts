@@ -34,7 +34,7 @@ const SCRIPT_BYTES_MAX = 64 * 1024;
 const SETUP_TIMEOUT_SECONDS_MAX = 86_400;
 const ACCESS_SWITCHES = ["with_terminal", "with_ssh", "with_code_server", "with_run_command"];
 const GROUPS_MAX = 1_000;
-/** Custom fields, and ports. */
+/** Maximum number of custom fields, and of ports. */
 const ROWS_MAX = 100;
 
 /** Protocols of a port. */
@@ -236,7 +236,7 @@ export function whyKept(spaces: number): string {
     "deactivate the template instead";
 }
 
-/** A template as it is shown. */
+/** A template as returned to readers. */
 export type Template = ItemOf<typeof template>;
 
 interface Hours {

@@ -5,17 +5,17 @@ import { readFields } from "../../records/mod.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
 import { textField, wordsField } from "../fields.ts";
 
-/** More than anybody's scripts need; keeps the list one page. */
+/** Keeps a user's token list to one page. */
 const TOKENS_OF_USER_MAX = 100;
-/** Tokens that one user may make: 100 at once, then one each 15 minutes. A deleted one is remembered by every server. */
+/** Rate limit for token creation per user, because deleted tokens leave permanent tombstones. */
 const MADE_LIMITS = { burst: 100, refillMs: 900_000 };
 
 const CONSOLE = { kind: "forbidden", reason: "The admin console cannot own tokens: sign in as a user" } as const;
 const NOT_FOUND = { kind: "not_found" } as const;
 
 /**
- * API tokens. Everybody has their own; whoever may change a user sees and deletes theirs. They expire 14 days after their last use, or at the end
- * that was given. They survive a change of one's own password, and no reset by somebody else.
+ * Per-user API tokens, also visible to anyone who may manage the user. They expire on a fixed date or 14 days after
+ * last use. They survive the user's own password change, but not a reset by another user.
  */
 export const token = defineKind({
   records: ["api_token"],
@@ -25,7 +25,7 @@ export const token = defineKind({
   permission: undefined,
   fields: {
     name: textField("Name", { rule: line.min(1).max(255), isRequired: true, emptyStays: true }),
-    // The original's client sends `null` for what stays: taken for an empty list, it would open everything to a token that is renamed.
+    // Upstream's client sends `null` for "unchanged". Treating it as empty would give a renamed token full access.
     scopes: wordsField("Scopes", list(z.enum(SCOPES), SCOPES.length), { emptyStays: true }),
   },
   inputs: {
@@ -86,10 +86,10 @@ export const token = defineKind({
   },
 });
 
-/** An API token as it is listed: its value is shown once, when it is made. */
+/** An API token as listed. Its value is returned only on creation. */
 export type Token = ItemOf<typeof token>;
 
-/** The moment that a client named, in ms since the epoch: a day ends with its last second, in UTC. 0 for what is no time. */
+/** Parses an expiry to Unix milliseconds, or 0 if invalid. A date means the end of that day in UTC. */
 function endMs(text: string): number {
   if (/^\d{4}-\d\d-\d\d$/.test(text)) return momentIn(`${text}T23:59:59Z`) ?? 0;
   return /^\d{4}-\d\d-\d\dT/.test(text) ? momentIn(text) ?? 0 : 0;

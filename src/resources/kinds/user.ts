@@ -14,24 +14,21 @@ import { choiceField, flagField, limitFields, recordsField, textField, wordsFiel
 import { repositoryUrl } from "../repository.ts";
 import { userRules } from "./user_rules.ts";
 
-/** More roles than any team names; keeps one user's record small. */
+/** Bounds the size of a user record. */
 const ROLES_MAX = 100;
-/** Groups of one user, likewise. */
+/** Maximum groups per user. */
 const GROUPS_MAX = 1_000;
 const SSH_KEY_CHARACTERS_MAX = 16 * 1024;
-/** GitHub allows 39; the original, 255. */
+/** GitHub allows 39 characters, but upstream accepts 255. */
 const GITHUB_NAME_CHARACTERS_MAX = 255;
 const SERVICE_PASSWORD_CHARACTERS_MAX = 255;
-/** More pages than there are. */
+/** Exceeds the number of pages. */
 const STARRED_MAX = 100;
 
-/** Manage Spaces and Transfer Spaces: those who hold them choose a space's owner. */
+/** Manage Spaces and Transfer Spaces, which need the user list to select an owner. */
 const CHOOSE_USERS = [2, 10];
 
-/**
- * A thousand groups, which a form's hidden base holds once more, and SSH keys of 16,384 characters, each of which may take nine bytes:
- * `%E4%B8%80`.
- */
+/** Fits 1,000 groups, repeated in the form's base, and 16,384 characters of SSH keys at up to nine bytes each. */
 const USER_BYTES_MAX = 256 * 1024;
 
 const timezone = line.max(64).overwrite((text) => timezoneNamed(text) ?? text)
@@ -44,15 +41,16 @@ const sshPublicKey = z.string().max(SSH_KEY_CHARACTERS_MAX)
     error: ({ input }) => authorizedKeysProblem(String(input)),
   });
 
-/** PEM; empty for none. The key itself is for SSH to judge. */
+/** Checks only the PEM envelope. Empty means no key. */
 const sshPrivateKey = z.string().trim().max(SSH_KEY_CHARACTERS_MAX).refine(
   (text) => text === "" || /^-----BEGIN [A-Z ]*PRIVATE KEY-----\s[^-]+-----END [A-Z ]*PRIVATE KEY-----$/.test(text),
   "must be a private key, including its BEGIN and END lines",
 );
 
 /**
- * Users. Nobody may change a user who holds a permission they lack, nor give or take a role that carries one. Users change their own password,
- * email and preferences without any permission; nobody deletes or deactivates themselves; one active admin always stays.
+ * Users. Managing a user or assigning a role requires all of that user's or role's permissions. Users may change their
+ * own password, email and preferences, but cannot delete or deactivate themselves. The last active admin cannot be
+ * removed.
  */
 export const user = defineKind({
   records: ["user"],
@@ -75,7 +73,7 @@ export const user = defineKind({
       hint: "A user without roles can sign in but has no permissions.",
     }),
     groups: recordsField("Groups", { of: "group", idsMax: GROUPS_MAX }),
-    // One that an old version stored without the field is not active: safe before handy.
+    // Fail closed if an older version stored no value.
     active: flagField("Active (can sign in)", { default: true, read: (stored) => stored === true }),
     ...limitFields(
       "0 means unlimited. Group quotas are added to these values.",
@@ -100,7 +98,7 @@ export const user = defineKind({
       only: "edit",
       hint: "The “sub” claim of the identity that may sign in as this user. Empty disables single sign-on.",
     }),
-    /** Pages that the user keeps at the top of the menu, in their order. */
+    /** Pages pinned to the top of the menu, in order. */
     starred: wordsField(
       "Starred",
       list(z.string().max(255), STARRED_MAX).transform((pages) => [...new Set(pages)]),
@@ -145,5 +143,5 @@ export const user = defineKind({
   }),
 });
 
-/** A user as they are shown. Limits of 0 are unlimited. */
+/** A user as returned to readers. A quota of 0 is unlimited. */
 export type User = ItemOf<typeof user>;

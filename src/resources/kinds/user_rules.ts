@@ -16,7 +16,7 @@ import type { Change, Rules, Stored } from "../definition.ts";
 import type { ResourceParts } from "../parts.ts";
 import { checkSetupSupport } from "../repository.ts";
 
-/** What everybody may change of themselves. */
+/** Fields that users may change on their own account. */
 const OWN_FIELDS = new Set([
   "email",
   "ssh_public_key",
@@ -39,7 +39,7 @@ const NOT_YOUR_KEY = { kind: "forbidden", reason: "Only its owner can set an SSH
 const NOT_YOURSELF = { kind: "forbidden", reason: "You cannot delete yourself" } as const;
 const OUTRANKED = { kind: "forbidden", reason: "You cannot assign a role that has a permission you lack" } as const;
 
-/** What somebody gives of a user, as far as there are rules for it. */
+/** The user inputs that these rules inspect. */
 type Given = {
   active: boolean;
   email: string;
@@ -52,11 +52,11 @@ type Given = {
   [name: string]: Value;
 };
 
-/** Who changes which users, and what of them. */
+/** Creates the authorization, validation and storage hooks for users. */
 export function userRules({ node, timezone, accounts: { access, members, oidcIssuer, sealer } }: ResourceParts) {
   const turn = new OneAtATime();
 
-  /** One admin who can act always stays. */
+  /** Rejects removal of the last active admin. */
   const lastAdmin = (change: Change<Given>): Refusal | undefined => {
     if (!endsAdmin(change)) return undefined;
     const admins = activeAdmins(node, members);
@@ -66,12 +66,12 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
     return { kind: "invalid", fields: change.given.active === false ? { active: why } : { roles: why } };
   };
 
-  /** Secrets that change, as they are stored. Who cannot see them sends empty ones back, and means no change. */
+  /** Encrypts changed secrets. Empty values from a caller who cannot read secrets mean "unchanged". */
   const sealed = (record: RecordView, given: Partial<Given>, { seesSecrets }: { seesSecrets: boolean }) => {
     const stored = readFields(record, { service_password: "", ssh_private_key: "" });
     const changed = SEALED.filter((name) => {
       const text = given[name];
-      // Sealing draws a nonce: sealing the same text again would count as a change.
+      // Encryption uses a random nonce, so re-encrypting the same value would look like a change.
       return text !== undefined && (text !== "" || seesSecrets) && text !== sealer.open(stored[name]);
     });
     return Object.fromEntries(changed.map((name) => [name, sealer.seal(given[name] ?? "")]));
@@ -125,16 +125,16 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       const values = { ...open, ...link, ...secrets, ...changed?.fields };
       return { values: { ...values, ...sshKeyFields(record, values) } };
     },
-    /** Changes that could take the last admin are made in turn, each looking anew; all others do not wait for them. */
+    /** Serialize and recheck changes that remove an admin, so two admins cannot demote each other concurrently. */
     commit: (change, write) => endsAdmin(change) ? turn.run(async () => lastAdmin(change) ?? await write()) : write(),
     async committed({ task, principal, id, given }) {
-      if (task === "delete") await access.endAll(id); // Useless already, since their user is gone.
+      if (task === "delete") await access.endAll(id); // Cleanup only: a deleted user's credentials are already invalid.
       if (task === "update" && (given.password !== undefined || given.active === false)) {
         await access.endAfterChange(principal, id, { withTokens: given.password !== undefined });
       }
     },
     isMadeOf: async (record, input) =>
-      // Nothing is told of a password that was changed since.
+      // Do not act as an oracle for a password that has since changed.
       !isAsMade(record, "password_hash") || await access.hasPassword(record, String(Object(input).password)),
   } satisfies Rules<Given, Given>;
 }
@@ -147,7 +147,7 @@ function seesSecrets({ principal, record }: Pick<Change, "principal" | "record">
   return isOwn(principal, record) && !isNarrowed(principal);
 }
 
-/** Whether a change takes an admin's role, or the activity that makes it count. */
+/** Checks whether a change demotes, deactivates or deletes an admin. */
 function endsAdmin(change: Change<Given>): boolean {
   if (change.record?.sets.roles?.includes(ADMIN_ROLE_ID) !== true) return false;
   return change.task === "delete" || change.given.active === false || removed(change, "roles").includes(ADMIN_ROLE_ID);

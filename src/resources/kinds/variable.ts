@@ -7,31 +7,28 @@ import { isAsMade } from "../change.ts";
 import { defineKind, type ItemOf, LONG_BODY_BYTES_MAX, type Stored } from "../definition.ts";
 import { flagField, textField, zonesField } from "../fields.ts";
 
-/** The original allows 10 MiB, and so did this server: what is stored stays until somebody changes it. */
+/** Upstream and earlier releases allow 10 MiB. Stored values remain valid until changed. */
 const valueText = textOfBytes(1024 * 1024, "1 MiB");
 
-/** An old value that is protected now: sealed text is a third longer, and a stored one can have 11 MiB. */
+/** Limit for protecting an existing large value. Ciphertext is a third longer, and the store allows 11 MiB. */
 const SEALED_CHARACTERS_MAX = 11 * 1024 * 1024 - 1024;
 
 const SHARED = "template_variable", LOCAL = "local_variable";
 
-/** Other servers have a shared variable already, and must never have a local one. */
+/** A shared variable is already replicated, and a local one must never be. */
 const LOCAL_STAYS: Refusal = {
   kind: "invalid",
   fields: { local: "cannot be changed: delete the variable and recreate it" },
 };
 const TOO_LONG: Refusal = { kind: "invalid", fields: { value: "can have at most 8 MiB when it is protected" } };
 
-/** What people may call a variable, or a template's field: it stands in `${{ .var.name }}`. */
+/** Schema for variable and custom field names, as used in `${{ .var.name }}`. */
 export const variableName = line.regex(
   /^[a-zA-Z][a-zA-Z0-9_]{1,63}$/,
   "must be 2 to 64 letters, digits or '_', and begin with a letter",
 );
 
-/**
- * Template variables. One name may have a value for each zone, one for all others, and one for each server. A name stands for the value that
- * counts on this server: its local one, else that of its zone, else the one for all.
- */
+/** Template variables. A name resolves to the server-local value, else the zone's value, else the global one. */
 export const variable = defineKind({
   records: [SHARED, LOCAL],
   one: "variable",
@@ -71,7 +68,7 @@ export const variable = defineKind({
     return {
       find: (name) =>
         node.findByName(LOCAL, "name", name) ?? [named(name, zone), named(name, "")].find(counts) ?? named(name),
-      // Protected by one server while another one changed the value: it is not shown either.
+      // Also hide a plaintext value written concurrently with protection.
       computed: (record, fields) => ({
         local: record.kind === LOCAL || hasLegacyLocalMark(record),
         is_managed: false,
@@ -88,7 +85,7 @@ export const variable = defineKind({
         return { values: { ...values, ...placed }, recordKind: local ? LOCAL : SHARED };
       },
       isMadeOf(record, input) {
-        if (!isAsMade(record, "value")) return true; // Nothing is told of a value that was changed since.
+        if (!isAsMade(record, "value")) return true; // Do not act as an oracle for a value that has since changed.
         const { value = "" } = Object(input);
         const stored = readFields(record, { value: "", protected_value: "" });
         return value === (stored.protected_value === "" ? stored.value : sealer.open(stored.protected_value));
@@ -97,7 +94,7 @@ export const variable = defineKind({
   },
 });
 
-/** A template variable as it is shown: of a protected one, the value is "". */
+/** A template variable as returned to readers. Protected values are "". */
 export type Variable = ItemOf<typeof variable>;
 
 /** Checks for the `local` field of version 0.1, which marked a variable as local but still replicated it. */
@@ -106,8 +103,8 @@ function hasLegacyLocalMark(record: RecordView): boolean {
 }
 
 /**
- * Where the value is kept. A protected one has a field of its own: whichever edits of two servers are merged, one that takes the protection
- * off cannot lay open a value that the other protected.
+ * Returns the fields that store the value. Protected values use a separate field, so merging with an edit that removes
+ * protection cannot expose them.
  */
 function placedValue(
   record: RecordView | undefined,
@@ -118,7 +115,8 @@ function placedValue(
   if (!(given.isProtected ?? before.protected)) {
     return { value: given.value, protected_value: before.protected ? "" : undefined };
   }
-  const text = given.value || (before.protected ? "" : before.value); // Protected just now: the open value goes under cover.
+  // Newly protected: encrypt the existing plaintext value.
+  const text = given.value || (before.protected ? "" : before.value);
   if (text === "" || text === sealer.open(before.protected_value)) return { value: "" };
   return { value: "", protected_value: sealer.seal(text) };
 }
