@@ -41,9 +41,7 @@ export async function launcherThrough(
 ): Promise<string> {
   const program = binary ? [resolve(ROOT, binary)] : [Deno.execPath(), ...sourceArguments()];
   // Who starts it gives it an empty environment, as executables must stand; the source needs Deno's folders.
-  const names = binary
-    ? ["PATH"]
-    : ["PATH", "HOME", "DENO_DIR", "NPM_CONFIG_REGISTRY", "SSL_CERT_FILE", "DENO_TLS_CA_STORE"];
+  const names = binary ? ["PATH"] : ["PATH", "HOME", "DENO_DIR", "SSL_CERT_FILE", "DENO_TLS_CA_STORE"];
   const environment = names.flatMap((name) => {
     const value = Deno.env.get(name);
     return value === undefined ? [] : [`export ${name}=${quoted(value)}`];
