@@ -23,10 +23,12 @@ export async function exportVolumes({ driver, instance }: Target): Promise<Reada
   const { volumes = [] } = (await driver.instances(instance.spaceId)).find(({ id }) => id === instance.id) ?? {};
   if (volumes.length === 0) throw new ConnectError("rejected", "The space has no volumes to export");
   return concatArchives(async function* () {
-    for (const { target } of volumes) {
+    for (const { name, target } of volumes) {
       // The first segment is the directory's name, or empty for a stopped Podman container.
       const pathOf = (name: string) => posix.join(target, name.replace(/^[^/]*/, "")).slice(1);
-      yield [await driver.files.read(instance, target), (header) => ({
+      const archive =
+        await (driver.files.readVolume?.(instance, { name, target }) ?? driver.files.read(instance, target));
+      yield [archive, (header) => ({
         ...header,
         name: pathOf(header.name),
         linkname: header.type === "link" ? pathOf(header.linkname!) : header.linkname,

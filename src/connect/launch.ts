@@ -56,7 +56,8 @@ exec "$SHELL" -lc 'case :$PATH: in *:"$KNOT_PATH":*) ;; *) PATH=$KNOT_PATH:$PATH
  * terminal get SIGHUP first, which makes shells save their history; the others, and survivors, get SIGTERM.
  */
 const DRAIN = `round=0
-while files=$(grep -lsF "$1" /proc/[0-9]*/environ); [ -n "$files" ] && [ $round -lt 100 ]; do
+flags=-lsF; echo x | grep -qz x 2>/dev/null && flags=-lszF
+while files=$(grep $flags "$1" /proc/[0-9]*/environ); [ -n "$files" ] && [ $round -lt 100 ]; do
   for file in $files; do
     pid=\${file#/proc/}; pid=\${pid%/*}
     read -r stat <"/proc/$pid/stat" || continue

@@ -167,6 +167,8 @@ export interface CreateOptions extends PrepareOptions {
 export interface DriverFiles {
   /** Archives a file or directory. Entry names start with the path's base name. */
   read(instance: InstanceRef, path: string): Promise<ReadableStream<Uint8Array>>;
+  /** Archives a mounted volume under one top-level directory. Present if `read()` loses the owners of files. */
+  readVolume?(instance: InstanceRef, volume: MountedVolume): Promise<ReadableStream<Uint8Array>>;
   /** Extracts an archive into an existing directory. Never replaces a directory with a file or the reverse. */
   write(instance: InstanceRef, directory: string, archive: ReadableStream<Uint8Array>): Promise<void>;
   isDirectory(instance: InstanceRef, path: string): Promise<boolean>;

@@ -127,6 +127,14 @@ const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
       );
       assert.deepEqual(await sibling.reachable(targets.filter((target) => target !== name && target !== address)), []);
     }
+    // Podman drops the isolation of all networks when one of them goes down.
+    await (await host.start(template, { user_id: await host.user("leaver") })).act("stop");
+    const [first, second] = all;
+    await until(
+      "isolation holds",
+      DEADLINE_MS,
+      async () => (await first.space.reachable([second.address])).length === 0,
+    );
   },
 
   async "a space starts under its new name after its network was pruned"(host) {

@@ -145,6 +145,7 @@ export class SimulatedEngine implements Engine {
       return container && {
         ...shown(container),
         user: "",
+        imageId: container.spec.image,
         program: container.spec.command[0] ?? "",
         networkMode: container.spec.network,
         networks: [...container.networks].map(([name, aliases]) => ({ id: name, name, aliases })),
@@ -168,6 +169,10 @@ export class SimulatedEngine implements Engine {
       name,
       () => void this.#networks.set(name, { id: name, name, subnets: [subnet] }),
     );
+  }
+
+  touchNetwork(name: string): Promise<void> {
+    return this.#call("touchNetwork", name, () => {});
   }
 
   removeNetwork(name: string): Promise<void> {

@@ -15,6 +15,8 @@ const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 const REASON_LENGTH_MAX = 1_000;
 /** The client supports API versions from 1.41 to this one. */
 const API_MINOR_MAX = 44;
+/** Podman's native API has its own version numbers. */
+const LIBPOD_PREFIX = "/v4.0.0";
 
 /** Messages of errors that a retry cannot fix. Engines return most errors as status 500 without a code. */
 const PERMANENT = new RegExp(
@@ -225,7 +227,8 @@ export class EngineClient implements Disposable {
       throw error;
     });
     const search = new URLSearchParams(query).toString();
-    return `${await this.#prefix}${path}${search === "" ? "" : `?${search}`}`;
+    const prefix = await this.#prefix;
+    return `${path.startsWith("/libpod/") ? LIBPOD_PREFIX : prefix}${path}${search === "" ? "" : `?${search}`}`;
   }
 
   /** Negotiates the API version. Docker 29 rejects versions before 1.44, and old engines reject newer ones. */

@@ -36,6 +36,7 @@ const NEVER = "0001-01-01T00:00:00Z";
 const INSPECTED = z.object({
   Id: z.string(),
   Name: z.string(),
+  Image: z.string().default(""),
   State: z.object({
     Status: z.string(),
     ExitCode: z.number(),
@@ -143,6 +144,7 @@ async function inspectContainer(client: EngineClient, id: string): Promise<Conta
     ports: [],
     user: found.Config.User,
     program: found.Config.Cmd?.[0] ?? "",
+    imageId: found.Image,
     networkMode: found.HostConfig.NetworkMode,
     networks: Object.entries(found.NetworkSettings?.Networks ?? {}).map(([name, { NetworkID, Aliases }]) => ({
       id: NetworkID,

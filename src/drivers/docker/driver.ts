@@ -8,6 +8,7 @@ import {
   type InstanceRef,
   type LogLine,
   type LogOptions,
+  type MountedVolume,
   type PrepareOptions,
   type SpaceIdentity,
   STOP_GRACE_PERIOD_MS,
@@ -19,6 +20,7 @@ import type { Command, Process } from "../process.ts";
 import type { ContainerDetails, Engine, EngineName } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { planMainProcess } from "./main_process.ts";
+import { IsolationRepair } from "./podman_isolation.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
 import { type NetworkSettings, UserNetworks } from "./user_networks.ts";
 import { chownAfterStart, chownBeforeStart } from "./volume_owner.ts";
@@ -51,14 +53,17 @@ export class DockerDriver implements Driver {
   readonly #deps: DockerDriverDeps;
   readonly #engine: Engine;
   readonly #networks: UserNetworks | undefined;
+  readonly #isolation: IsolationRepair | undefined;
 
   constructor(deps: DockerDriverDeps) {
     const engine = this.#engine = deps.engine;
     this.#deps = deps;
     this.#networks = deps.network && new UserNetworks(engine, deps.network);
+    this.#isolation = deps.network && engine.name === "podman" ? new IsolationRepair(engine) : undefined;
     this.name = engine.name;
     this.volumes = new DockerVolumes(engine, deps);
     this.files = {
+      readVolume: engine.name === "podman" ? (instance, volume) => this.#readWithOwners(instance, volume) : undefined,
       read: ({ id }, path) => engine.readFiles(id, path),
       write: ({ id }, directory, archive) => engine.writeFiles(id, directory, archive),
       isDirectory: ({ id }, path) => engine.isDirectory(id, path),
@@ -73,6 +78,7 @@ export class DockerDriver implements Driver {
   }
 
   async instances(spaceId?: string): Promise<Instance[]> {
+    if (spaceId === undefined) this.#isolation?.retry();
     const containers = await this.#engine.containers(spaceId === undefined ? {} : { [LABELS.space]: spaceId });
     const instances = containers.filter(({ labels }) => isManaged(this.#deps, labels)).map(toInstance);
     if (spaceId === undefined) return instances;
@@ -83,8 +89,11 @@ export class DockerDriver implements Driver {
   }
 
   async *changes(signal: AbortSignal): AsyncIterable<string> {
-    for await (const { labels } of this.#engine.events({}, signal)) {
-      if (labels[LABELS.space] !== undefined) yield labels[LABELS.space];
+    this.#isolation?.schedule();
+    for await (const event of this.#engine.events({}, signal)) {
+      if (event.labels[LABELS.space] === undefined) continue;
+      if (event.isCleanup) this.#isolation?.schedule(event);
+      else yield event.labels[LABELS.space];
     }
   }
 
@@ -164,6 +173,17 @@ export class DockerDriver implements Driver {
 
   installTool({ id }: InstanceRef, tool: ToolArchive): Promise<void> {
     return this.#engine.installTool(id, tool);
+  }
+
+  /** Falls back to the archive API, which loses the owners, if the image has no `tar`. */
+  async #readWithOwners({ id }: InstanceRef, { name, target }: MountedVolume): Promise<ReadableStream<Uint8Array>> {
+    const image = (await this.#engine.container(id))?.imageId ?? "";
+    try {
+      return await this.#engine.readVolume({ name, image, signal: new AbortController().signal });
+    } catch (error) {
+      if (error instanceof DriverError && error.kind === "rejected") return await this.#engine.readFiles(id, target);
+      throw error;
+    }
   }
 
   /** Under an init process, a missing program is only named in the log. */

@@ -40,6 +40,7 @@ export interface ContainerDetails extends Container {
   readonly user: string;
   /** The first word of its command. */
   readonly program: string;
+  readonly imageId: string;
   readonly networkMode: string;
   readonly networks: ReadonlyArray<{ readonly id: string; readonly name: string; readonly aliases: readonly string[] }>;
   readonly isOomKilled: boolean;
@@ -80,6 +81,8 @@ export interface Volume {
 /** A notification that a container started, stopped or was removed. */
 export interface ContainerEvent {
   readonly containerId: string;
+  /** Podman has torn down the container's network. */
+  readonly isCleanup?: boolean;
   readonly labels: Readonly<Record<string, string>>;
 }
 
@@ -125,6 +128,8 @@ export interface Engine {
   networks(): Promise<Network[]>;
   /** Creates a bridge network that is isolated from the others. */
   createNetwork(network: { name: string; subnet: string; labels: Readonly<Record<string, string>> }): Promise<void>;
+  /** Starts and removes a container in a network, which makes the engine apply the network's firewall rules. */
+  touchNetwork(name: string, image: string): Promise<void>;
   removeNetwork(name: string): Promise<void>;
   connectNetwork(id: string, network: string, aliases: readonly string[]): Promise<void>;
   disconnectNetwork(id: string, network: string): Promise<void>;

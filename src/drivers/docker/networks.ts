@@ -9,15 +9,28 @@ const LISTED = z.array(z.object({
   IPAM: z.object({ Config: z.array(z.object({ Subnet: z.string().default("") })).nullish() }).nullish(),
 }));
 
+const LIBPOD_LISTED = z.array(
+  z.object({ id: z.string(), name: z.string(), subnets: z.array(z.object({ subnet: z.string() })).nullish() }),
+);
+
 type NetworkCalls = Pick<
   Engine,
-  "networks" | "createNetwork" | "removeNetwork" | "connectNetwork" | "disconnectNetwork"
+  "networks" | "createNetwork" | "touchNetwork" | "removeNetwork" | "connectNetwork" | "disconnectNetwork"
 >;
 
 /** Implements the engine's network endpoints. */
 export function networkCalls(client: EngineClient): NetworkCalls {
   return {
     async networks() {
+      if (client.name === "podman") {
+        // Listing through Docker's API makes Podman 4.3 ignore `isolate` for the containers that it starts afterwards.
+        const listed = await client.json(LIBPOD_LISTED, { aim: "list networks", path: "/libpod/networks/json" });
+        return listed.map(({ id, name, subnets }) => ({
+          id,
+          name,
+          subnets: subnets?.map(({ subnet }) => subnet) ?? [],
+        }));
+      }
       const listed = await client.json(LISTED, { aim: "list networks", path: "/networks" });
       return listed.map(({ Id, Name, IPAM }) => ({
         id: Id,
@@ -38,6 +51,29 @@ export function networkCalls(client: EngineClient): NetworkCalls {
         Options,
       };
       await client.done({ aim: `create network "${name}"`, method: "POST", path: "/networks/create", body });
+    },
+
+    async touchNetwork(name, image) {
+      const aim = `refresh the firewall rules of network "${name}"`;
+      const HostConfig = { NetworkMode: name, CapDrop: ["ALL"] };
+      const body = {
+        Image: image,
+        Entrypoint: ["true"],
+        StopSignal: "SIGKILL",
+        Healthcheck: { Test: ["NONE"] },
+        HostConfig,
+      };
+      const { Id } = await client.json(z.object({ Id: z.string() }), {
+        aim,
+        method: "POST",
+        path: "/containers/create",
+        body,
+      });
+      try {
+        await client.done({ aim, method: "POST", path: `/containers/${Id}/start` });
+      } finally {
+        await client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query: { force: "true", v: "true" } });
+      }
     },
 
     async removeNetwork(name) {

@@ -78,7 +78,7 @@ export class UserNetworks {
 
   /** Removes the private networks of a removed container unless they are still in use. Never rejects. */
   async release({ networks }: ContainerDetails): Promise<void> {
-    for (const { name } of networks.filter(({ name }) => name.startsWith(NAME_PREFIX))) {
+    for (const { name } of networks.filter(({ name }) => isUserNetwork(name))) {
       const userId = name.slice(NAME_PREFIX.length);
       await this.#serialize(async () => {
         if ([...this.#leases].some((lease) => lease.userId === userId)) return;
@@ -124,7 +124,12 @@ export class UserNetworks {
   }
 }
 
+/** Checks whether a network is the private network of a user. */
+export function isUserNetwork(name: string): boolean {
+  return name.startsWith(NAME_PREFIX);
+}
+
 /** Checks whether a network was chosen by the engine or by knot, rather than by a job or an operator. */
 function isImplicit(network: string): boolean {
-  return DEFAULT_NETWORKS.includes(network) || network.startsWith(NAME_PREFIX);
+  return DEFAULT_NETWORKS.includes(network) || isUserNetwork(network);
 }

@@ -1,4 +1,4 @@
-/** Reads and writes whole volumes through a helper container, using the engine's own archiver. */
+/** Reads and writes whole volumes through a helper container. */
 
 import { z } from "zod";
 import { DriverError } from "../driver.ts";
@@ -21,10 +21,10 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
     async readVolume(transfer) {
       const aim = `read volume "${transfer.name}"`;
       await using resources = new AsyncDisposableStack();
-      const path = `/containers/${await startHelper(client, transfer, resources)}/archive`;
-      const archive = await client.open({
+      const id = await startHelper(client, transfer, resources);
+      const archive = client.name === "podman" ? await runTar(client, id, transfer) : await client.open({
         aim,
-        path,
+        path: `/containers/${id}/archive`,
         query: { path: MOUNT_POINT },
         bodyMsMax: TRANSFER_TIMEOUT_MS,
         signal: transfer.signal,
@@ -60,6 +60,29 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
   };
 }
 
+/** Archives with the image's `tar`, because Podman's archive API reports the container's user as every file's owner. */
+async function runTar(
+  client: EngineClient,
+  id: string,
+  { name, signal }: VolumeTransfer,
+): Promise<AsyncIterable<Uint8Array>> {
+  const { run } = commandCalls(client);
+  if (await collectStdout(await run(id, { command: ["sh", "-c", "command -v tar"] })) === "") {
+    throw new DriverError("rejected", `Cannot read volume "${name}" from Podman: the image has no "tar"`);
+  }
+  // GNU tar exits with 1 if a file of a running space changes while it is read.
+  const script = 'tar -c -f - -C / "$0" || { [ $? = 1 ] && tar --version | grep -q GNU; }';
+  const process = await run(id, { command: ["sh", "-c", script, MOUNT_POINT.slice(1)] });
+  return (async function* () {
+    for await (const { stream, bytes } of process.output) {
+      signal.throwIfAborted();
+      if (stream === "stdout") yield bytes;
+    }
+    const code = await process.exitCode();
+    if (code !== 0) throw new DriverError("transient", `Cannot read volume "${name}": tar exited with code ${code}`);
+  })();
+}
+
 /** Removes a volume's helpers, including any that a crash left behind. */
 export async function removeVolumeHelpers(client: EngineClient, name: string): Promise<void> {
   const aim = `remove the helper container of volume "${name}"`;
@@ -81,7 +104,7 @@ async function startHelper(
   const aim = `start a helper container for volume "${name}"`;
   // Mounting a missing volume would create it empty.
   await client.done({ aim, path: `/volumes/${encodeURIComponent(name)}` });
-  resources.defer(() => removeVolumeHelpers(client, name).catch(() => {})); // Retried when the volume is next used.
+
   const body = {
     Image: image,
     User: "0",
@@ -94,6 +117,9 @@ async function startHelper(
     HostConfig: { Binds: [`${name}:${MOUNT_POINT}:nocopy`], NetworkMode: "none" },
   };
   const { Id } = await client.json(Identified, { aim, method: "POST", path: "/containers/create", body });
+  // Only this helper is removed, because exports can overlap. A leftover goes when the volume is removed.
+  const query = { force: "true", v: "true" };
+  resources.defer(() => client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query }).catch(() => {}));
   await client.done({ aim, method: "POST", path: `/containers/${Id}/start` });
   return Id;
 }
