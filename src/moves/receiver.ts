@@ -4,7 +4,7 @@ import { type Clock, pause } from "../base/mod.ts";
 import { type ByteStream, type IncomingChannel, messagesOf, sendJson, StreamError } from "../channels/mod.ts";
 import { type Driver, DRIVER_TITLES, type DriverRegistry, type VolumeAccess, type Workload } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
-import { bindingOf, parseBinding, type Workloads } from "../reconciler/mod.ts";
+import { bindingOf, isClaimed, parseBinding, type Workloads } from "../reconciler/mod.ts";
 import { findSpace, shortHash, type Space } from "../spaces/mod.ts";
 import { ArchiveDigest, type ArchiveSummary, describeDifference } from "./archive_digest.ts";
 import type { VolumeCopies } from "./copies.ts";
@@ -90,6 +90,13 @@ class IncomingMove {
     const { moveId, bindings } = this.#offer;
     const rendered = await workloads.render(space);
     const driver = drivers.forPlatform(rendered.template.platform);
+    if (await isClaimed(driver, space.space_id)) {
+      throw new Error(
+        `it uses the same ${
+          DRIVER_TITLES[driver.name]
+        } cluster, so nothing has to be copied. Change the space's server instead`,
+      );
+    }
     for (const binding of bindings) {
       const { owner, key } = parseBinding(binding);
       if (owner === "image" && driver.capabilities.shared) {

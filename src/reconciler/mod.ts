@@ -1,6 +1,6 @@
 /** Converges the spaces that this server hosts to their desired state, and tracks their volumes and health. */
 export { Adoption } from "./adoption.ts";
-export { isShared } from "./claims/claim.ts";
+export { isClaimed, isShared } from "./claims/claim.ts";
 export { Claims } from "./claims/claims.ts";
 export { Takeover } from "./claims/takeover.ts";
 export { Executor } from "./executor.ts";

@@ -139,9 +139,13 @@ function planRunning(snapshot: Snapshot, state: ObservedState, instance: Instanc
   return { kind: "converged", untilMs: Math.min(deadlineMs, schedule.untilMs) };
 }
 
-function planExit({ crashes, instances }: Snapshot, instance: Instance | undefined): Step<never> {
+function planExit({ crashes, instances, keepsRootFilesystem }: Snapshot, instance: Instance | undefined): Step<never> {
   if (instance === undefined) {
     return { kind: "report", phase: "starting", reason: "The container was removed and is being recreated." };
+  }
+  if (instance.exitCode === 0 && instance.reason && !keepsRootFilesystem) {
+    // The scheduler evicted the container or could not start it, so there is no exit code to report.
+    return { kind: "report", phase: crashes < CRASHES_MAX ? "starting" : "failed", reason: instance.reason };
   }
   const exit = `The container exited with code ${instance.exitCode}`;
   const cause = instance.reason ? `: ${instance.reason}` : "";

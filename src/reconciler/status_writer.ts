@@ -3,6 +3,7 @@ import { printable } from "../base/mod.ts";
 import type { DriverInstance } from "../drivers/mod.ts";
 import type { Node, Value } from "../node/mod.ts";
 import { encodeState, type ObservedState, type Phase, type Space } from "../spaces/mod.ts";
+import { SCHEDULERS } from "../templates/mod.ts";
 import type { HealthChecks } from "./health.ts";
 import type { Observer } from "./observer.ts";
 import type { Workloads } from "./workloads.ts";
@@ -46,7 +47,10 @@ export class StatusWriter {
     };
     // One write, so that clients never see a running space without its ports.
     const details = instance && report.phase === "running" ? await this.#changedDetails(space, instance) : undefined;
-    await this.#write(space, { state: this.#nextState(space, report, fields), ...details });
+    await this.#write(space, {
+      state: this.#nextState(space, report, fields ?? this.#withoutInstance(space)),
+      ...details,
+    });
   }
 
   /** Brings the details of a converged space up to date. */
@@ -93,6 +97,12 @@ export class StatusWriter {
   async reportZone(): Promise<void> {
     const { observer, zone } = this.#deps;
     for (const space of observer.hostedSpaces()) if (space.zone !== zone) await this.#write(space, { zone });
+  }
+
+  /** A stopped space has no instance on a scheduler, but its volumes still tie it to that scheduler. */
+  #withoutInstance(space: Space): InstanceFields {
+    const driver = this.#deps.observer.driverOf(space);
+    return { ...NO_INSTANCE, engine: SCHEDULERS.find((name) => name === driver) ?? "" };
   }
 
   async #changedDetails(space: Space, instance: DriverInstance): Promise<{ details: Value } | undefined> {

@@ -59,7 +59,7 @@ export class Workloads {
     await this.identifyVolumes();
     const names = await ledger.assign(space, { volumes: job.volumes, source: template.volumes, jobHash });
     await claims.acquire(space.space_id, driver); // Copies the new volumes into the claim.
-    if ("paths" in job && !driver.capabilities.shared) await createHostPaths(job.paths ?? []);
+    if ("nomad" in job || !driver.capabilities.shared) await createHostPaths(job.paths ?? []);
     return { driver, workload: this.toWorkload(space, { template, job }, names) };
   }
 

@@ -19,7 +19,7 @@ export {
   moveStatusOf,
   rejectWhileMoving,
 } from "./move.ts";
-export { type Host, hostsFor, type OtherServer, otherServers } from "./placement.ts";
+export { type Host, hostsFor, type OtherServer, otherServers, schedulerFor } from "./placement.ts";
 export { nextStopOf, RunPolicies, type RunPolicy } from "./policy.ts";
 export { limitsOf } from "./quota.ts";
 export { minutesOf } from "./schedule.ts";

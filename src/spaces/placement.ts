@@ -1,6 +1,6 @@
 import { isGone, type MemberStatus, type Node } from "../node/mod.ts";
 import type { Template } from "../resources/mod.ts";
-import { zoneAllowed } from "../templates/mod.ts";
+import { type SchedulerName, SCHEDULERS, zoneAllowed } from "../templates/mod.ts";
 
 /** A server on which a template can run. */
 export interface Host {
@@ -45,6 +45,13 @@ export function selectHost(
   if (nodeId !== undefined) return hosts.find(({ node_id }) => node_id === nodeId);
   if (zone !== undefined) return hosts.find((host) => host.zone === zone);
   return hosts.find((host) => host.zone === ownZone) ?? hosts[0];
+}
+
+/** Returns the scheduler on which a server would run a new space of a platform, or undefined if it would use none. */
+export function schedulerFor(node: Pick<Node, "status">, nodeId: string, platform: string): SchedulerName | undefined {
+  const host = node.status().members.find(({ id }) => id === nodeId);
+  const driver = platform === "container" && host !== undefined ? driversOf(host)[0] : platform;
+  return SCHEDULERS.find((name) => name === driver);
 }
 
 /** Another server that runs spaces. */

@@ -15,7 +15,7 @@ import {
   type UpdateOutcome,
 } from "../accounts/mod.ts";
 import { check, type Clock, type Entropy } from "../base/mod.ts";
-import type { Value, WriteOptions } from "../node/mod.ts";
+import { mixedVersionError, type Value, type WriteOptions } from "../node/mod.ts";
 import { recordId } from "../records/mod.ts";
 import { checkSetupSupport, type CreateOptions } from "../resources/mod.ts";
 import { authorize, canManageFor, type SpaceAction } from "./authorize.ts";
@@ -31,7 +31,7 @@ import {
   spacesOf,
   usedBy,
 } from "./quota.ts";
-import { type Host, hostsFor, selectHost } from "./placement.ts";
+import { type Host, hostsFor, schedulerFor, selectHost } from "./placement.ts";
 import {
   checkAction,
   checkCapacity,
@@ -184,6 +184,9 @@ export class SpaceService {
     const hosts = hostsFor(node, template!);
     const host = selectHost(hosts, { nodeId: selected_node_id, zone, ownZone: this.#deps.zone });
     if (host === undefined) return placementError(hosts, template!, { nodeId: selected_node_id });
+    const outdated = schedulerFor(node, host.node_id, template!.platform) &&
+      mixedVersionError(node.status(), "Running spaces on a scheduler");
+    if (outdated) return { kind: "wrong_state", reason: outdated };
     if (node.findByName("space", "name", given.name, user.id) !== undefined) {
       return { kind: "name_taken", fields: { name: "is taken by another of the owner's spaces" } };
     }

@@ -129,11 +129,16 @@ const CASES: Cases = {
   async "reports the exit code, the log and the change when an instance exits"(space, driver) {
     const stop = new AbortController();
     const changed = new Set<string>();
+    // Nomad can lose the log of a container that exits before its log collector has attached.
+    const linger = driver.name === "nomad" ? "sleep 5; " : "";
     const following = Array.fromAsync(driver.changes(stop.signal), (id) => changed.add(id)).catch(() => {});
     try {
-      const instance = await space.launch(space.workload({ command: ["sh", "-c", "echo one; echo two; exit 7"] }), {
-        state: "stopped",
-      });
+      const instance = await space.launch(
+        space.workload({ command: ["sh", "-c", `echo one; echo two; ${linger}exit 7`] }),
+        {
+          state: "stopped",
+        },
+      );
       assert.equal(instance.exitCode, 7);
       await until("the change is reported", DEADLINE_MS, () => changed.has(space.id));
       assert.deepEqual(await Array.fromAsync(driver.logs(instance, { tail: 1 }), ({ text }) => text), ["two"]);

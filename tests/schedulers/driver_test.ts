@@ -69,6 +69,18 @@ Deno.test(`${SCHEDULER}: unsupported keys are named, and nothing is created`, as
   assert.deepEqual([await driver.instances(), await driver.volumes.list()], [[], []]);
 });
 
+Deno.test(`${SCHEDULER}: a stalled reader blocks its command, but no other one`, async () => {
+  using driver = openDriver();
+  await using space = await TestSpace.create(driver, { job: JOB });
+  const script = "for mb in $(seq 200); do head -c 1000000 /dev/zero; echo $mb >>/tmp/sent; done";
+  const process = await driver.exec(await space.reaches("running"), { command: ["sh", "-c", script] });
+  const sentMb = await space.run(
+    'until [ "$last" = "$(tail -1 /tmp/sent)" ] && [ "$last" ]; do last=$(tail -1 /tmp/sent); sleep 2; done; echo $last',
+  );
+  process.close();
+  assert.ok(Number(sentMb) > 0 && Number(sentMb) < 100, `${sentMb} MB were buffered`);
+});
+
 const REASONS = {
   "no capacity": `${JOB}memory: 900G`,
   "image pull failed": "image: localhost:1/missing:1",

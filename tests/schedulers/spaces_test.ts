@@ -1,8 +1,10 @@
 /** A space's life on a real scheduler, through a server that is not its host. KNOT_SOAK=1 runs the long version. */
 import assert from "node:assert/strict";
+import { SESSION_COOKIE } from "../../src/web/mod.ts";
 import { until } from "../e2e/mod.ts";
 import { DEADLINE_MS, Workstation } from "../engines/ssh/client.ts";
 import { SSH_FEATURES } from "../engines/ssh/features.ts";
+import { untilState } from "../engines/ssh/fixture.ts";
 import { installationOf, portUrl, shell } from "../engines/web_cluster.ts";
 import { UPSTREAM_TEMPLATE } from "./nomad/upstream_template.ts";
 import { SCHEDULER } from "./sandbox.ts";
@@ -106,6 +108,33 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await until("the space is replicated", DEADLINE_MS, () => zone.entry.get("/api/spaces/web"));
     await zone.act("web", "start");
     assert.equal(await contents(), "kept\n2\n");
+  },
+
+  ...(IS_SOAK && SCHEDULER === "nomad" && {
+    async "a space moves to Docker and back with its files"({ zone, machine }: Scene) {
+      await zone.createSpace("mover");
+      await zone.act("mover", "start");
+      for (const target of ["knot1", "knot2"]) {
+        await shell(zone.entry, "mover", "echo ${NOMAD_DC:-docker} >>visited");
+        await zone.act("mover", "stop");
+        await machine.run(`knot spaces move mover --node ${target} --yes`);
+        await zone.act("mover", "start");
+      }
+      assert.equal(await shell(zone.entry, "mover", "cat visited; echo $NOMAD_DC"), "dc1\ndocker\ndc1\n");
+    },
+  }),
+
+  ...(SCHEDULER === "kubernetes" && {
+    async "a move within one scheduler is rejected"({ zone, machine }: Scene) {
+      const { stdout, stderr } = await machine.attempt("knot spaces move web --node knot1 --yes");
+      assert.match(stdout + stderr, /same Kubernetes cluster/);
+      await untilState(zone.entry, "web", "running");
+    },
+  }),
+
+  async "the space's page says which files survive a stop"({ zone: { entry } }) {
+    const page = await fetch(`${entry.url}/spaces/web`, { headers: { Cookie: `${SESSION_COOKIE}=${entry.token}` } });
+    assert.match(await page.text(), /only volumes survive a stop.*Keep your files in \/root/s);
   },
 
   async "a space that waits for capacity says so, and can be stopped"({ zone }) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type ApiClient, Cluster, until } from "../e2e/mod.ts";
 import { DEADLINE_MS } from "../engines/ssh/client.ts";
 import { untilState } from "../engines/ssh/fixture.ts";
-import { IMAGE, SERVER_FLAGS } from "./sandbox.ts";
+import { IMAGE, SANDBOX_DIR, SCHEDULER, SERVER_FLAGS } from "./sandbox.ts";
 
 /** Logs "hello", and serves its home volume on 127.0.0.1:8080. */
 export const WEB_TEMPLATE = {
@@ -18,8 +18,21 @@ export class Zone implements AsyncDisposable {
   private constructor(readonly cluster: Cluster, readonly entry: ApiClient, readonly host: ApiClient) {}
 
   static async start(flags: readonly string[] = []): Promise<Zone> {
-    const serverArgs =
-      () => [...SERVER_FLAGS, "--zone", "au", "--agent-runtime-mirror", "", "--code-server-mirror", "", ...flags];
+    // The entry server also has the Docker of Nomad's sandbox, which a space that it takes over must not switch to.
+    const docker = SCHEDULER === "nomad" ? ["--docker-host", `unix://${SANDBOX_DIR}/docker.sock`] : [];
+    const serverArgs = (
+      index: number,
+    ) => [
+      ...index === 0 ? docker : [],
+      ...SERVER_FLAGS,
+      "--zone",
+      "au",
+      "--agent-runtime-mirror",
+      "",
+      "--code-server-mirror",
+      "",
+      ...flags,
+    ];
     const cluster = await Cluster.start({ servers: 2, transport: "udp", serverArgs });
     const [entry, host] = await cluster.signIn();
     return new Zone(cluster, entry, host);

@@ -24,6 +24,8 @@ import { isVolumeHelper, VolumeHelpers } from "./volume_helpers.ts";
 
 /** How long one call waits for the scheduler to confirm a stop. The caller then retries. */
 const STOP_TIMEOUT_MS = 60_000;
+/** The same for a retry. Instances on a dead node would otherwise occupy all of the reconciler's workers. */
+const STOP_RETRY_TIMEOUT_MS = 500;
 
 /** The driver for Nomad and Kubernetes. Stopping an instance removes it, so only volumes persist. */
 export class SchedulerDriver implements Driver, Disposable {
@@ -35,6 +37,8 @@ export class SchedulerDriver implements Driver, Disposable {
   readonly #scheduler: Scheduler;
   readonly #clock: Clock;
   readonly #exec: ReliableExec;
+  /** The IDs of instances whose stop has timed out, by space ID. */
+  readonly #overdue = new Map<string, string>();
 
   constructor(scheduler: Scheduler, clock: Clock) {
     this.#scheduler = scheduler;
@@ -99,10 +103,13 @@ export class SchedulerDriver implements Driver, Disposable {
 
   async remove(instance: InstanceRef): Promise<void> {
     await this.#scheduler.terminate(instance);
-    const options = { clock: this.#clock, timeoutMs: STOP_TIMEOUT_MS };
+    const isRetry = this.#overdue.get(instance.spaceId) === instance.id;
+    this.#overdue.delete(instance.spaceId);
+    const options = { clock: this.#clock, timeoutMs: isRetry ? STOP_RETRY_TIMEOUT_MS : STOP_TIMEOUT_MS };
     for await (const current of pollInstance(this.#scheduler, instance.spaceId, options)) {
       if (current?.id !== instance.id) return;
     }
+    this.#overdue.set(instance.spaceId, instance.id);
     throw new DriverError(
       "transient",
       `Waiting for ${DRIVER_TITLES[this.name]} to confirm the stop. Its node may be unreachable`,

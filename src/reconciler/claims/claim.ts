@@ -51,6 +51,12 @@ export async function readClaim({ claims }: SharedDriver, spaceId: string): Prom
   );
 }
 
+/** Tells whether a driver's runtime is shared and already has the space, whichever server hosts it. */
+export async function isClaimed(driver: Driver, spaceId: string): Promise<boolean> {
+  const claim = isShared(driver) ? (await readClaim(driver, spaceId))?.claim : undefined;
+  return claim?.entry !== undefined && !claim.is_moved;
+}
+
 /** Lists the well-formed claims of this cluster. */
 export async function listClaims({ claims }: SharedDriver): Promise<VersionedClaim[]> {
   return (await claims.list()).filter(({ key }) => key.startsWith(KEY_PREFIX)).flatMap((stored) =>

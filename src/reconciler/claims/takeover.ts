@@ -1,6 +1,6 @@
 import { type Clock, type Logger, pause } from "../../base/mod.ts";
 import { isGone, type MemberStatus } from "../../node/mod.ts";
-import { shortHash, spaceOf } from "../../spaces/mod.ts";
+import { schedulerFor, shortHash, spaceOf } from "../../spaces/mod.ts";
 import { type Claim, later, type SharedDriver, type VersionedClaim } from "./claim.ts";
 import type { Claims, ClaimsDeps } from "./claims.ts";
 
@@ -126,7 +126,7 @@ export class Takeover {
       !isGone(member) && member.metadata?.zone === zone &&
       member.metadata.services?.drivers?.includes(this.#driver.name)
     ).map(({ id }) => id);
-    for (const orphan of [...this.#claimedOrphans(all, dead), ...this.#unclaimedOrphans(all, dead, members)]) {
+    for (const orphan of [...this.#claimedOrphans(all, dead), ...this.#unclaimedOrphans(all, dead)]) {
       if (this.#closed.signal.aborted) return;
       const { spaceId, claim: { server } } = orphan;
       const silence = dead.get(server)!;
@@ -174,16 +174,14 @@ export class Takeover {
   #unclaimedOrphans(
     all: readonly VersionedClaim[],
     dead: ReadonlyMap<string, Silence>,
-    members: readonly MemberStatus[],
   ): Orphan[] {
     const { node, zone } = this.#deps;
     const claimed = new Set(all.map(({ spaceId }) => spaceId));
     return node.list("space").filter(({ id }) => !claimed.has(id)).flatMap((record) => {
       const { node_id: server, template_id, state } = spaceOf(node, record);
       if (!dead.has(server) || state?.has_started || state?.engine) return [];
-      const platform = node.get("template", template_id)?.fields.platform;
-      const preferred = members.find(({ id }) => id === server)?.metadata?.services?.drivers?.[0];
-      if ((platform === "container" ? preferred : platform) !== this.#driver.name) return [];
+      const platform = String(node.get("template", template_id)?.fields.platform);
+      if (schedulerFor(node, server, platform) !== this.#driver.name) return [];
       return {
         spaceId: record.id,
         claim: { server, zone, assigned_at: record.timestampOf("node_id"), desired_at: "" },

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { runSchedulerSeed } from "../../../tests/simulation/spaces/scheduler_seed.ts";
 import { SchedulerZone } from "../../../tests/simulation/spaces/scheduler_zone.ts";
 import { OPERATOR } from "../../accounts/mod.ts";
+import type { Instance } from "../../drivers/mod.ts";
 import { RETENTION_MS } from "../../spaces/mod.ts";
 
 const MINUTE_MS = 60_000;
@@ -118,14 +119,40 @@ Deno.test("a volume that a stopped space of another host holds is neither listed
   assert.ok(!zone.scheduler.claims.has("space-web"));
 });
 
-Deno.test("a start on a scheduler fails while a member runs knot 0.2, and names it", async () => {
+Deno.test("creating or starting a space on a scheduler is rejected with the name of a member that runs knot 0.2", async () => {
   using zone = await SchedulerZone.start();
   const [host, other] = zone.hosts;
   zone.outdated.add(other);
   await zone.settle(zone.create(host, "web"));
   await zone.act(host, "web", "start");
   assert.match(zone.view(host, "web")!.state!.reason, new RegExp(`Kubernetes.*${other.nodeId}`));
+  const created = host.spaces!.service.create(OPERATOR, { name: "new", user_id: "ana", template_id: "shared" });
+  assert.match(JSON.stringify(await zone.settle(created)), new RegExp(`wrong_state.*${other.nodeId}`));
   assert.deepEqual(workloadChanges(zone), []);
+});
+
+Deno.test("a silent node causes no restart, and an eviction is reported and followed by one", async () => {
+  using zone = await zoneWithSpace(1);
+  const reasonAfter = async (change: Partial<Instance>) => {
+    zone.scheduler.update("web", change);
+    await zone.clock.run(1_000);
+    return zone.view(zone.hosts[0], "web")?.state?.reason;
+  };
+  assert.equal(await reasonAfter({ state: "unknown", reason: "no response" }), "no response");
+  await zone.clock.run(2 * MINUTE_MS);
+  assert.deepEqual(workloadChanges(zone), []);
+  assert.equal(await reasonAfter({ state: "stopped", reason: "evicted (drain)" }), "evicted (drain)");
+  await zone.clock.run(MINUTE_MS);
+  assert.deepEqual(workloadChanges(zone), ["terminate", "submit"]);
+});
+
+Deno.test("choosing another server of the same scheduler hands the claim over with its volumes", async () => {
+  using zone = await zoneWithSpace();
+  const [host, other] = zone.hosts;
+  await zone.act(host, "web", "stop");
+  const { bindings } = host.spaces!.ledger.get("web")!;
+  await zone.settle(host.spaces!.service.update(OPERATOR, "web", { selected_node_id: other.nodeId }));
+  assert.deepEqual([zone.ownerOf("web")?.nodeId, other.spaces!.ledger.get("web")?.bindings], [other.nodeId, bindings]);
 });
 
 Deno.test("random crashes, partitions and outages converge without restarts or lost volumes", async () => {

@@ -10,6 +10,7 @@ import { IdleNotice } from "../parts/idle_notice.tsx";
 import { ConnectCard } from "../parts/space_connect.tsx";
 import { DetailsCard, UsageCard } from "../parts/space_details.tsx";
 import { logCard } from "../parts/space_log.tsx";
+import { SchedulerNotice } from "../parts/scheduler_notice.tsx";
 import { QuotaWarning, SpaceNotice } from "../parts/space_notice.tsx";
 import { portsCard } from "../parts/space_ports.tsx";
 import { setupCard } from "../parts/space_setup.tsx";
@@ -89,6 +90,7 @@ const Head: FC<SpaceProps> = ({ site, view, principal }) => {
       <ImageProgress view={view} />
       <SpaceNotice view={view} editsTemplates={principal.can(Permission.ManageTemplates)} nowMs={nowMs} />
       <IdleNotice site={site} space={space} />
+      <SchedulerNotice site={site} view={view} />
       {view.can("manage") && <QuotaWarning warning={site.spaces.service.quotaWarning(space.user_id)} />}
     </div>
   );
