@@ -1,17 +1,19 @@
 /**
- * A real cluster to look at: server processes in several zones on loopback, with a generated key and admin, some people and
- * templates, and data that goes when it stops. Usage: `deno task demo [--servers N] [--transport udp|wss] [--binary FILE] [--check]`.
+ * Starts a real cluster on loopback, with sample data and, if a container engine is available, a running space. Removes
+ * everything it created when it stops. See `deno task demo --help`.
  */
 import { CONTENT_PATHS, fill } from "./demo/content.ts";
+import { findEngine } from "./demo/engine.ts";
 import { describeFailure } from "./demo/failure.ts";
 import { Launchers } from "./demo/launchers.ts";
 import { findObstacle } from "./demo/obstacles.ts";
 import { type DemoOptions, readOptions, USAGE } from "./demo/options.ts";
+import { startDemoSpace } from "./demo/space.ts";
 import { Steps } from "./demo/steps.ts";
-import { printSummary } from "./demo/summary.ts";
+import { printSummary, writeWrapper } from "./demo/summary.ts";
 import { ADMIN, type ApiClient, Cluster, ProgressWatch } from "./e2e/mod.ts";
 
-/** The demonstration gives up when nothing has moved for this long, on a machine as busy as may be. */
+/** The demo gives up after this long without progress. */
 const STALLED_AFTER_MS = 60_000;
 
 const LAUNCHER_POLL_MS = 1_000;
@@ -42,65 +44,76 @@ async function demo(options: DemoOptions, stop: AbortSignal): Promise<number> {
   let failure: string | undefined;
   const onFailure = (cluster: Cluster, error: unknown) => failure = describeFailure(cluster, error);
   try {
+    await using engine = await findEngine();
     await using cluster = await Cluster.start({
       ...options,
+      engine,
       admin: { ...ADMIN, password: randomPassword() },
       signal: stop,
       progress: new ProgressWatch({ stalledAfterMs: STALLED_AFTER_MS, onWait: steps.wait }),
       onStep: steps.say,
       onFailure,
     });
-    await cluster.whileAllRun(() => fillEverywhere(cluster, steps), stop).catch((error) => {
+    const admin = await cluster.whileAllRun(() => fillEverywhere(cluster, steps), stop).catch((error) => {
       onFailure(cluster, error);
       throw error;
     });
-    printSummary(cluster, options, steps.elapsedMs);
+    if (engine !== undefined) steps.say(`starting a space on ${engine.name}`);
+    const space = await cluster.whileAllRun(() => startDemoSpace(cluster, admin, { ...options, engine }), stop);
+    await writeWrapper(cluster, admin, options);
+    steps.say("ready");
+    printSummary(cluster, options, space);
     await show(cluster, options, stop);
     return 0;
   } catch (error) {
-    // Who asks it to stop before all servers are up wants to hear no more: they are gone again.
+    // An interrupted start is not an error worth reporting.
     if (!stop.aborted) console.error(`\ndemo: ${failure ?? (error as Error).message}`);
     return 1;
   }
 }
 
-/** Until somebody wants it to end. */
+/** Keeps the cluster running until the demo is stopped. */
 async function show(cluster: Cluster, { check }: DemoOptions, stop: AbortSignal): Promise<void> {
-  if (check) return console.log("\nEverything is at every server. Stopping …");
-  console.log("\nCtrl-C stops the servers and removes their data.");
+  if (check) return console.log("\nEvery server has the sample data. Stopping …");
+  console.log("\nCtrl-C stops the servers and removes everything the demo created.");
   reportDeaths(cluster, stop);
   await new Promise((resolve) => stop.aborted ? resolve(undefined) : stop.addEventListener("abort", resolve));
   console.log("\nStopping …");
 }
 
-async function fillEverywhere(cluster: Cluster, steps: Steps): Promise<void> {
-  steps.say("filling in people and templates");
+/** Creates the sample data, waits for it to replicate, and returns the admin's client for the first server. */
+async function fillEverywhere(cluster: Cluster, steps: Steps): Promise<ApiClient> {
+  steps.say("creating sample users and templates");
   const admins = await cluster.signIn();
   await fill(admins, cluster.admin.password);
-  await cluster.each((_, index) => holdsContent(cluster, admins[index]), { done: "has everything", onStep: steps.say });
+  await cluster.each((_, index) => holdsContent(cluster, admins[index]), {
+    done: "has the sample data",
+    onStep: steps.say,
+  });
+  return admins[0];
 }
 
 async function holdsContent(cluster: Cluster, admin: ApiClient): Promise<void> {
-  await cluster.until(`${admin.url} has everything`, async () => {
+  await cluster.until(`${admin.url} has the sample data`, async () => {
     for (const path of CONTENT_PATHS) await admin.get(path);
     return true;
   });
 }
 
-/** Says so when a server dies by itself; the others go on, which is what a cluster is for. */
+/** Reports each server that exits. The others keep running. */
 function reportDeaths(cluster: Cluster, stop: AbortSignal): void {
   for (const server of cluster.servers) {
     server.process.finished.then(({ code, signal }) => {
       if (stop.aborted) return; // Ctrl-C in a terminal reaches the servers as well.
       console.log(
-        `\nServer ${server.settings.zone} (${server.url}) ended ${signal ? `by ${signal}` : `with code ${code}`}.`,
+        `\nServer ${server.settings.zone} (${server.url}) exited ${signal ? `on ${signal}` : `with code ${code}`}.`,
       );
       console.log(server.process.lines.slice(-5).map((line) => `  ${line}`).join("\n"));
     });
   }
 }
 
-/** Aborted when a person, or the machine, wants the demo to end. */
+/** Returns a signal that aborts on a termination signal, or when the command that launched the demo exits. */
 async function stopRequested(): Promise<AbortSignal> {
   const stop = new AbortController();
   const signals = Deno.build.os === "windows" ? ["SIGINT"] as const : ["SIGINT", "SIGTERM", "SIGHUP"] as const;

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { gzipSync } from "node:zlib";
 import { makeCertificates } from "../../tests/e2e/certificates.ts";
 import { until } from "../../tests/e2e/deadline.ts";
@@ -12,6 +14,65 @@ async function publicPort(...args: Parameters<typeof webProxyFixture>) {
   const idle = () => until("no request is active", 30_000, () => fixture.proxy.stats.active === 0);
   return { ...fixture, idle };
 }
+
+/** Starts a server that responds to `/NAME` with the raw bytes of that name, and then closes the connection. */
+async function rawServer(responses: Readonly<Record<string, string>>) {
+  const server = createServer((socket) => {
+    socket.on("error", () => {});
+    socket.once("data", (head) => socket.end(Buffer.from(responses[/\/(\w+)/.exec(String(head))![1]], "latin1")));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return { port: (server.address() as AddressInfo).port, [Symbol.dispose]: () => void server.close() };
+}
+
+Deno.test("a body is complete if the application closes the connection right after it", async () => {
+  const sizes = [1, 262_144, 300_000, 6_000_000];
+  const responses = Object.fromEntries(sizes.flatMap((size) => [
+    [`eof_${size}`, `HTTP/1.0 200 OK\r\n\r\n${"x".repeat(size)}`],
+    [`length_${size}`, `HTTP/1.0 200 OK\r\nContent-Length: ${size}\r\n\r\n${"x".repeat(size)}`],
+    [`alive_${size}`, `HTTP/1.1 200 OK\r\nContent-Length: ${size}\r\n\r\n${"x".repeat(size)}`],
+  ]));
+  using app = await rawServer(responses);
+  await using f = await publicPort(app);
+  // No body is read until all have begun, so the larger ones are paused when their connections close.
+  const started = await Promise.all(
+    Object.keys(responses).map((name) => f.proxy.handle(new Request(`${f.origin()}/${name}`), "")!),
+  );
+  await (await f.fetch(`${f.origin()}/eof_6000000`)).bytes();
+  for (const [index, name] of Object.keys(responses).entries()) {
+    assert.equal((await started[index].bytes()).length, Number(name.split("_")[1]), name);
+  }
+  await f.idle();
+});
+
+Deno.test("a malformed response fails only its own request", async () => {
+  const malformed = {
+    empty: "",
+    garbage: "SSH-2.0-OpenSSH\r\n",
+    status: "HTTP/1.1 999 Odd\r\nContent-Length: 0\r\n\r\n",
+    streamedStatus: "HTTP/1.1 999 Odd\r\n\r\nbody",
+    lowStatus: "HTTP/1.1 099 Odd\r\n\r\n",
+    upgrade: "HTTP/1.1 101 Switching\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n",
+    short: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabc",
+    shortAndClosed: "HTTP/1.0 200 OK\r\nContent-Length: 9\r\n\r\nabc",
+    hugeHeader: `HTTP/1.1 200 OK\r\nX: ${"x".repeat(100_000)}\r\n\r\n`,
+  };
+  const name = Buffer.from("日本.txt").toString("latin1");
+  using app = await rawServer({
+    ...malformed,
+    cut: "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n",
+    valid: `HTTP/1.1 103 Hints\r\n\r\nHTTP/1.0 200 OK\r\nX-Name: ${name}\r\nConstructor: x\r\n\r\nok`,
+  });
+  await using f = await publicPort(app);
+  for (const path of Object.keys(malformed)) {
+    assert.match(await (await f.fetch(`${f.origin()}/${path}`)).text(), /^No valid HTTP response/, path);
+    await once(new WebSocket(`${f.origin()}/${path}`, { client: f.client }), "error");
+  }
+  await assert.rejects(async () => await (await f.fetch(`${f.origin()}/cut`)).text());
+  const valid = await f.fetch(`${f.origin()}/valid`);
+  assert.deepEqual([await valid.text(), valid.headers.get("x-name")], ["ok", name]);
+  await f.idle();
+});
 
 Deno.test("uploads arrive intact, with a length or chunked", async () => {
   await using f = await publicPort(async (request) => new Response(await request.bytes()));

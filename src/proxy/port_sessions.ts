@@ -12,6 +12,8 @@ const NONCE_MAX_AGE_S = 1_800;
 const COOKIE_MAX_AGE_S = 7 * 86_400;
 /** A page can plant further cookies under the same name. This bounds the signatures checked per request. */
 const CANDIDATES_MAX = 4;
+/** An evicted cookie is simply verified again. */
+const VERIFIED_MAX = 10_000;
 
 /** The host that a ticket or cookie is for. */
 export interface Audience {
@@ -41,6 +43,8 @@ export interface PortSessionsDeps {
 export class PortSessions {
   readonly #deps: PortSessionsDeps;
   readonly #nonceName: string;
+  /** Session IDs of cookies whose signature has been checked, which saves two HMACs per request. */
+  readonly #verified = new Map<string, string>();
 
   constructor(deps: PortSessionsDeps) {
     this.#deps = deps;
@@ -82,7 +86,12 @@ export class PortSessions {
 
   /** Returns the session ID in a correctly signed cookie. The caller checks that the session is still open. */
   sessionIdOf(audience: Audience, cookie: string): string | undefined {
-    return this.#verify(cookie, cookieContext(audience));
+    const context = cookieContext(audience);
+    const key = `${context} ${cookie}`;
+    const sessionId = this.#verified.get(key) ?? this.#verify(cookie, context);
+    if (this.#verified.size >= VERIFIED_MAX) this.#verified.clear();
+    if (sessionId !== undefined) this.#verified.set(key, sessionId);
+    return sessionId;
   }
 
   #cookieName(audience: Audience): string {

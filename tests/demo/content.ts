@@ -1,9 +1,8 @@
 import type { ApiClient } from "../e2e/mod.ts";
 
-/** What a demonstration cluster holds beside its admin: each thing is made at another server. */
 const GROUPS = ["developers", "designers", "operations"];
 
-const PEOPLE = [
+const USERS = [
   { username: "ana", email: "ana@example.com", groups: ["developers"], timezone: "Australia/Sydney" },
   { username: "ben", email: "ben@example.com", groups: ["developers", "operations"], timezone: "Europe/London" },
   { username: "chloe", email: "chloe@example.com", groups: ["designers"], timezone: "America/New_York" },
@@ -30,7 +29,7 @@ const TEMPLATES = [
   {
     name: "gpu-lab",
     platform: "nomad",
-    description: "Only where the graphics cards are",
+    description: "Limited to the zone with GPUs",
     job: 'job "gpu" {\n  type = "service"\n}\n',
     zones: ["us"],
   },
@@ -42,34 +41,35 @@ const VARIABLES = [
   { name: "mirror", value: "https://mirror.example.com/au", zones: ["au"] },
 ];
 
-/** What of {@link fill} must be at every server. */
+/** The API paths of everything that {@link fill} creates. */
 export const CONTENT_PATHS: readonly string[] = [
   ...GROUPS.map((name) => `/api/groups/${name}`),
-  ...PEOPLE.map(({ username }) => `/api/users/${username}`),
+  ...USERS.map(({ username }) => `/api/users/${username}`),
   ...TEMPLATES.map(({ name }) => `/api/templates/${name}`),
   ...VARIABLES.map(({ name }) => `/api/templatevars/${name}`),
 ];
 
 /**
- * Makes groups, people, templates and variables through the API, in turn at each of `admins`' servers. Everybody has `password`.
+ * Creates groups, users, templates and variables, spread over the servers of `admins`. Every user gets `password`.
  *
- * @throws {UnexpectedAnswer} when a server refuses
+ * @throws {UnexpectedAnswer} if a server rejects a request
  */
 export async function fill(admins: readonly ApiClient[], password: string): Promise<void> {
   let turn = 0;
   const next = () => admins[turn++ % admins.length];
   const groupIds = new Map<string, string>();
   for (const name of GROUPS) groupIds.set(name, (await admins[0].create("/api/groups", { name })).group_id);
-  // Its groups are known at the server where they were made; at the others a moment later.
-  const people = PEOPLE.map((person) => ({
-    ...person,
+  const { role_id: developer } = await admins[0].get("/api/roles/Developer");
+  // Users are created on the same server as their groups, which may not have replicated yet.
+  const users = USERS.map((user) => ({
+    ...user,
     password,
     active: true,
-    roles: [],
-    groups: person.groups.map((name) => groupIds.get(name)!),
+    roles: [developer],
+    groups: user.groups.map((name) => groupIds.get(name)!),
   }));
   await Promise.all([
-    ...people.map((person) => admins[0].create("/api/users", person)),
+    ...users.map((user) => admins[0].create("/api/users", user)),
     ...TEMPLATES.map((template) => next().create("/api/templates", template)),
     ...VARIABLES.map((variable) => next().create("/api/templatevars", variable)),
   ]);

@@ -1,7 +1,7 @@
-/** What may stand between a person's command and this program: the npm wrapper, its shell, the task runner. */
+/** What may stand between a user's command and this program: the npm wrapper, its shell, the task runner. */
 const LAUNCHER = /^(?:deno|node|MainThread|np[mx]\b.*)$/;
 
-/** npm runs a command through a shell; any other shell is the person's own. */
+/** npm runs a command through a shell; any other shell is the user's own. */
 const SHELL = /^(?:sh|dash|bash)$/;
 const NPM = /^np[mx]\b/;
 
@@ -31,12 +31,12 @@ export class Launchers {
       chain.push(next);
       next = parent;
     }
-    // The last one's parent is the person's shell, which may well go first.
+    // The last one's parent is the user's shell, which may well go first.
     return new Launchers(chain.slice(0, -1));
   }
 
   /**
-   * True once one has died: `npx` and its shell do not hand signals on, so that `kill` of the command that a person
+   * True once one has died: `npx` and its shell do not hand signals on, so that `kill` of the command that a user
    * sees would leave the servers behind.
    */
   async anyGone(): Promise<boolean> {

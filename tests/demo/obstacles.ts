@@ -6,14 +6,14 @@ const ROOT = join(import.meta.dirname!, "..", "..");
 /** The source needs this version of Deno, or a newer one. */
 const DENO_MIN = [2, 9] as const;
 
-/** What the demonstration, and its largest server, open at the same time: some at any size, and some for each server. */
+/** Open files that one process needs: a base amount, plus some per server. */
 const FILES_MIN = 44;
 const FILES_PER_SERVER = 4;
 
 /** What one server writes in an hour or two. */
 const BYTES_PER_SERVER = 2 * 1024 * 1024;
 
-/** What this machine lacks for a demonstration, and the way out; undefined when it has everything. */
+/** Returns the first unmet requirement of the demo with its remedy, or undefined. */
 export async function findObstacle(options: DemoOptions): Promise<string | undefined> {
   const binary = options.binary ?? Deno.env.get("KNOT_BINARY");
   return (binary ? await badExecutable(resolve(ROOT, binary)) : oldRuntime()) ??
@@ -31,29 +31,28 @@ function oldRuntime(version = Deno.version.deno): string | undefined {
 async function badExecutable(file: string): Promise<string | undefined> {
   try {
     const { isFile, mode } = await Deno.stat(file);
-    if (!isFile) return `Cannot run --binary "${file}": it is no file. \`deno task compile\` makes dist/knot`;
+    if (!isFile) return `Cannot run --binary "${file}": it is not a file. \`deno task compile\` builds dist/knot`;
     if (mode !== null && (mode & 0o111) === 0) {
       return `Cannot run --binary "${file}": it is not executable. Run \`chmod +x ${file}\``;
     }
   } catch (error) {
     const why = error instanceof Deno.errors.NotFound ? "there is no such file" : (error as Error).message;
-    return `Cannot run --binary "${file}": ${why}. \`deno task compile\` makes dist/knot`;
+    return `Cannot run --binary "${file}": ${why}. \`deno task compile\` builds dist/knot`;
   }
 }
 
 /** Deno allows itself, and what it starts, as many open files as the system lets it. */
 async function fewFiles(servers: number): Promise<string | undefined> {
   const needed = FILES_MIN + servers * FILES_PER_SERVER;
-  const wayOut =
-    "Run `ulimit -n 1024` first; where that is refused, start a new terminal or ask who keeps this machine";
+  const remedy = "Run `ulimit -n 1024` first; if that fails, open a new terminal or ask this machine's administrator";
   try {
     if (Deno.build.os === "windows") return undefined;
     const { stdout } = await new Deno.Command("sh", { args: ["-c", "ulimit -n"], stderr: "null" }).output();
     const allowed = Number(new TextDecoder().decode(stdout)); // NaN for "unlimited".
     if (!(allowed < needed)) return undefined;
-    return `Cannot start ${servers} servers: a process may open ${allowed} files here, and needs ${needed}. ${wayOut}`;
+    return `Cannot start ${servers} servers: a process may open ${allowed} files here, and needs ${needed}. ${remedy}`;
   } catch (error) {
-    return `Cannot start a process: ${(error as Error).message}. ${wayOut}`;
+    return `Cannot start a process: ${(error as Error).message}. ${remedy}`;
   }
 }
 
@@ -64,9 +63,9 @@ async function noRoom(servers: number): Promise<string | undefined> {
     file = await Deno.makeTempFile({ prefix: "knot-cluster-" });
     await Deno.writeFile(file, new Uint8Array(servers * BYTES_PER_SERVER));
   } catch (error) {
-    const folder = Deno.env.get("TMPDIR") ?? "the folder for temporary files";
+    const folder = Deno.env.get("TMPDIR") ?? "the temporary directory";
     return `Cannot write the servers' data to ${folder}: ${(error as Error).message}. ` +
-      "Make room there, or name another folder: `TMPDIR=/var/tmp deno task demo`";
+      "Free some space, or choose another directory: `TMPDIR=/var/tmp deno task demo`";
   } finally {
     if (file !== undefined) await Deno.remove(file);
   }

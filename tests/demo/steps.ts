@@ -1,7 +1,7 @@
-/** A wait is told when nothing else was for this long, in ms. */
+/** A wait is reported after this long without other output. */
 const SILENCE_MS_MAX = 5_000;
 
-/** Says what happens, a short line each, with the seconds since the start: for a terminal and for a pipe alike. */
+/** Prints one line per step, with the seconds since the start. */
 export class Steps {
   readonly #startedMs = performance.now();
   #saidMs = this.#startedMs;

@@ -1,38 +1,60 @@
-import { ADMIN, type Cluster, knotWords } from "../e2e/mod.ts";
+import { join, relative } from "node:path";
+import { ADMIN, type ApiClient, type Cluster, knotWords, type Server } from "../e2e/mod.ts";
 import type { DemoOptions } from "./options.ts";
+import type { DemoSpace } from "./space.ts";
 
-/** Prints where the servers are, how to sign in, and what to try. */
-export function printSummary(cluster: Cluster, { transport, binary }: DemoOptions, elapsedMs: number): void {
-  const rows = cluster.servers.map(({ settings, url, process }) => [
-    settings.zone,
-    url,
-    transport === "udp" ? `127.0.0.1:${settings.cluster!.clusterPort}` : "the same, /cluster",
-    String(process.pid),
-  ]);
-  const over = transport === "udp" ? "TCP and UDP" : "secure websockets";
-  console.log(`\n${rows.length} servers over ${over}, ready after ${(elapsedMs / 1000).toFixed(1)} s\n`);
-  console.log(table(["zone", "pages and API", "cluster", "process"], rows));
-  console.log(`\n  sign in   ${ADMIN.email}`);
-  console.log(`  password  ${cluster.admin.password}   (ana, ben, chloe and dario @example.com have the same)`);
-  if (transport === "wss") {
-    console.log(`\n  The certificates are signed by ${cluster.folder}/ca.pem, made for this demo: browsers will warn.`);
-  }
-  console.log(`\n  Each server's folder, with its knot.toml and its data:\n`);
-  for (const { configFile, settings } of cluster.servers) console.log(`  ${settings.zone.padEnd(6)} ${configFile}`);
-  const start = knotWords(binary);
-  const [first] = cluster.servers;
-  const last = cluster.servers.at(-1)!;
-  console.log(
-    `\n  In another terminal, to ask a server, and to start server ${last.settings.zone} again after \`kill PROCESS\`:\n`,
-  );
-  console.log(`  ${start} cluster members --config ${first.configFile}`);
-  console.log(`  ${start} server --config ${last.configFile}`);
+/** Writes `knot` into the cluster's directory: a wrapper that is signed in as `admin`, to keep printed commands short. */
+export async function writeWrapper(cluster: Cluster, admin: ApiClient, { binary }: DemoOptions): Promise<void> {
+  const caFile = cluster.servers[0].settings.certificates?.caFile;
+  const lines = [
+    "#!/bin/sh",
+    `export KNOT_SERVER=${admin.url} KNOT_TOKEN=${quote(admin.token!)}${
+      caFile ? ` KNOT_CA_FILE=${quote(caFile)}` : ""
+    }`,
+    `exec ${knotWords(binary)} "$@"\n`,
+  ];
+  await Deno.writeTextFile(join(cluster.folder, "knot"), lines.join("\n"), { mode: 0o700 });
 }
 
-function table(head: readonly string[], rows: readonly string[][]): string {
-  const widths = head.map((title, column) => Math.max(title.length, ...rows.map((row) => row[column].length)));
-  return [head, ...rows].map((row) =>
-    "  " + row.map((text, column) => text.padEnd(widths[column] + 3)).join("").trimEnd()
-  )
-    .join("\n");
+/** Prints the servers, commands to try, the credentials and the space's links. */
+export function printSummary(cluster: Cluster, { transport }: DemoOptions, space: DemoSpace): void {
+  const { servers, folder, admin } = cluster;
+  const first = servers[0], last = servers.at(-1)!;
+  const config = ({ configFile }: Server) => `--config ${relative(folder, configFile)}`;
+  const rows = servers.map(({ settings, url, process }) => [
+    settings.zone,
+    url,
+    transport === "udp" ? `127.0.0.1:${settings.cluster!.clusterPort}` : "/cluster",
+    String(process.pid),
+  ]);
+  printSection(`Servers, connected over ${transport === "udp" ? "TCP and UDP" : "secure WebSockets"}:`, [
+    ["zone", "web UI and API", "cluster", "PID"],
+    ...rows,
+  ]);
+  printSection("Try in another terminal:", [
+    [`cd ${quote(folder)}`],
+    [`./knot cluster members ${config(first)}`],
+    ...space.kind === "running" ? [[`./knot spaces shell ${space.name}`]] : [],
+    [`kill ${last.process.pid}`, `# stop server ${last.settings.zone}`],
+    [`./knot server ${config(last)}`, "# start it again"],
+  ]);
+  printSection(`Open ${first.url}${transport === "wss" ? " (browsers warn about the demo's private CA)" : ""}`, [
+    ["sign in", ADMIN.email],
+    ["password", admin.password, "(also for ana, ben, chloe and dario @example.com)"],
+  ]);
+  if (space.kind === "missing") return console.log(`\n${space.reason}`);
+  printSection(`Space "${space.name}" is running in zone ${space.zone}. Open it through ${first.settings.zone}:`, [
+    ["space", `${first.url}/spaces/${space.name}`],
+    ["web port", space.portUrl],
+  ]);
+}
+
+function printSection(title: string, rows: readonly string[][]): void {
+  const widthOf = (column: number) => Math.max(...rows.map((row) => row[column]?.length ?? 0)) + 3;
+  const lines = rows.map((row) => `  ${row.map((text, column) => text.padEnd(widthOf(column))).join("").trimEnd()}`);
+  console.log(`\n${title}\n\n${lines.join("\n")}`);
+}
+
+function quote(word: string): string {
+  return /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }

@@ -4,7 +4,7 @@ import { systemClock, systemEntropy } from "../../src/base/mod.ts";
 import { fromConn } from "../../src/channels/mod.ts";
 import { ConnectError, type SpaceConnection } from "../../src/connect/mod.ts";
 import type { Value } from "../../src/node/mod.ts";
-import { PortHosts, WebProxy } from "../../src/proxy/mod.ts";
+import { createWebProxy } from "../../src/proxy/mod.ts";
 import { accountsBench } from "./accounts_bench.ts";
 import { idleSpaces } from "./idle_spaces.ts";
 
@@ -17,7 +17,10 @@ export const TLS_PORT = 8443;
 const LOOPBACK = { hostname: "127.0.0.1", port: 0, onListen() {}, onError: () => new Response(null, { status: 500 }) };
 
 /** Starts the web proxy and `app` on real sockets. `app` stands in for the running space "shop" of user "ana". */
-export async function webProxyFixture(app: Deno.ServeHandler, tls?: Deno.TlsCertifiedKeyPem) {
+export async function webProxyFixture(
+  app: Deno.ServeHandler | { readonly port: number },
+  tls?: Deno.TlsCertifiedKeyPem,
+) {
   await using stack = new AsyncDisposableStack();
   const bench = stack.use(await accountsBench());
   const { node, resources, accounts } = bench;
@@ -38,21 +41,20 @@ export async function webProxyFixture(app: Deno.ServeHandler, tls?: Deno.TlsCert
   const fields = { name: "shop", user_id, template_id: template.id, node_id, state };
   await node.write([{ op: "create", kind: "space", id: SPACE_ID, fields }]);
 
-  const appPort = stack.use(Deno.serve({ ...LOOPBACK, ...tls }, app)).addr.port;
+  const appPort = "port" in app ? app.port : stack.use(Deno.serve({ ...LOOPBACK, ...tls }, app)).addr.port;
   const handle = (request: Request): Response | Promise<Response> =>
     proxy.handle(request, "192.0.2.1") ?? new Response("knot");
   const { port } = stack.use(Deno.serve(LOOPBACK, handle)).addr;
   const config = { url: `http://127.0.0.1:${port}`, wildcardDomain: "" };
   const spaces = stack.adopt(idleSpaces({ ...bench, accounts }), (spaces) => spaces.close());
-  const proxy = new WebProxy({
+  const proxy = createWebProxy({
     ...bench,
     ...config,
     clock: systemClock,
     entropy: systemEntropy,
-    hosts: PortHosts.of(config)!,
     service: spaces.service,
     connector: { connect: () => Promise.resolve(connectionTo(appPort)) },
-  });
+  }, config)!;
   stack.defer(() => proxy.close());
   const client = stack.use(Deno.createHttpClient({ proxy: { transport: "tcp", hostname: "127.0.0.1", port } }));
   const owned = stack.move();

@@ -18,7 +18,13 @@ interface Surroundings {
 function demo(args: readonly string[], { env, first = ":" }: Surroundings = {}): Deno.ChildProcess {
   const [, ...words] = settings.tasks.demo.command.split(" ");
   const shell = ["-c", `${first}; exec "$@"`, "sh", Deno.execPath(), ...words, ...args];
-  return new Deno.Command("sh", { args: shell, cwd: ROOT, env, stdout: "piped", stderr: "piped" }).spawn();
+  return new Deno.Command("sh", {
+    args: shell,
+    cwd: ROOT,
+    env: { DOCKER_HOST: "unix:///nonexistent", ...env },
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
 }
 
 /** Runs it to its end, which must be a failure; what it said on standard error. */
@@ -60,7 +66,9 @@ Deno.test("the demo shows its servers and the sign-in, and leaves nothing behind
       if (ended) throw new Hopeless("The demo has ended");
       return said.includes("Ctrl-C");
     });
-    for (const step of ["(au|gb) answers \\(2 of 2\\)", "au has the first admin", "has everything \\(2 of 2\\)"]) {
+    for (
+      const step of ["(au|gb) answers \\(2 of 2\\)", "au has the first admin", "has the sample data \\(2 of 2\\)"]
+    ) {
       assert.match(said, new RegExp(`^ +\\d+\\.\\d s  .*${step}$`, "m"));
     }
     const servers = [...said.matchAll(/^ +(\w+) +(http:\S+) +\S+ +(\d+)$/gm)]
@@ -77,7 +85,8 @@ Deno.test("the demo shows its servers and the sign-in, and leaves nothing behind
     assert.equal(answer.status, 200);
 
     // What it says to try in another terminal works as it stands.
-    const [command] = /^ +\S.* cluster members --config \S+$/m.exec(said)!;
+    assert.match(said, /^No space was started, because neither Docker nor Podman is reachable/m);
+    const [command] = /^ +cd .*\n +\S.* cluster members --config \S+$/m.exec(said)!;
     const shown = await new Deno.Command("sh", { args: ["-c", command], cwd: "/" }).output();
     const table = new TextDecoder().decode(shown.stdout);
     assert.deepEqual([shown.code, [...table.matchAll(/^(au|gb) +knot\d +\w{6} +alive/gm)].length], [0, 2], table);
@@ -107,7 +116,7 @@ Deno.test("the demo says what the machine lacks, and the way out", async () => {
       await failure(["--binary", file]),
       /Cannot run --binary ".*": there is no such file.*deno task compile/,
     );
-    assert.match(await failure(["--binary", folder]), /Cannot run --binary ".*": it is no file/);
+    assert.match(await failure(["--binary", folder]), /Cannot run --binary ".*": it is not a file/);
     await Deno.writeTextFile(file, "", { mode: 0o600 });
     assert.match(await failure(["--binary", file]), /Cannot run --binary ".*": it is not executable.*chmod \+x/);
     const env = { TMPDIR: join(folder, "missing") };

@@ -41,6 +41,7 @@ export async function sharePage(
           name="shares"
           label={LABELS.shares}
           value={users}
+          required={groups.length === 0}
           hint="Usernames or email addresses, separated by commas."
           autocomplete="off"
           errors={errors}

@@ -128,7 +128,10 @@ Deno.test("a template that is taken away meanwhile is named, and what was typed 
   assert.deepEqual(formFields(html).description, ["typed"]);
   await bench.resources.templates.update(OPERATOR, "Other", { active: false });
   const none = await (await root.post("/spaces/create", { ...form, description: "typed" })).text();
-  assert.match(none, /no template for you any more[\s\S]*Your unsaved input[\s\S]*name="description"[^>]*>\s*typed</);
+  assert.match(
+    none,
+    /No template is available to you[\s\S]*Your unsaved input[\s\S]*name="description"[^>]*>\s*typed</,
+  );
   assert.doesNotMatch(none, />Template id</, "nobody typed an id");
 });
 

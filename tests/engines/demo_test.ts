@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { openBrowser } from "../browser/browser.ts";
+import { startEngine } from "./real_engine.ts";
+
+/** Lists the engine's containers, volumes and networks. */
+async function inventory(host: string): Promise<string> {
+  const args = ["-c", "docker ps -aq && docker volume ls -q && docker network ls -q"];
+  const { success, stdout } = await new Deno.Command("sh", { args, env: { DOCKER_HOST: host } }).output();
+  assert.ok(success);
+  return new TextDecoder().decode(stdout);
+}
+
+Deno.test("the demo ends with a web port of a space in another zone, and removes what it created", async () => {
+  await using engine = await startEngine("docker");
+  const before = await inventory(engine.host);
+  await using demo = new Deno.Command(Deno.execPath(), {
+    args: ["task", "--quiet", "demo", "--servers", "2"],
+    env: { DOCKER_HOST: engine.host },
+    stdout: "piped",
+  }).spawn();
+  const chunks = demo.stdout.pipeThrough(new TextDecoderStream());
+  let output = "";
+  for await (const text of chunks.values({ preventCancel: true })) {
+    if ((output += text).includes("Ctrl-C")) break;
+  }
+  assert.match(output, /Space "hello" is running in zone gb. Open it through au/);
+  const valueOf = (label: string) => new RegExp(`^ +${label} +(\\S+)`, "m").exec(output)![1];
+
+  await using browser = await openBrowser();
+  const page = await browser.newPage();
+  page.setDefaultTimeout(120_000);
+  await page.goto(valueOf("web port"));
+  await page.getByLabel("Email").fill(valueOf("sign in"));
+  await page.getByLabel("Password").fill(valueOf("password"));
+  await page.getByRole("button", { name: "Sign in" }).click();
+  await page.getByRole("heading", { name: "Hello from a space" }).waitFor();
+  await page.goto(valueOf("web port").replace(".knot.localhost", ".localhost"));
+  assert.equal(await page.textContent("h1"), "Hello from a space");
+
+  demo.kill("SIGTERM");
+  await Array.fromAsync(chunks);
+  assert.equal(await inventory(engine.host), before);
+});
