@@ -24,7 +24,6 @@ export interface Pod extends KubernetesObject {
     readonly conditions?: ReadonlyArray<Explained & { readonly type: string; readonly status: string }>;
     readonly containerStatuses?: ReadonlyArray<{
       readonly name: string;
-      readonly ready?: boolean;
       readonly state: { waiting?: Explained; running?: object; terminated?: Explained & { exitCode: number } };
     }>;
   };

@@ -40,7 +40,6 @@ export interface ApiRequest {
   readonly path: string;
   readonly query?: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body?: unknown;
-  readonly signal?: AbortSignal;
 }
 
 /** An error response of a scheduler. */
@@ -77,21 +76,21 @@ export class ApiClient implements Disposable {
 
   /** Sends a request and parses its response. An empty response is `null`. */
   async json<T>(request: ApiRequest): Promise<T> {
-    const signal = AbortSignal.any([
-      AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-      ...request.signal ? [request.signal] : [],
-    ]);
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(new Error("the request timed out")), REQUEST_TIMEOUT_MS);
     try {
-      return JSON.parse(await (await this.#fetch({ ...request, signal })).text() || "null");
+      return JSON.parse(await new Response(await this.#fetch(request, timeout.signal)).text() || "null");
     } catch (error) {
       throw this.#toDriverError(request, error);
+    } finally {
+      clearTimeout(timer);
     }
   }
 
   /** Opens a response without a time limit. The stream ends normally once the request's signal aborts. */
-  async *stream(request: ApiRequest): AsyncGenerator<Uint8Array> {
+  async *stream(request: ApiRequest & { readonly signal?: AbortSignal }): AsyncGenerator<Uint8Array> {
     try {
-      yield* (await this.#fetch(request)).body ?? [];
+      yield* await this.#fetch(request, request.signal) ?? [];
     } catch (error) {
       if (!request.signal?.aborted) throw this.#toDriverError(request, error);
     }
@@ -119,18 +118,20 @@ export class ApiClient implements Disposable {
     this.#http = undefined;
   }
 
-  async #fetch(request: ApiRequest): Promise<Response> {
+  async #fetch(request: ApiRequest, signal: AbortSignal | undefined): Promise<ReadableStream<Uint8Array> | undefined> {
     const endpoint = await this.#source.resolve();
     const response = await fetch(requestUrl(endpoint, request), {
       client: this.#clientFor(endpoint),
       method: request.method,
       headers: { ...endpoint.headers, "Content-Type": "application/json", "Accept-Encoding": "identity" },
       body: request.body === undefined ? undefined : JSON.stringify(request.body),
-      signal: request.signal,
+      signal,
       redirect: "error", // A redirect would carry the token to another host.
     });
-    if (!response.ok) throw this.#rejection(request, response.status, await response.text());
-    return response;
+    // In Deno 2.9, the signal of fetch() no longer aborts the body after a garbage collection.
+    const body = response.body?.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), { signal });
+    if (!response.ok) throw this.#rejection(request, response.status, await new Response(body).text());
+    return body;
   }
 
   #clientFor({ tls }: Endpoint): Deno.HttpClient {
