@@ -123,6 +123,11 @@ export class SimulatedEngine implements Engine {
     if (container !== undefined) this.#end(container, exitCode);
   }
 
+  /** Lists the running containers without a call, for checking invariants. */
+  runningSpecs(): ContainerSpec[] {
+    return [...this.#containers.values()].filter(({ state }) => state === "running").map(({ spec }) => spec);
+  }
+
   info(): Promise<EngineInfo> {
     return this.#call(
       "info",

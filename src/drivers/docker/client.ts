@@ -37,7 +37,7 @@ const ERROR_BODY = z.object({ message: z.string() });
 /** One request to an engine. */
 export interface Call {
   /** Completes "Docker cannot …". */
-  readonly aim: string;
+  readonly operation: string;
   readonly method?: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   /** Relative to the API version prefix. */
   readonly path: string;
@@ -48,7 +48,7 @@ export interface Call {
   /** Timeout for the response: its headers with {@link EngineClient.open}, otherwise all of it. */
   readonly timeoutMs?: number;
   /** Timeout for the body with {@link EngineClient.open}. Omitted for endless streams. */
-  readonly bodyMsMax?: number;
+  readonly bodyTimeoutMs?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -116,9 +116,9 @@ export class EngineClient implements Disposable {
     const signal = call.signal ? AbortSignal.any([call.signal, overdue.signal]) : overdue.signal;
     const response = await this.#exchange(await this.#path(call), { ...call, signal }, (head) => Promise.resolve(head));
     const reader = (response.body ?? ReadableStream.from([])).getReader();
-    const { bodyMsMax } = call;
-    if (bodyMsMax !== undefined) {
-      const timer = setTimeout(() => overdue.abort(timeoutError(bodyMsMax)), bodyMsMax);
+    const { bodyTimeoutMs } = call;
+    if (bodyTimeoutMs !== undefined) {
+      const timer = setTimeout(() => overdue.abort(timeoutError(bodyTimeoutMs)), bodyTimeoutMs);
       reader.closed.catch(() => {}).finally(() => clearTimeout(timer));
     }
     const stream = new ReadableStream<Uint8Array<ArrayBuffer>>({
@@ -166,13 +166,13 @@ export class EngineClient implements Disposable {
   invalidResponse(call: Call, why: string): DriverError {
     return new DriverError(
       "unavailable",
-      `${this.#description} sent an invalid response to the request to ${call.aim}: ${why}`,
+      `${this.#description} sent an invalid response to the request to ${call.operation}: ${why}`,
     );
   }
 
   /** Creates the error for a failure reported inside a successful response. */
   refused(call: Call, why: string): DriverError {
-    return new ResponseError(500, `${DRIVER_TITLES[this.name]} cannot ${call.aim}: ${sanitize(why)}`);
+    return new ResponseError(500, `${DRIVER_TITLES[this.name]} cannot ${call.operation}: ${sanitize(why)}`);
   }
 
   [Symbol.dispose](): void {
@@ -233,7 +233,7 @@ export class EngineClient implements Disposable {
 
   /** Negotiates the API version. Docker 29 rejects versions before 1.44, and old engines reject newer ones. */
   async #negotiateVersion(): Promise<string> {
-    const call = { aim: "report its version", path: "/version", timeoutMs: VERSION_MS_MAX };
+    const call = { operation: "report its version", path: "/version", timeoutMs: VERSION_MS_MAX };
     const { ApiVersion, MinAPIVersion = "" } = this.parse(
       VERSION,
       await this.#exchange(call.path, call, textOf),
@@ -281,14 +281,14 @@ export class EngineClient implements Disposable {
     }
     return new ResponseError(
       status,
-      `${DRIVER_TITLES[this.name]} cannot ${call.aim}: ${sanitize(reason) || `status ${status}`}`,
+      `${DRIVER_TITLES[this.name]} cannot ${call.operation}: ${sanitize(reason) || `status ${status}`}`,
     );
   }
 
   #failure(call: Call, error: unknown): DriverError {
     if (error instanceof DriverError) return error;
     if (call.signal?.aborted && !isTimeout(call.signal.reason)) {
-      return new DriverError("transient", `The request to ${call.aim} was cancelled`);
+      return new DriverError("transient", `The request to ${call.operation} was cancelled`);
     }
     if (this.#isPinned) this.#prefix = undefined; // The engine may return with another version.
     return new DriverError("unavailable", `${this.#description} is unreachable: ${sanitize(reasonOf(error))}`, {

@@ -190,7 +190,7 @@ Deno.test("a truncated response is an error", async () => {
   await withRawEngine({ reply: "HTTP/1.1 101 Upg", isOpen: false }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
     await fails(
-      client.upgrade({ aim: "think", path: "/think" }),
+      client.upgrade({ operation: "think", path: "/think" }),
       "unavailable",
       /is unreachable: it closed the connection/,
     );
@@ -200,13 +200,13 @@ Deno.test("a truncated response is an error", async () => {
 Deno.test("a request to a hanging engine times out", async () => {
   await withRawEngine({ reply: "HTTP/1.1 ", isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
-    const call = { aim: "think", path: "/think", timeoutMs: 50 };
+    const call = { operation: "think", path: "/think", timeoutMs: 50 };
     await fails(client.json(z.unknown(), call), "unavailable", /is unreachable: timed out after 0\.05 s/);
     await fails(client.upgrade(call), "unavailable", /is unreachable: timed out after 0\.05 s/);
   });
   await withRawEngine({ reply: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
-    const body = await client.open({ aim: "think", path: "/think", bodyMsMax: 50 });
+    const body = await client.open({ operation: "think", path: "/think", bodyTimeoutMs: 50 });
     await fails(Array.fromAsync(body), "unavailable", /is unreachable: timed out after 0\.05 s/);
   });
 });
@@ -218,7 +218,7 @@ Deno.test("a stream can be aborted after garbage collection", async () => {
   await withRawEngine({ reply, isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
     const leaving = new AbortController();
-    const chunks = await client.open({ aim: "stream events", path: "/events", signal: leaving.signal });
+    const chunks = await client.open({ operation: "stream events", path: "/events", signal: leaving.signal });
     const next = chunks.getReader().read();
     await new Promise((resolve) => setTimeout(resolve)); // Objects of the current task are not collectable yet.
     collectGarbage();

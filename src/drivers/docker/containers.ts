@@ -69,7 +69,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
 
     async containers(labels) {
       const query = { all: "true", filters: JSON.stringify({ label: labelFilter(labels) }) };
-      const listed = await client.json(LISTED, { aim: "list containers", path: "/containers/json", query });
+      const listed = await client.json(LISTED, { operation: "list containers", path: "/containers/json", query });
       const found = listed.map(({ Id, Names, Labels, State, Status, Mounts, Ports }): Container => ({
         id: Id,
         name: plainName(Names?.[0] ?? ""),
@@ -88,24 +88,28 @@ export function containerCalls(client: EngineClient): ContainerCalls {
     create: (spec, settings = {}) => createContainer(client, spec, settings),
 
     async rename(id, name) {
-      const aim = `rename container ${named(id)} to ${named(name)}`;
-      await client.done({ aim, method: "POST", path: `/containers/${id}/rename`, query: { name } });
+      const operation = `rename container ${named(id)} to ${named(name)}`;
+      await client.done({ operation, method: "POST", path: `/containers/${id}/rename`, query: { name } });
     },
 
     async start(id) {
-      const call = { aim: `start container ${named(id)}`, method: "POST", path: `/containers/${id}/start` } as const;
+      const call = {
+        operation: `start container ${named(id)}`,
+        method: "POST",
+        path: `/containers/${id}/start`,
+      } as const;
       await unless([304], client.done(call));
     },
 
     async stop(id, { graceSeconds }) {
       if (client.name === "podman") { // Podman cannot stop a paused container. For any other, unpausing fails harmlessly.
         const path = `/containers/${id}/unpause`;
-        await client.done({ aim: `unpause container ${named(id)}`, method: "POST", path }).catch(() => {});
+        await client.done({ operation: `unpause container ${named(id)}`, method: "POST", path }).catch(() => {});
       }
       await unless(
         [304, 404],
         client.done({
-          aim: `stop container ${named(id)}`,
+          operation: `stop container ${named(id)}`,
           method: "POST",
           path: `/containers/${id}/stop`,
           query: { t: String(graceSeconds) },
@@ -117,7 +121,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
     async remove(id, { keepVolumes = false } = {}) {
       const query = { force: "true", v: String(!keepVolumes) };
       const call = {
-        aim: `remove container ${named(id)}`,
+        operation: `remove container ${named(id)}`,
         method: "DELETE",
         path: `/containers/${id}`,
         query,
@@ -128,7 +132,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
 }
 
 async function inspectContainer(client: EngineClient, id: string): Promise<ContainerDetails | undefined> {
-  const call = { aim: `inspect container ${named(id)}`, path: `/containers/${encodeURIComponent(id)}/json` };
+  const call = { operation: `inspect container ${named(id)}`, path: `/containers/${encodeURIComponent(id)}/json` };
   const found = await unless([404], client.json(INSPECTED, call));
   // Engines also match ID prefixes, and a name can look like one.
   if (found === undefined || (found.Id !== id && plainName(found.Name) !== id)) return undefined;
@@ -161,14 +165,16 @@ async function createContainer(
   spec: ContainerSpec,
   { prefersInit, openStdin, aliases }: CreateSettings,
 ): Promise<string> {
-  const aim = `create container ${named(spec.name)}`;
+  const operation = `create container ${named(spec.name)}`;
   const isDocker = client.name === "docker";
   const hasDockerInit = async () =>
-    (await client.json(COMPONENTS, { aim, path: "/version" })).Components?.some(({ Name }) => Name.endsWith("init"));
+    (await client.json(COMPONENTS, { operation, path: "/version" })).Components?.some(({ Name }) =>
+      Name.endsWith("init")
+    );
   const [image = spec.image, logging, triesInit] = await Promise.all([
     localName(client, spec.image),
     // Podman's /info is slow and does not name the log driver.
-    isDocker ? client.json(LOGGING, { aim, path: "/info" }) : undefined,
+    isDocker ? client.json(LOGGING, { operation, path: "/info" }) : undefined,
     spec.init === undefined && prefersInit && (!isDocker || hasDockerInit()),
   ]);
   const create = async (init: boolean | undefined) => {
@@ -178,7 +184,7 @@ async function createContainer(
       NetworkingConfig: aliases && { EndpointsConfig: { [spec.network]: { Aliases: aliases } } },
     };
     return (await client.json(CREATED, {
-      aim,
+      operation,
       method: "POST",
       path: "/containers/create",
       query: { name: spec.name },

@@ -56,7 +56,7 @@ Deno.test("the client names every endpoint it tried, then keeps the first one th
     "docker",
     () => ["system", "rootless"].map((name) => ({ host: `unix://${directory}/${name}` })),
   );
-  const ping = () => client.done({ aim: "respond", path: "/_ping" });
+  const ping = () => client.done({ operation: "respond", path: "/_ping" });
   try {
     await assert.rejects(ping(), /\/system .*; .*\/rootless /);
     const rootless = serve("rootless");
@@ -70,7 +70,7 @@ Deno.test("the client names every endpoint it tried, then keeps the first one th
 
 Deno.test("registry errors that a retry cannot fix are permanent", () => {
   using client = new EngineClient("docker", () => []);
-  const kindOf = (message: string) => client.refused({ aim: "pull", path: "" }, message).kind;
+  const kindOf = (message: string) => client.refused({ operation: "pull", path: "" }, message).kind;
   const permanent = [
     "error parsing HTTP 403 response body: x",
     "status code 401",

@@ -58,8 +58,8 @@ export class DockerDriver implements Driver {
   constructor(deps: DockerDriverDeps) {
     const engine = this.#engine = deps.engine;
     this.#deps = deps;
-    this.#networks = deps.network && new UserNetworks(engine, deps.network);
-    this.#isolation = deps.network && engine.name === "podman" ? new IsolationRepair(engine) : undefined;
+    this.#networks = deps.network?.ranges.length ? new UserNetworks(engine, deps.network) : undefined;
+    this.#isolation = this.#networks && engine.name === "podman" ? new IsolationRepair(engine) : undefined;
     this.name = engine.name;
     this.volumes = new DockerVolumes(engine, deps);
     this.files = {

@@ -18,7 +18,7 @@ export function eventCalls(client: EngineClient): Pick<Engine, "events"> {
   return {
     async *events(labels, signal) {
       const filters = { type: ["container"], event: ACTIONS, label: labelFilter(labels) };
-      const call = { aim: "stream events", path: "/events", query: { filters: JSON.stringify(filters) }, signal };
+      const call = { operation: "stream events", path: "/events", query: { filters: JSON.stringify(filters) }, signal };
       if (signal.aborted) return;
       const chunks = await client.open(call);
       try {

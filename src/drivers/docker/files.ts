@@ -21,14 +21,24 @@ const MOUNTED = z.object({
 export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isDirectory" | "writeFiles"> {
   return {
     async readFiles(id, path) {
-      const aim = `read "${path}" in container ${named(id)}`;
-      await requireReachableVolumes(client, { id, path, aim });
-      return await client.open({ aim, path: `/containers/${id}/archive`, query: { path }, bodyMsMax: TRANSFER_MS_MAX });
+      const operation = `read "${path}" in container ${named(id)}`;
+      await requireReachableVolumes(client, { id, path, operation });
+      return await client.open({
+        operation,
+        path: `/containers/${id}/archive`,
+        query: { path },
+        bodyTimeoutMs: TRANSFER_MS_MAX,
+      });
     },
 
     async isDirectory(id, path) {
-      const aim = `inspect "${path}" in container ${named(id)}`;
-      const call = { aim, method: "HEAD", path: `/containers/${id}/archive`, query: { path: `${path}/` } } as const;
+      const operation = `inspect "${path}" in container ${named(id)}`;
+      const call = {
+        operation,
+        method: "HEAD",
+        path: `/containers/${id}/archive`,
+        query: { path: `${path}/` },
+      } as const;
       const headers = await unless([404, 500], client.head(call)); // Docker responds with 500 for a file.
       const stat = headers?.get("X-Docker-Container-Path-Stat");
       if (!stat) return false;
@@ -37,12 +47,12 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
     },
 
     async writeFiles(id, directory, archive) {
-      const aim = `write to "${directory}" in container ${named(id)}`;
-      await requireReachableVolumes(client, { id, path: directory, aim });
+      const operation = `write to "${directory}" in container ${named(id)}`;
+      await requireReachableVolumes(client, { id, path: directory, operation });
       const path = `/containers/${id}/archive`;
       // Unlike Docker, Podman replaces the archive's owners unless `copyUIDGID` is false.
       const query = { path: directory, noOverwriteDirNonDir: "true", copyUIDGID: "false" };
-      await client.done({ aim, method: "PUT", path, query, body: archive, timeoutMs: TRANSFER_MS_MAX });
+      await client.done({ operation, method: "PUT", path, query, body: archive, timeoutMs: TRANSFER_MS_MAX });
     },
   };
 }
@@ -50,10 +60,10 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
 /** Rejects paths above a volume of a stopped Podman container, where Podman would silently skip the volume. */
 async function requireReachableVolumes(
   client: EngineClient,
-  { id, path, aim }: { id: string; path: string; aim: string },
+  { id, path, operation }: { id: string; path: string; operation: string },
 ): Promise<void> {
   if (client.name !== "podman") return;
-  const { State, Mounts } = await client.json(MOUNTED, { aim, path: `/containers/${id}/json` });
+  const { State, Mounts } = await client.json(MOUNTED, { operation, path: `/containers/${id}/json` });
   const isAbove = ({ Destination }: { Destination: string }) => !/^(\.\.|$)/.test(posix.relative(path, Destination));
   if (State.Running || !Mounts.some(isAbove)) return;
   throw new DriverError(

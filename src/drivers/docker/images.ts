@@ -26,7 +26,7 @@ export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasIma
   return {
     async image(name) {
       const path = imagePath(await localName(client, name) ?? name);
-      const { Config } = await client.json(INSPECTED, { aim: `inspect image "${name}"`, path });
+      const { Config } = await client.json(INSPECTED, { operation: `inspect image "${name}"`, path });
       return {
         entrypoint: Config?.Entrypoint ?? [],
         command: Config?.Cmd ?? [],
@@ -40,13 +40,13 @@ export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasIma
 
     async pull(image, { login, onProgress, signal }) {
       const call: Call = {
-        aim: `pull image "${image}"`,
+        operation: `pull image "${image}"`,
         method: "POST",
         path: "/images/create",
         query: reference(image),
         headers: login === undefined ? {} : { "x-registry-auth": registryAuth(login) },
         timeoutMs: PULL_RESPONSE_MS_MAX,
-        bodyMsMax: PULL_MS_MAX,
+        bodyTimeoutMs: PULL_MS_MAX,
         signal,
       };
       const layers = new LayerProgress();
@@ -68,7 +68,7 @@ export async function localName(client: EngineClient, image: string): Promise<st
   const names = client.name === "podman" && !hasRegistry ? [image, `localhost/${image}`] : [image];
   for (const name of names) {
     const path = imagePath(name);
-    const found = client.done({ aim: `find image "${image}"`, path }).then(() => true);
+    const found = client.done({ operation: `find image "${image}"`, path }).then(() => true);
     if (await unless([404], found)) return name;
   }
 }

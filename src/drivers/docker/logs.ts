@@ -17,7 +17,7 @@ export function logCalls(client: EngineClient): Pick<Engine, "logs"> {
   return {
     async *logs(id, { tail, follow = false, signal } = {}) {
       const call = {
-        aim: `read the log of container ${named(id)}`,
+        operation: `read the log of container ${named(id)}`,
         path: `/containers/${id}/logs`,
         query: {
           stdout: "true",
@@ -26,7 +26,7 @@ export function logCalls(client: EngineClient): Pick<Engine, "logs"> {
           follow: String(follow),
           tail: tail === undefined ? "all" : String(tail),
         },
-        bodyMsMax: follow ? undefined : LOG_MS_MAX,
+        bodyTimeoutMs: follow ? undefined : LOG_MS_MAX,
         signal,
       };
       try {

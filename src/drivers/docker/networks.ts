@@ -24,14 +24,14 @@ export function networkCalls(client: EngineClient): NetworkCalls {
     async networks() {
       if (client.name === "podman") {
         // Listing through Docker's API makes Podman 4.3 ignore `isolate` for the containers that it starts afterwards.
-        const listed = await client.json(LIBPOD_LISTED, { aim: "list networks", path: "/libpod/networks/json" });
+        const listed = await client.json(LIBPOD_LISTED, { operation: "list networks", path: "/libpod/networks/json" });
         return listed.map(({ id, name, subnets }) => ({
           id,
           name,
           subnets: subnets?.map(({ subnet }) => subnet) ?? [],
         }));
       }
-      const listed = await client.json(LISTED, { aim: "list networks", path: "/networks" });
+      const listed = await client.json(LISTED, { operation: "list networks", path: "/networks" });
       return listed.map(({ Id, Name, IPAM }) => ({
         id: Id,
         name: Name,
@@ -50,11 +50,11 @@ export function networkCalls(client: EngineClient): NetworkCalls {
         Labels: labels,
         Options,
       };
-      await client.done({ aim: `create network "${name}"`, method: "POST", path: "/networks/create", body });
+      await client.done({ operation: `create network "${name}"`, method: "POST", path: "/networks/create", body });
     },
 
     async touchNetwork(name, image) {
-      const aim = `refresh the firewall rules of network "${name}"`;
+      const operation = `refresh the firewall rules of network "${name}"`;
       const HostConfig = { NetworkMode: name, CapDrop: ["ALL"] };
       const body = {
         Image: image,
@@ -64,35 +64,40 @@ export function networkCalls(client: EngineClient): NetworkCalls {
         HostConfig,
       };
       const { Id } = await client.json(z.object({ Id: z.string() }), {
-        aim,
+        operation,
         method: "POST",
         path: "/containers/create",
         body,
       });
       try {
-        await client.done({ aim, method: "POST", path: `/containers/${Id}/start` });
+        await client.done({ operation, method: "POST", path: `/containers/${Id}/start` });
       } finally {
-        await client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query: { force: "true", v: "true" } });
+        await client.done({
+          operation,
+          method: "DELETE",
+          path: `/containers/${Id}`,
+          query: { force: "true", v: "true" },
+        });
       }
     },
 
     async removeNetwork(name) {
       await unless(
         [404],
-        client.done({ aim: `remove network "${name}"`, method: "DELETE", path: `/networks/${name}` }),
+        client.done({ operation: `remove network "${name}"`, method: "DELETE", path: `/networks/${name}` }),
       );
     },
 
     async connectNetwork(id, network, aliases) {
-      const aim = `connect container ${named(id)} to network "${network}"`;
+      const operation = `connect container ${named(id)} to network "${network}"`;
       const body = { Container: id, EndpointConfig: { Aliases: aliases } };
-      await client.done({ aim, method: "POST", path: `/networks/${network}/connect`, body });
+      await client.done({ operation, method: "POST", path: `/networks/${network}/connect`, body });
     },
 
     async disconnectNetwork(id, network) {
-      const aim = `disconnect container ${named(id)} from network "${network}"`;
+      const operation = `disconnect container ${named(id)} from network "${network}"`;
       await client.done({
-        aim,
+        operation,
         method: "POST",
         path: `/networks/${network}/disconnect`,
         body: { Container: id, Force: true },

@@ -33,7 +33,7 @@ export function openEngine(settings: EngineSettings): Engine & Disposable {
     name,
     async info() {
       const { ServerVersion, NCPU, MemTotal, Name = "", DockerRootDir = "" } = await client.json(INFO, {
-        aim: "report its status",
+        operation: "report its status",
         path: "/info",
         timeoutMs: INFO_MS_MAX,
       });

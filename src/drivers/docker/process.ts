@@ -20,10 +20,10 @@ const INSPECTED = z.object({ Running: z.boolean(), ExitCode: z.number().nullish(
 export function commandCalls(client: EngineClient): Pick<Engine, "run"> {
   return {
     async run(id, { command, terminal, environment = [], user = "", workdir = "" }) {
-      const aim = `run "${command[0]}" in container ${named(id)}`;
+      const operation = `run "${command[0]}" in container ${named(id)}`;
       const isTerminal = terminal !== undefined;
       const created = await client.json(CREATED, {
-        aim,
+        operation,
         method: "POST",
         path: `/containers/${id}/exec`,
         body: {
@@ -37,7 +37,7 @@ export function commandCalls(client: EngineClient): Pick<Engine, "run"> {
           WorkingDir: workdir,
         },
       });
-      const start = { aim, path: `/exec/${created.Id}/start`, body: { Detach: false, Tty: isTerminal } };
+      const start = { operation, path: `/exec/${created.Id}/start`, body: { Detach: false, Tty: isTerminal } };
       const process = new EngineProcess(client, created.Id, start, await client.upgrade(start), isTerminal);
       try {
         if (isTerminal) await process.resize(terminal);
@@ -85,13 +85,13 @@ class EngineProcess implements Process {
   async resize({ columns, rows }: TerminalSize): Promise<void> {
     if (this.#hasEnded) return;
     const query = { h: String(rows), w: String(columns) };
-    await this.#client.done({ aim: "resize a terminal", method: "POST", path: `${this.#path}/resize`, query });
+    await this.#client.done({ operation: "resize a terminal", method: "POST", path: `${this.#path}/resize`, query });
   }
 
   async exitCode(): Promise<number | undefined> {
     const end = performance.now() + EXIT_MS_MAX;
     while (true) {
-      const call = { aim: "report a command's exit code", path: `${this.#path}/json` };
+      const call = { operation: "report a command's exit code", path: `${this.#path}/json` };
       const found = await unless([404], this.#client.json(INSPECTED, call));
       if (!found?.Running) return found?.ExitCode ?? undefined;
       if (!this.#hasEnded || performance.now() > end) return undefined;

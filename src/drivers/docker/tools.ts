@@ -19,21 +19,21 @@ export function toolInstaller(client: EngineClient): (containerId: string, tool:
 
   /** Writes to the volume through a container that never starts. */
   const fillVolume = async (image: string, { marker, pack }: ToolArchive) => {
-    const aim = "install knot's tools";
+    const operation = "install knot's tools";
     const mountPoint = `/${crypto.randomUUID()}`; // The image cannot have a symbolic link there.
     const HostConfig = { Binds: [`${TOOLS_MOUNT.source}:${mountPoint}:nocopy,z`], NetworkMode: "none" };
     const body = { Image: image, Cmd: ["true"], User: "0", HostConfig };
-    const { Id } = await client.json(CREATED, { aim, method: "POST", path: "/containers/create", body });
+    const { Id } = await client.json(CREATED, { operation, method: "POST", path: "/containers/create", body });
     try {
       if (!await files.isDirectory(Id, `${mountPoint}/${marker}`)) await files.writeFiles(Id, mountPoint, pack("."));
     } finally {
-      await client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query: { v: "true" } });
+      await client.done({ operation, method: "DELETE", path: `/containers/${Id}`, query: { v: "true" } });
     }
   };
 
   return async (id, tool) => {
     const { Image, Mounts } = await client.json(INSPECTED, {
-      aim: "inspect a container",
+      operation: "inspect a container",
       path: `/containers/${id}/json`,
     });
     // Containers created by knot 0.2 lack the mount and get their own copy.

@@ -27,11 +27,12 @@ const LIMITS = z.object({ HostConfig: z.object({ Memory: z.number() }) });
 export function usageCalls(client: EngineClient): Pick<Engine, "usage"> {
   return {
     async usage(id) {
-      const aim = `measure container ${named(id)}`;
-      const sample = () => client.json(STATS, { aim, path: `/containers/${id}/stats`, query: { stream: "false" } });
+      const operation = `measure container ${named(id)}`;
+      const sample = () =>
+        client.json(STATS, { operation, path: `/containers/${id}/stats`, query: { stream: "false" } });
       const [stats, { HostConfig }] = await Promise.all([
         sample(),
-        client.json(LIMITS, { aim, path: `/containers/${id}/json` }),
+        client.json(LIMITS, { operation, path: `/containers/${id}/json` }),
       ]);
       return {
         cpuPercent: client.name === "docker"

@@ -11,7 +11,7 @@ const SUBNET_TAKEN = /overlap|already used|conflicts with/i;
 
 /** Where the subnets of private networks come from. */
 export interface NetworkSettings {
-  /** IPv4 CIDRs, in order of preference. */
+  /** IPv4 CIDRs, in order of preference. An empty list disables private networks. */
   readonly ranges: readonly string[];
   /** Lists CIDRs that must stay reachable. */
   readonly hostRoutes: () => Promise<readonly string[]>;

@@ -19,14 +19,14 @@ const Identified = z.object({ Id: z.string() });
 export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolume" | "writeVolume"> {
   return {
     async readVolume(transfer) {
-      const aim = `read volume "${transfer.name}"`;
+      const operation = `read volume "${transfer.name}"`;
       await using resources = new AsyncDisposableStack();
       const id = await startHelper(client, transfer, resources);
       const archive = client.name === "podman" ? await runTar(client, id, transfer) : await client.open({
-        aim,
+        operation,
         path: `/containers/${id}/archive`,
         query: { path: MOUNT_POINT },
-        bodyMsMax: TRANSFER_TIMEOUT_MS,
+        bodyTimeoutMs: TRANSFER_TIMEOUT_MS,
         signal: transfer.signal,
       });
       const owned = resources.move();
@@ -37,13 +37,13 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
     },
 
     async writeVolume(transfer, archive) {
-      const aim = `write volume "${transfer.name}"`;
+      const operation = `write volume "${transfer.name}"`;
       await using resources = new AsyncDisposableStack();
       const id = await startHelper(client, transfer, resources);
       // By default, Podman gives the files to the container's user.
       const query = { path: "/", copyUIDGID: "false" };
       await client.done({
-        aim,
+        operation,
         method: "PUT",
         path: `/containers/${id}/archive`,
         query,
@@ -54,7 +54,7 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
       const command = ["sh", "-c", `(sync -f ${MOUNT_POINT} || sync) && echo flushed`];
       const output = await collectStdout(await commandCalls(client).run(id, { command }), SYNC_TIMEOUT_MS);
       if (output.trim() !== "flushed") {
-        throw new DriverError("rejected", `Cannot ${aim}: "sync" failed or is missing from the image`);
+        throw new DriverError("rejected", `Cannot ${operation}: "sync" failed or is missing from the image`);
       }
     },
   };
@@ -85,12 +85,12 @@ async function runTar(
 
 /** Removes a volume's helpers, including any that a crash left behind. */
 export async function removeVolumeHelpers(client: EngineClient, name: string): Promise<void> {
-  const aim = `remove the helper container of volume "${name}"`;
+  const operation = `remove the helper container of volume "${name}"`;
   const query = { all: "true", filters: JSON.stringify({ label: [`${HELPER_LABEL}=${name}`] }) };
-  for (const { Id } of await client.json(z.array(Identified), { aim, path: "/containers/json", query })) {
+  for (const { Id } of await client.json(z.array(Identified), { operation, path: "/containers/json", query })) {
     await unless(
       [404],
-      client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query: { force: "true", v: "true" } }),
+      client.done({ operation, method: "DELETE", path: `/containers/${Id}`, query: { force: "true", v: "true" } }),
     );
   }
 }
@@ -101,9 +101,9 @@ async function startHelper(
   { name, image }: VolumeTransfer,
   resources: AsyncDisposableStack,
 ): Promise<string> {
-  const aim = `start a helper container for volume "${name}"`;
+  const operation = `start a helper container for volume "${name}"`;
   // Mounting a missing volume would create it empty.
-  await client.done({ aim, path: `/volumes/${encodeURIComponent(name)}` });
+  await client.done({ operation, path: `/volumes/${encodeURIComponent(name)}` });
 
   const body = {
     Image: image,
@@ -116,10 +116,10 @@ async function startHelper(
     Labels: { [HELPER_LABEL]: name },
     HostConfig: { Binds: [`${name}:${MOUNT_POINT}:nocopy`], NetworkMode: "none" },
   };
-  const { Id } = await client.json(Identified, { aim, method: "POST", path: "/containers/create", body });
+  const { Id } = await client.json(Identified, { operation, method: "POST", path: "/containers/create", body });
   // Only this helper is removed, because exports can overlap. A leftover goes when the volume is removed.
   const query = { force: "true", v: "true" };
-  resources.defer(() => client.done({ aim, method: "DELETE", path: `/containers/${Id}`, query }).catch(() => {}));
-  await client.done({ aim, method: "POST", path: `/containers/${Id}/start` });
+  resources.defer(() => client.done({ operation, method: "DELETE", path: `/containers/${Id}`, query }).catch(() => {}));
+  await client.done({ operation, method: "POST", path: `/containers/${Id}/start` });
   return Id;
 }

@@ -21,26 +21,26 @@ export function volumeCalls(client: EngineClient): VolumeCalls {
   return {
     async volumes(labels) {
       const query = { filters: JSON.stringify({ label: labelFilter(labels) }) };
-      const { Volumes } = await client.json(LISTED, { aim: "list volumes", path: "/volumes", query });
+      const { Volumes } = await client.json(LISTED, { operation: "list volumes", path: "/volumes", query });
       return (Volumes ?? []).map(({ Name, Labels }) => ({ name: Name, labels: Labels ?? {} }));
     },
 
     async createVolume({ name, labels }) {
       const body = { Name: name, Labels: labels };
-      await client.done({ aim: `create volume "${name}"`, method: "POST", path: "/volumes/create", body });
+      await client.done({ operation: `create volume "${name}"`, method: "POST", path: "/volumes/create", body });
     },
 
     async removeVolume(name) {
       await removeVolumeHelpers(client, name);
       // Without `force`: Podman would remove the containers that use the volume.
       const path = `/volumes/${encodeURIComponent(name)}`;
-      await unless([404], client.done({ aim: `remove volume "${name}"`, method: "DELETE", path }));
+      await unless([404], client.done({ operation: `remove volume "${name}"`, method: "DELETE", path }));
     },
 
     async volumeSizes() {
-      const aim = "measure volumes";
+      const operation = "measure volumes";
       const query = { type: "volume" }; // Old engines ignore this and measure everything.
-      const { Volumes } = await client.json(SIZES, { aim, path: "/system/df", query, timeoutMs: SIZES_MS_MAX });
+      const { Volumes } = await client.json(SIZES, { operation, path: "/system/df", query, timeoutMs: SIZES_MS_MAX });
       const known = (Volumes ?? []).flatMap(({ Name, UsageData }) =>
         UsageData && UsageData.Size >= 0 ? [[Name, UsageData.Size] as const] : []
       );
