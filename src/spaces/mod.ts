@@ -11,6 +11,7 @@ export {
 } from "./authorize.ts";
 export { type DeletedSpace, type DeletedSpaces, RestorableFields, RETENTION_MS } from "./deleted_spaces.ts";
 export {
+  isFrozenByMove,
   isInProgress,
   type MoveFields,
   type MoveRequest,

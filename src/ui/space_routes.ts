@@ -5,6 +5,7 @@ import { usesSpaces } from "./menu.ts";
 import { pageBefore } from "./page_before.ts";
 import { editSpacePage, saveSpace } from "./pages/edit_space.tsx";
 import { forbiddenPage } from "./pages/forbidden.tsx";
+import { cancelMove, movePage, moveStatusPage, requestMove } from "./pages/move_space.tsx";
 import { createSpace, newSpacePage } from "./pages/new_space.tsx";
 import { notFoundPage } from "./pages/not_found.tsx";
 import { spacePage } from "./pages/space.tsx";
@@ -65,6 +66,10 @@ export function spaceRoutes(site: Site): Hono<SignedIn> {
   routes.post("/:id/unshare", withSpace("operate", unshareSpace));
   routes.get("/:id/transfer", withSpace("transfer", transferPage));
   routes.post("/:id/transfer", withSpace("transfer", transferSpace));
+  routes.get("/:id/move", withSpace("manage", movePage));
+  routes.post("/:id/move", withSpace("manage", requestMove));
+  routes.get("/:id/move/status", withSpace("view", moveStatusPage));
+  routes.post("/:id/move/cancel", withSpace("manage", cancelMove));
   routes.get("/:id/delete", withSpace("manage", deleteSpacePage));
   routes.post("/:id/delete", (c) => deleteSpace(c, site, c.req.param("id")));
   routes.post("/:id/undelete", (c) => restoreSpace(c, site, c.req.param("id")));

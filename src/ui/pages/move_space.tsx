@@ -1,7 +1,7 @@
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import type { MoveInventory, MoveReport } from "../../moves/mod.ts";
-import { authorize, type Host, isInProgress, moveStatusOf, type Space } from "../../spaces/mod.ts";
+import { type Host, isInProgress, moveStatusOf, type Space } from "../../spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { type Errors, ErrorSummary, SelectField } from "../parts/fields.tsx";
@@ -10,39 +10,29 @@ import { isPartWanted, LiveNews } from "../parts/live.tsx";
 import { movePath } from "../parts/move_notice.tsx";
 import { type Complaint, complaintOf, complaintText } from "../refusal.ts";
 import type { SignedIn, Site } from "../site.ts";
-import { forbiddenPage } from "./forbidden.tsx";
+import type { SpaceView } from "../space_view.ts";
 import { notFoundPage } from "./not_found.tsx";
 
 const ACTIVE_REFRESH_MS = 1_000;
 const IDLE_REFRESH_MS = 60_000;
 
-type Handler = (c: Context<SignedIn>, site: Site, space: Space) => Promise<Response>;
-
-/** Creates the move form and its status page, under `/spaces`. */
-export function moveRoutes(site: Site): Hono<SignedIn> {
-  const guarded = (action: "view" | "manage", handler: Handler) => async (c: Context<SignedIn>): Promise<Response> => {
-    const space = site.spaces.service.get(c.var.principal, c.req.param("id") ?? "");
-    if (!space) return await notFoundPage(c, site);
-    const isAllowed = authorize(site.node, c.var.principal, space, action).kind === "allowed";
-    return await (isAllowed ? handler(c, site, space) : forbiddenPage(c, site));
-  };
-  return new Hono<SignedIn>()
-    .get("/:id/move", guarded("manage", formPage))
-    .post("/:id/move", guarded("manage", requestMove))
-    .get("/:id/move/status", guarded("view", statusPage))
-    .post("/:id/move/cancel", guarded("manage", cancelMove));
+/** Renders the form that requests a move. */
+export function movePage(c: Context<SignedIn>, site: Site, { space }: SpaceView): Promise<Response> {
+  return formPage(c, site, space);
 }
 
-async function requestMove(c: Context<SignedIn>, site: Site, { space_id }: Space): Promise<Response> {
+/** Requests the move, and redirects to its status. */
+export async function requestMove(c: Context<SignedIn>, site: Site, view: SpaceView): Promise<Response> {
   const selected = (await readForm(c)).line("node_id");
-  const space = site.spaces.service.get(c.var.principal, space_id);
+  const space = site.spaces.service.get(c.var.principal, view.space.space_id);
   if (!space) return await notFoundPage(c, site);
   const outcome = await site.spaces.moves.request(c.var.principal, space, { node_id: selected });
   if (outcome.kind === "requested") return c.redirect(`${movePath(space)}/status`, 303);
   return await formPage(c, site, space, { selected, complaint: complaintOf(outcome, "space") });
 }
 
-async function cancelMove(c: Context<SignedIn>, site: Site, space: Space): Promise<Response> {
+/** Cancels the move in progress. */
+export async function cancelMove(c: Context<SignedIn>, site: Site, { space }: SpaceView): Promise<Response> {
   const outcome = await site.spaces.moves.cancel(c.var.principal, space);
   // If the move has already ended, the status page says how.
   if (outcome.kind !== "updated" && outcome.kind !== "wrong_state") {
@@ -128,10 +118,11 @@ const MoveForm: FC<
   </form>
 );
 
-async function statusPage(c: Context<SignedIn>, site: Site, space: Space): Promise<Response> {
+/** Renders the live status of the latest move. */
+export async function moveStatusPage(c: Context<SignedIn>, site: Site, { space, can }: SpaceView): Promise<Response> {
   const report = await site.spaces.moves.report(space);
   if (!report) return c.redirect(movePath(space), 303);
-  const canManage = authorize(site.node, c.var.principal, space, "manage").kind === "allowed";
+  const canManage = can("manage");
   const status = <Status {...{ space, report, canManage }} />;
   if (isPartWanted(c)) return await c.html(status);
   const title = `Move ${space.name}`;

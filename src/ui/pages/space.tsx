@@ -5,6 +5,7 @@ import { Card } from "../parts/card.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { page } from "../parts/layout.tsx";
 import { isPartWanted, liveMs, LiveNews } from "../parts/live.tsx";
+import { MoveNotice, movePath } from "../parts/move_notice.tsx";
 import { activityCard } from "../parts/space_activity.tsx";
 import { IdleNotice } from "../parts/idle_notice.tsx";
 import { ConnectCard } from "../parts/space_connect.tsx";
@@ -82,12 +83,14 @@ const Head: FC<SpaceProps> = ({ site, view, principal }) => {
                   text !== ""
                 ).join(" · ")}
             </span>
+            {view.can("manage") && site.node.status().members.length > 1 && <a href={movePath(space)}>Move…</a>}
           </div>
         </div>
         <LiveNews />
         <SpaceButtons view={view} isPrimary />
       </div>
       <ImageProgress view={view} />
+      <MoveNotice space={space} />
       <SpaceNotice view={view} editsTemplates={principal.can(Permission.ManageTemplates)} nowMs={nowMs} />
       <IdleNotice site={site} space={space} />
       <SchedulerNotice site={site} view={view} />

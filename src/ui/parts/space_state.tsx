@@ -1,5 +1,5 @@
 import type { Child, FC } from "hono/jsx";
-import type { SpaceStatus } from "../../spaces/mod.ts";
+import { isFrozenByMove, type SpaceStatus } from "../../spaces/mod.ts";
 import type { ServerView, SpaceView } from "../space_view.ts";
 import type { IconName } from "./icon.tsx";
 import { Moment } from "./moment.tsx";
@@ -17,6 +17,7 @@ export const STATUS_STYLES = {
 
 /** Returns the tone and label of a space's status, including its health and its host's reachability. */
 export function statusStyleOf({ status, space, server }: SpaceView) {
+  if (isFrozenByMove(space)) return { kind: "busy", label: "Moving" } as const;
   if (status === "running" && server.reach !== "reached") return { kind: "warn", label: "Unreachable" } as const;
   if (status === "running" && space.state?.health === "unhealthy") {
     return { kind: "warn", label: "Unhealthy" } as const;
