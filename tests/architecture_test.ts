@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { MODULES, PURE_MODULES } from "./architecture/modules.ts";
 import {
+  importCycles,
   importedModules,
   importProblems,
   mainProblems,
@@ -36,6 +37,20 @@ Deno.test("src has the modules on the list, each with a mod.ts that says what it
 
 Deno.test("imports between modules go one way, through mod.ts", async () => {
   assert.deepEqual(importProblems(await readSources()), []);
+});
+
+Deno.test("src has no import cycles", async () => {
+  assert.deepEqual(importCycles(await readSources()), []);
+});
+
+Deno.test("importCycles() accepts a shared dependency and reports a type-only cycle", () => {
+  const sources = new Map([
+    ["src/a.ts", 'import "./b.ts"; import "./c.ts";'],
+    ["src/b.ts", 'export * from "./c.ts";'],
+  ]);
+  assert.deepEqual(importCycles(sources), []);
+  sources.set("src/c.ts", 'import type { B } from "./b.ts";');
+  assert.deepEqual(importCycles(sources), ["src/b.ts → src/c.ts → src/b.ts"]);
 });
 
 Deno.test("pure modules read no time, no chance and no machine, and never wait", async () => {

@@ -1,14 +1,13 @@
 import type { Clock, Entropy, Logger } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { AttemptLimiter } from "./attempt_limiter.ts";
-import { AuditLog } from "./audit_log.ts";
+import { AuditLog, type AuditService } from "./audit_log.ts";
 import { type AuditStore, memoryAuditStore } from "./audit_store.ts";
-import type { Accounts } from "./contract.ts";
 import { OwnedIds } from "./owned_ids.ts";
 import { OwnPassword } from "./own_password.ts";
 import { PasswordHasher, type Passwords } from "./password.ts";
 import { warnOfForeignSeals } from "./sealed_check.ts";
-import { createSealer } from "./sealer.ts";
+import { createSealer, type Sealer } from "./sealer.ts";
 import { createSessionService } from "./session_service.ts";
 import { SessionStore } from "./session_store.ts";
 import { Setup } from "./setup_service.ts";
@@ -18,6 +17,27 @@ import { SshKeys } from "./ssh_keys.ts";
 import { TokenStore } from "./token_store.ts";
 import { UserAccess } from "./user_access.ts";
 import { SignInLinks } from "./sign_in_links.ts";
+
+/** Authentication and account services. */
+export interface Accounts {
+  readonly sessions: ReturnType<typeof createSessionService>;
+  readonly signIn: SignIn;
+  readonly signInLinks: SignInLinks;
+  /** Issuer of the OpenID Connect provider; undefined without single sign-on. */
+  readonly oidcIssuer: string | undefined;
+  readonly setup: Setup;
+  readonly audit: AuditService;
+  /** Credential management. */
+  readonly access: UserAccess;
+  readonly tokens: TokenStore;
+  readonly sshKeys: SshKeys;
+  /** Index of users by role ID and group ID. */
+  readonly members: OwnedIds;
+  /** Encrypts stored secrets. */
+  readonly sealer: Sealer;
+  /** Stops timers, removes an unused setup token and flushes the audit log. */
+  close(): Promise<void>;
+}
 
 /** Configuration of the accounts module. */
 export interface AccountsConfig {

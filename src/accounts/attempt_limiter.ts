@@ -1,3 +1,5 @@
+import { BoundedMap, TokenBucket, type TokenBucketRate } from "../base/mod.ts";
+
 /** Maximum number of tracked keys (about 2 MB). The least recently used is evicted. */
 const KEYS_MAX = 10_000;
 
@@ -14,39 +16,28 @@ export interface AttemptLimits {
  * Take a token before checking an attempt and refund it on success, so concurrent attempts cannot exceed the limit.
  */
 export class AttemptLimiter {
-  readonly #limits: AttemptLimits;
+  readonly #rate: TokenBucketRate;
   readonly #monotonicMs: () => number;
-  readonly #buckets = new Map<string, { left: number; atMs: number }>();
+  readonly #buckets = new BoundedMap<string, TokenBucket>(KEYS_MAX);
 
   constructor(limits: AttemptLimits, monotonicMs: () => number) {
-    this.#limits = limits;
+    this.#rate = { burst: limits.burst, perSecond: 1000 / limits.refillMs };
     this.#monotonicMs = monotonicMs;
   }
 
   /** Takes a token. Returns 0 on success, otherwise the seconds until one is available. */
   take(key: string): number {
-    const left = this.#leftOf(key);
-    if (left < 1) return Math.ceil((1 - left) * this.#limits.refillMs / 1000);
-    this.#put(key, left - 1);
-    return 0;
+    const nowMs = this.#monotonicMs();
+    const bucket = this.#buckets.peek(key) ?? new TokenBucket(this.#rate, nowMs);
+    this.#buckets.set(key, bucket);
+    return bucket.take(nowMs) ? 0 : Math.ceil(bucket.retryAfterMs / 1000);
   }
 
   /** Refunds a token. */
   giveBack(key: string): void {
-    this.#put(key, Math.min(this.#limits.burst, this.#leftOf(key) + 1));
-  }
-
-  #leftOf(key: string): number {
     const bucket = this.#buckets.get(key);
-    if (!bucket) return this.#limits.burst;
-    return Math.min(this.#limits.burst, bucket.left + (this.#monotonicMs() - bucket.atMs) / this.#limits.refillMs);
-  }
-
-  #put(key: string, left: number): void {
-    this.#buckets.delete(key); // Reinsert to keep the map in LRU order.
-    if (left >= this.#limits.burst) return; // A full bucket needs no entry.
-    this.#buckets.set(key, { left, atMs: this.#monotonicMs() });
-    if (this.#buckets.size > KEYS_MAX) this.#buckets.delete(this.#buckets.keys().next().value!);
+    bucket?.refund(this.#monotonicMs());
+    if (bucket?.isFull) this.#buckets.delete(key);
   }
 }
 

@@ -3,13 +3,13 @@ import {
   type Clock,
   type Entropy,
   type Logger,
+  Mutex,
   rateLimited,
   searchKey,
   timeText,
 } from "../base/mod.ts";
 import { recordId } from "../records/mod.ts";
 import type { AuditRow, AuditStore } from "./audit_store.ts";
-import { OneAtATime } from "./one_at_a_time.ts";
 import type { Principal } from "./principal.ts";
 
 /** An auditable action. Must not contain secrets. */
@@ -113,7 +113,7 @@ const DAY_MS = 86_400_000;
 export class AuditLog implements AuditService {
   readonly #parts: AuditLogParts;
   readonly #warnings: ReturnType<typeof rateLimited>;
-  readonly #turn = new OneAtATime();
+  readonly #turn = new Mutex();
   readonly #waiting: AuditRow[] = [];
   #lastIdMs = 0;
   #addedSinceSweep = 0;

@@ -1,14 +1,4 @@
 import type { FieldErrors } from "../base/mod.ts";
-import type { AuditService } from "./audit_log.ts";
-import type { OwnedIds } from "./owned_ids.ts";
-import type { Sealer } from "./sealer.ts";
-import type { createSessionService } from "./session_service.ts";
-import type { Setup } from "./setup_service.ts";
-import type { SignIn } from "./sign_in_service.ts";
-import type { SshKeys } from "./ssh_keys.ts";
-import type { TokenStore } from "./token_store.ts";
-import type { UserAccess } from "./user_access.ts";
-import type { SignInLinks } from "./sign_in_links.ts";
 
 /** A sign-in session as listed to users. */
 export interface Session {
@@ -77,24 +67,3 @@ export type SetupOutcome =
   | { readonly kind: "invalid"; readonly fields: FieldErrors }
   | { readonly kind: "unavailable"; readonly reason: string }
   | { readonly kind: "storage_failed"; readonly reason: string };
-
-/** Authentication and account services. */
-export interface Accounts {
-  readonly sessions: ReturnType<typeof createSessionService>;
-  readonly signIn: SignIn;
-  readonly signInLinks: SignInLinks;
-  /** Issuer of the OpenID Connect provider; undefined without single sign-on. */
-  readonly oidcIssuer: string | undefined;
-  readonly setup: Setup;
-  readonly audit: AuditService;
-  /** Credential management. */
-  readonly access: UserAccess;
-  readonly tokens: TokenStore;
-  readonly sshKeys: SshKeys;
-  /** Index of users by role ID and group ID. */
-  readonly members: OwnedIds;
-  /** Encrypts stored secrets. */
-  readonly sealer: Sealer;
-  /** Stops timers, removes an unused setup token and flushes the audit log. */
-  close(): Promise<void>;
-}

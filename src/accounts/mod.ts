@@ -4,14 +4,13 @@
  */
 export type * from "./contract.ts";
 export * from "./outcome.ts";
-export { type AccountsConfig, createAccounts } from "./accounts.ts";
+export { type Accounts, type AccountsConfig, createAccounts } from "./accounts.ts";
 export { addressKey, AttemptLimiter } from "./attempt_limiter.ts";
 export { AUDIT_ROWS_MAX, type AuditItem, type AuditQuery, type AuditService, eventOf } from "./audit_log.ts";
 export { authorizedKeysProblem, parseAuthorizedKeys, sshFingerprint, type SshKey } from "./authorized_keys.ts";
 export { ClusterKey } from "./cluster_key.ts";
 export { ClusterSecret } from "./cluster_secret.ts";
 export { email, password, PASSWORD_CHARACTERS_MAX, username } from "./first_user.ts";
-export { OneAtATime } from "./one_at_a_time.ts";
 export { OwnedIds } from "./owned_ids.ts";
 export { type Passwords } from "./password.ts";
 export { Permission, PERMISSION_NUMBER_MAX, permissionName, type PermissionNumber, PERMISSIONS } from "./permission.ts";

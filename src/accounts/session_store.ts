@@ -1,4 +1,4 @@
-import type { Clock, Entropy } from "../base/mod.ts";
+import { BoundedMap, type Clock, type Entropy } from "../base/mod.ts";
 import { accessEpochOf } from "./rights.ts";
 import type { Node, Write } from "../node/mod.ts";
 import { idTimeMs, readFields, recordId, type RecordView } from "../records/mod.ts";
@@ -46,8 +46,8 @@ export class SessionStore {
   readonly #clock: Clock;
   readonly #entropy: Entropy;
   readonly #owned: OwnedIds;
-  readonly #local = new Map<string, StoredSession>();
-  readonly #ended = new Set<string>();
+  readonly #local = new BoundedMap<string, StoredSession>(LOCAL_SESSIONS_MAX);
+  readonly #ended = new BoundedMap<string, true>(LOCAL_SESSIONS_MAX);
   readonly #renewing = new Set<string>();
 
   constructor({ node, clock, entropy }: { node: Node; clock: Clock; entropy: Entropy }) {
@@ -90,13 +90,12 @@ export class SessionStore {
   /** Keeps a session in memory until restart, so sign-in works while the store is read-only. */
   keepLocal({ session, tokenHash }: PreparedSession): void {
     this.#local.set(tokenHash, session);
-    if (this.#local.size > LOCAL_SESSIONS_MAX) this.#local.delete(this.#local.keys().next().value!);
   }
 
   /** Finds an unexpired session by token hash. */
   findHashed(hash: string): StoredSession | undefined {
     const record = this.#node.findByName("session", "token_hash", hash);
-    const session = record ? readSession(record) : this.#local.get(hash);
+    const session = record ? readSession(record) : this.#local.peek(hash);
     return session && this.#isOpen(session) ? session : undefined;
   }
 
@@ -135,7 +134,7 @@ export class SessionStore {
   async rebind(sessionId: string, user: RecordView): Promise<void> {
     const timestamp = user.timestampOf("password_hash");
     await this.#node.write([{ op: "update", kind: "session", id: sessionId, fields: { password_stamp: timestamp } }]);
-    for (const [hash, session] of this.#local) {
+    for (const [hash, session] of [...this.#local]) {
       if (session.id === sessionId) this.#local.set(hash, { ...session, passwordTimestamp: timestamp });
     }
   }
@@ -143,8 +142,7 @@ export class SessionStore {
   /** Revokes a session. Signing out takes effect on this server even if the store is read-only. */
   async end(sessionId: string, { isOwn }: { isOwn: boolean }): Promise<DeleteOutcome> {
     const isOver = this.#endLocal((session) => session.id === sessionId) || isOwn;
-    if (isOwn) this.#ended.add(sessionId);
-    if (this.#ended.size > LOCAL_SESSIONS_MAX) this.#ended.delete(this.#ended.keys().next().value!);
+    if (isOwn) this.#ended.set(sessionId, true);
     const outcome = deleted(await this.#node.write([{ op: "delete", kind: "session", id: sessionId }]));
     return isOver && outcome.kind !== "deleted" ? { kind: "deleted", copies: 1, members: 1 } : outcome;
   }
@@ -168,7 +166,7 @@ export class SessionStore {
 
   #isOpen({ id, expiresAtMs }: StoredSession): boolean {
     const nowMs = this.#clock.wallMs();
-    return isOfAge(id, nowMs) && expiresAtMs > nowMs && !this.#ended.has(id);
+    return isOfAge(id, nowMs) && expiresAtMs > nowMs && !this.#ended.peek(id);
   }
 
   #endLocal(ends: (session: StoredSession) => boolean): boolean {

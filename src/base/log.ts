@@ -1,5 +1,5 @@
 import { configure, getLogger, type LogRecord } from "@logtape/logtape";
-import { formatLine, type LineFormat } from "./log_line.ts";
+import { formatLine, type LineFormat, type LogLevel } from "./log_line.ts";
 
 /** Structured log of one module. Messages are static and capitalised; values go in `fields`, in camelCase, without secrets. */
 export interface Logger {
@@ -8,11 +8,6 @@ export interface Logger {
   warn(message: string, fields?: Readonly<Record<string, unknown>>): void;
   error(message: string, fields?: Readonly<Record<string, unknown>>): void;
 }
-
-/**
- * Log severity: `debug` for detail, `info` for state changes, `warn` for degradation, `error` if an operator must act.
- */
-export type LogLevel = keyof Logger;
 
 /** Separates knot's log from libraries that also use LogTape. */
 const ROOT_CATEGORY = "knot";

@@ -1,6 +1,10 @@
-import type { LogLevel } from "./log.ts";
 import { plain } from "./log_value.ts";
 import { printable } from "./printable.ts";
+
+/**
+ * Log severity: `debug` for detail, `info` for state changes, `warn` for degradation, `error` if an operator must act.
+ */
+export type LogLevel = "debug" | "info" | "warn" | "error";
 
 /** Log output options. */
 export interface LineFormat {

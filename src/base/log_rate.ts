@@ -1,5 +1,6 @@
+import { type LogLevel } from "./log_line.ts";
 import type { Clock } from "./clock.ts";
-import type { Logger, LogLevel } from "./log.ts";
+import type { Logger } from "./log.ts";
 
 /** A {@link Logger} whose `key`, such as a peer address, selects a separate rate limit. */
 export type RateLimitedLogger = {

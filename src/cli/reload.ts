@@ -3,15 +3,19 @@ import { configureLog, logger } from "../base/mod.ts";
 import type { KnotConfig } from "../config/mod.ts";
 import { CommandFailure, readable } from "./failure.ts";
 import type { Io } from "./io.ts";
-import type { ServerLife } from "./server.ts";
 import { readConfig } from "./settings.ts";
+
+interface ReloadableServer {
+  /** Absent until startup completes. */
+  readonly running?: { renewCertificates(): boolean };
+}
 
 /** What the configuration is read anew for: what the server was started with, and runs on. */
 interface Reloaded {
   readonly command: Command;
   readonly io: Io;
   readonly started: KnotConfig;
-  readonly life: ServerLife;
+  readonly life: ReloadableServer;
 }
 
 /** Answers SIGHUP: takes up what a running server can take up, the log and renewed certificates. Never throws. */
@@ -31,7 +35,7 @@ export async function reload({ command, io, started, life }: Reloaded): Promise<
   }
 }
 
-function renewCertificates({ running }: ServerLife): void {
+function renewCertificates({ running }: ReloadableServer): void {
   const log = logger("config");
   try {
     if (running?.renewCertificates()) log.info("Loaded the renewed certificate");

@@ -1,13 +1,7 @@
 import { isIPv4, isIPv6 } from "node:net";
-import type { KnotConfig } from "./config.ts";
 
 /** The cluster transport: none, UDP and TCP, or WebSocket. */
 export type ClusterMode = "off" | "host_port" | "websocket";
-
-/** Returns the transport implied by `advertise_addr`. */
-export function clusterMode(config: KnotConfig): ClusterMode {
-  return addressMode(config.server.cluster.advertiseAddr);
-}
 
 /** Returns the transport implied by an address, or `off` if it is empty. */
 export function addressMode(address: string): ClusterMode {

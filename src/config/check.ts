@@ -1,32 +1,12 @@
 import { isLoopback } from "../base/mod.ts";
 import { addressMode, isUnspecified, parseHostPort } from "./address.ts";
-import type { ReadFile } from "./file_facts.ts";
+import type { Checked, Findings } from "./findings.ts";
 import { checkTls } from "./check_tls.ts";
-import { CLUSTER_KEY_LENGTH, type Key, type Values } from "./keys.ts";
+import { CLUSTER_KEY_LENGTH } from "./keys.ts";
 import { weakness } from "./weak_key.ts";
 import { sharesCookieDomain } from "./wildcard_domain.ts";
 import { checkAcme } from "./check_acme.ts";
 import { checkOidc } from "./check_oidc.ts";
-
-/** Input to cross-key validation. */
-export interface Checked {
-  /** Individually valid values, with defaults in place of invalid ones. */
-  readonly values: Values;
-  /** Keys that failed their own validation and are skipped here. */
-  readonly invalid: ReadonlySet<Key>;
-  /** Returns a key's message prefix, such as `knot.toml:5: server.cluster.key`. */
-  readonly name: (key: Key) => string;
-  readonly cwd: string;
-  readonly readFile: ReadFile;
-  /** Unix milliseconds, for certificate expiry checks. */
-  readonly nowMs: number;
-}
-
-/** Printable errors and warnings. */
-export interface Findings {
-  readonly problems: readonly string[];
-  readonly warnings: readonly string[];
-}
 
 /** Validates combinations of keys and the files they reference. */
 export function checkTogether(checked: Checked): Findings {

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { parseHostPort } from "./address.ts";
-import type { Checked, Findings } from "./check.ts";
+import type { Checked, Findings } from "./findings.ts";
 import type { Values } from "./keys.ts";
 
 /** Returns the names to request a certificate for: the configured ones, or else the server's own TLS host names. */

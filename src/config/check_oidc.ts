@@ -1,5 +1,5 @@
 import { isLoopback } from "../base/mod.ts";
-import type { Checked, Findings } from "./check.ts";
+import type { Checked, Findings } from "./findings.ts";
 
 /** Rejects incomplete or insecure single sign-on settings. */
 export function checkOidc({ values, invalid, name }: Checked): Findings {

@@ -1,7 +1,7 @@
 import { X509Certificate } from "node:crypto";
 import { resolve } from "node:path";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import type { Checked, Findings } from "./check.ts";
+import type { Checked, Findings } from "./findings.ts";
 import { type FileFacts, tooOpen } from "./file_facts.ts";
 import { reasonOf } from "./file_source.ts";
 

@@ -1,3 +1,4 @@
+import { addressMode, type ClusterMode } from "./address.ts";
 import type { BackupConfig } from "./backup_keys.ts";
 import type { EngineConfig } from "./engine_keys.ts";
 import type { TemplateConfig } from "./template_keys.ts";
@@ -79,4 +80,9 @@ export interface KnotConfig {
     readonly oidc: OidcConfig;
   };
   readonly log: { readonly level: "trace" | "debug" | "info" | "warn" | "error"; readonly format: "text" | "json" };
+}
+
+/** Returns the transport implied by `advertise_addr`. */
+export function clusterMode(config: KnotConfig): ClusterMode {
+  return addressMode(config.server.cluster.advertiseAddr);
 }

@@ -2,8 +2,8 @@
  * Server configuration. Declares each key with its flag, environment variable, default and schema, and loads them into
  * one frozen object. All errors are reported together. Unsupported upstream settings only produce warnings.
  */
-export { type ClusterMode, clusterMode, type HostPort, parseHostPort } from "./address.ts";
-export type { KnotConfig } from "./config.ts";
+export { type ClusterMode, type HostPort, parseHostPort } from "./address.ts";
+export { clusterMode, type KnotConfig } from "./config.ts";
 export { type Machine } from "./defaults.ts";
 export { type FileFacts, type ReadFile } from "./file_facts.ts";
 export { lookupPaths } from "./file_source.ts";

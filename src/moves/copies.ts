@@ -1,7 +1,6 @@
 /** Tracks the copies that moves create, and binds, retains or deletes them as `copy_plan.ts` decides. */
 
-import { OneAtATime } from "../accounts/mod.ts";
-import type { Clock, Entropy, Logger } from "../base/mod.ts";
+import { type Clock, type Entropy, type Logger, Mutex } from "../base/mod.ts";
 import type { DriverRegistry } from "../drivers/mod.ts";
 import type { Node, Write } from "../node/mod.ts";
 import { type VolumeLedger, WorkQueue } from "../reconciler/mod.ts";
@@ -34,7 +33,7 @@ type NewCopy = Omit<VolumeCopy, "id" | "retained_ms">;
 export class VolumeCopies {
   readonly #deps: VolumeCopiesDeps;
   readonly #queue: WorkQueue;
-  readonly #binding = new OneAtATime();
+  readonly #binding = new Mutex();
   /** The copies that a transfer is writing. */
   readonly #receiving = new Set<string>();
   /** The monotonic time up to which each aging copy's retention has been saved. */

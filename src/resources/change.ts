@@ -1,5 +1,32 @@
-import { type RecordView, timestampMs, type Value } from "../records/mod.ts";
-import type { Change } from "./definition.ts";
+import type { Principal } from "../accounts/mod.ts";
+import { type RecordKind, type RecordView, timestampMs, type Value } from "../records/mod.ts";
+
+/** Values by field name. */
+export type Values = Readonly<Record<string, Value>>;
+
+/** A requested create, update or delete. */
+export interface Change<Given extends object = Values> {
+  readonly task: "create" | "update" | "delete";
+  readonly principal: Principal;
+  readonly id: string;
+  /** The existing record, or undefined on creation. */
+  readonly record: RecordView | undefined;
+  /** Validated values that differ from the caller's base. */
+  readonly given: Partial<Given>;
+  /** Names of all fields that an update sent, including unchanged ones. */
+  readonly sent?: readonly string[];
+  /** Set fields as the caller last read them. */
+  readonly sets: Readonly<Record<string, readonly string[]>>;
+}
+
+/** The values to write for a change, including set fields. */
+export interface Stored {
+  readonly values: Readonly<Record<string, Value | undefined>>;
+  /** Overrides the default record kind on creation. */
+  readonly recordKind?: RecordKind;
+  /** Returned once, to the caller only. */
+  readonly secret?: string;
+}
 
 type SetChange = Pick<Change, "given" | "sets">;
 

@@ -13,8 +13,8 @@ import {
 import { check } from "../base/mod.ts";
 import type { WriteOptions } from "../node/mod.ts";
 import { ADMIN_ROLE_ID, kindDefinition, recordId, type RecordView } from "../records/mod.ts";
-import { added, definedIn, textsIn } from "./change.ts";
-import type { Change, Common, Kind, KindOf, Rules, Stored, Values } from "./definition.ts";
+import { added, type Change, definedIn, type Stored, textsIn, type Values } from "./change.ts";
+import type { Common, Kind, KindOf, Rules } from "./definition.ts";
 import { changesIn, contestedFields, type Read } from "./edit_base.ts";
 import { type InputSchema, inputSchema } from "./input_schema.ts";
 import type { ResourceParts } from "./parts.ts";

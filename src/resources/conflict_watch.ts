@@ -1,5 +1,5 @@
 import { type Accounts, activeAdmins } from "../accounts/mod.ts";
-import type { Clock, Logger } from "../base/mod.ts";
+import { BoundedMap, type Clock, type Logger } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Kind } from "./definition.ts";
 
@@ -19,7 +19,7 @@ export function watchConflicts(
     kinds: readonly Kind[];
   },
 ): () => void {
-  const told = new Set<string>();
+  const told = new BoundedMap<string, true>(TOLD_MAX);
   let cancelLook: (() => void) | undefined;
   let hadAdmin = true;
   const lookForAdmin = () => {
@@ -35,9 +35,8 @@ export function watchConflicts(
     const what = kinds.find(({ records: [shared] }) => shared === kind);
     if (what === undefined) return;
     if (!node.inConflict(kind, id)) return void told.delete(id);
-    if (told.has(id)) return;
-    told.add(id);
-    if (told.size > TOLD_MAX) told.delete(told.keys().next().value!);
+    if (told.peek(id)) return;
+    told.set(id, true);
     const { email, [what.nameField]: name } = node.get(kind, id)?.fields ?? {};
     const message = `Name conflict: rename or delete the newer ${what.one}`;
     log.warn(message, { id, name, email });

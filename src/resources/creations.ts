@@ -2,8 +2,7 @@ import { createHmac } from "node:crypto";
 import { type ClusterSecret, created, type CreateOutcome, type Principal } from "../accounts/mod.ts";
 import type { Node, WriteOptions } from "../node/mod.ts";
 import type { RecordKind, RecordView } from "../records/mod.ts";
-import { definedIn } from "./change.ts";
-import type { Stored } from "./definition.ts";
+import { definedIn, type Stored } from "./change.ts";
 
 const USE = "ids of creations";
 

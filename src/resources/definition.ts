@@ -1,6 +1,7 @@
 import type { z } from "zod";
 import type { PermissionNumber, Principal, Refusal } from "../accounts/mod.ts";
 import type { RecordKind, RecordView, Value } from "../records/mod.ts";
+import type { Change, Stored, Values } from "./change.ts";
 import type { ResourceParts } from "./parts.ts";
 
 /** Default size limit for request bodies and forms. */
@@ -8,9 +9,6 @@ export const BODY_BYTES_MAX = 64 * 1024;
 
 /** Size limit for templates and variables: 1 MiB of text at up to six JSON bytes per character (`\u00e9`). */
 export const LONG_BODY_BYTES_MAX = 6.25 * 1024 * 1024;
-
-/** Values by field name. */
-export type Values = Readonly<Record<string, Value>>;
 
 /** A field's type, which determines its form control, table cell and CLI parsing. */
 export type Control =
@@ -128,30 +126,6 @@ export interface Kind {
   readonly bodyBytesMax: number;
   /** Examples for CLI help. */
   readonly example: { readonly name: string; readonly create: string; readonly edit: string };
-}
-
-/** A requested create, update or delete. */
-export interface Change<Given extends object = Values> {
-  readonly task: "create" | "update" | "delete";
-  readonly principal: Principal;
-  readonly id: string;
-  /** The existing record, or undefined on creation. */
-  readonly record: RecordView | undefined;
-  /** Validated values that differ from the caller's base. */
-  readonly given: Partial<Given>;
-  /** Names of all fields that an update sent, including unchanged ones. */
-  readonly sent?: readonly string[];
-  /** Set fields as the caller last read them. */
-  readonly sets: Readonly<Record<string, readonly string[]>>;
-}
-
-/** The values to write for a change, including set fields. */
-export interface Stored {
-  readonly values: Readonly<Record<string, Value | undefined>>;
-  /** Overrides the default record kind on creation. */
-  readonly recordKind?: RecordKind;
-  /** Returned once, to the caller only. */
-  readonly secret?: string;
 }
 
 /** Optional hooks that customize a resource kind. */

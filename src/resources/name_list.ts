@@ -1,19 +1,9 @@
+import { type Values } from "./change.ts";
 import { eachInTurns, searchKey } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { RecordKind, RecordView } from "../records/mod.ts";
-import type { Common, Kind, Values } from "./definition.ts";
-import { SortedEntries } from "./sorted_entries.ts";
-
-/** An index entry for listing and searching without decoding the record. */
-export interface Entry {
-  readonly kind: RecordKind;
-  readonly id: string;
-  readonly name: string;
-  /** The name's {@link sortKey}. */
-  readonly key: string | number;
-  /** Name and whatever else is searched, as {@link searchKey}. */
-  readonly text: string;
-}
+import type { Common, Kind } from "./definition.ts";
+import { type Entry, SortedEntries } from "./sorted_entries.ts";
 
 /** Longer numbers in names are compared digit by digit. */
 const DIGITS_MAX = 12;

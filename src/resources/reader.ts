@@ -1,8 +1,9 @@
+import { type Values } from "./change.ts";
 import { timeText } from "../base/mod.ts";
 import type { Principal } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { appliesToNobody, hasAllowlists, kindDefinition, type RecordView, type Value } from "../records/mod.ts";
-import type { Common, Field, Kind, Rules, Values } from "./definition.ts";
+import type { Common, Field, Kind, Rules } from "./definition.ts";
 
 /** A decoded record with its computed fields and metadata. */
 export type Item = Values & Common;

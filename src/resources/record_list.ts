@@ -3,10 +3,10 @@ import type { Principal } from "../accounts/mod.ts";
 import { eachInTurns, lineKey, lookOfLine, searchKey } from "../base/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import type { Common, Kind, Rules } from "./definition.ts";
-import { type Entry, entryOf, NameList, sortKey } from "./name_list.ts";
+import { entryOf, NameList, sortKey } from "./name_list.ts";
 import type { ResourceParts } from "./parts.ts";
 import { type Item, Reader } from "./reader.ts";
-import { countBefore, type Place, SortedEntries } from "./sorted_entries.ts";
+import { countBefore, type Entry, type Place, SortedEntries } from "./sorted_entries.ts";
 
 /** Pagination, sorting and filtering options. */
 export interface PageQuery<T> {

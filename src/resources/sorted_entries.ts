@@ -1,4 +1,15 @@
-import type { Entry } from "./name_list.ts";
+import type { RecordKind } from "../records/mod.ts";
+
+/** An index entry for listing and searching without decoding the record. */
+export interface Entry {
+  readonly kind: RecordKind;
+  readonly id: string;
+  readonly name: string;
+  /** The name's {@link sortKey}. */
+  readonly key: string | number;
+  /** Name and whatever else is searched, as {@link searchKey}. */
+  readonly text: string;
+}
 
 /** Small enough that inserting into or searching a block takes microseconds. */
 const BLOCK_ENTRIES_MAX = 512;

@@ -1,4 +1,4 @@
-import type { Clock } from "../base/mod.ts";
+import { BoundedMap, type Clock } from "../base/mod.ts";
 import { type HostPort, ipFamily, parseHostPort } from "./address.ts";
 import { type Resolver, resolveTargets, type Target } from "./resolver.ts";
 import type { Address } from "./transport.ts";
@@ -29,7 +29,7 @@ export class PacketRoutes {
   readonly #resolver: Resolver;
   readonly #clock: Clock;
   readonly #send: (to: Address, target: Target, payload: Uint8Array) => void;
-  readonly #routes = new Map<Address, Route>();
+  readonly #routes = new BoundedMap<Address, Route>(ROUTES_MAX);
 
   constructor(
     options: {
@@ -81,7 +81,6 @@ export class PacketRoutes {
       waiting: [],
     };
     if (literal) return route; // Nothing is to be remembered, and strangers that are answered have ever new ones.
-    if (this.#routes.size >= ROUTES_MAX) this.#routes.delete(this.#routes.keys().next().value!);
     this.#routes.set(to, route);
     return route;
   }

@@ -1,5 +1,6 @@
 import type { Context } from "hono";
 import { type SSEStreamingApi, streamSSE } from "hono/streaming";
+import { principalOf } from "./session.ts";
 import { Permission } from "../accounts/mod.ts";
 import type { MemberStatus } from "../node/mod.ts";
 import { ClusterSummaryFacts, sorted } from "./pages/cluster_info.tsx";
@@ -7,7 +8,6 @@ import { rowId, ServerRow } from "./parts/cluster_table.tsx";
 import { spacesByServer } from "./cluster_summary.ts";
 import { ClusterZones } from "./parts/cluster_zones.tsx";
 import type { SignedIn, Site } from "./site.ts";
-import { principalOf } from "./visitor.ts";
 
 /** Open Cluster Info pages, all visitors together: a room of screens is 20. */
 const EVENT_STREAMS_MAX = 100;

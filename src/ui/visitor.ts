@@ -1,20 +1,15 @@
-import type { Context, MiddlewareHandler } from "hono";
-import type { PermissionNumber, Principal } from "../accounts/mod.ts";
-import { callerOf, sessionCookie, setSessionCookie } from "../web/mod.ts";
+import type { MiddlewareHandler } from "hono";
+import type { PermissionNumber } from "../accounts/mod.ts";
+import { sessionCookie, setSessionCookie } from "../web/mod.ts";
 import { staleAccessPage } from "./pages/failure.tsx";
 import { forbiddenPage } from "./pages/forbidden.tsx";
 import { signInAgainPage } from "./pages/sign_in.tsx";
 import { sentForm } from "./sent_form.ts";
+import { principalOf } from "./session.ts";
 import type { SignedIn, Site } from "./site.ts";
 
 /** As long as an unused session lives on the server; sent again with each page, so that it slides as the session does. */
 const SESSION_COOKIE_MAX_AGE_S = 14 * 86_400;
-
-/** Who the request's cookie belongs to, looked up anew at each call. */
-export function principalOf(c: Context, site: Site): Principal | undefined {
-  const sessionToken = sessionCookie(c);
-  return sessionToken && site.accounts.signIn.authenticate({ sessionToken, ...callerOf(c) }) || undefined;
-}
 
 /** Lets signed-in visitors through; others go to the sign-in page and come back to where they wanted to be. */
 export function signedIn(site: Site): MiddlewareHandler<SignedIn> {

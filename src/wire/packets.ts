@@ -1,7 +1,6 @@
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
-import { assert, freshBytes } from "../base/mod.ts";
+import { assert, BoundedMap, freshBytes } from "../base/mod.ts";
 import type { NodeId } from "../cluster/mod.ts";
-import { BoundedMap } from "./bounded_map.ts";
 import { TAG_BYTES } from "./cipher.ts";
 import { COUNTER_BYTES, readCounter, writeCounter } from "./counter.ts";
 import {

@@ -64,6 +64,19 @@ export function importProblems(sources: Sources): string[] {
   );
 }
 
+/** Lists the import cycles between source files, including type-only and dynamic imports. */
+export function importCycles(sources: Sources): string[] {
+  const imports = new Map(shipped(sources).map(([path, source]) => [path, new Set(localImports(path, source))]));
+  const visited = new Set<string>();
+  const visit = (path: string, ancestors: readonly string[]): string[] => {
+    if (ancestors.includes(path)) return [[...ancestors.slice(ancestors.indexOf(path)), path].join(" → ")];
+    if (visited.has(path)) return [];
+    visited.add(path);
+    return [...imports.get(path) ?? []].flatMap((target) => visit(target, [...ancestors, path]));
+  };
+  return [...imports.keys()].flatMap((path) => visit(path, []));
+}
+
 /** One line for each thing in a pure module that reads time, chance or the machine, or that waits. */
 export function purityProblems(sources: Sources): string[] {
   return shipped(sources).filter(([path]) => PURE_MODULES.includes(moduleOf(path) ?? "")).flatMap(([path, source]) => {

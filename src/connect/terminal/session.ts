@@ -1,4 +1,4 @@
-import { type Clock, pause } from "../../base/mod.ts";
+import { BoundedMap, type Clock, pause } from "../../base/mod.ts";
 import type { TerminalSize } from "../../drivers/mod.ts";
 import type { TerminalAttachment, TerminalEnd, TerminalRequest } from "../connection.ts";
 import type { LaunchedProcess } from "../launch.ts";
@@ -38,7 +38,7 @@ export class TerminalSession {
   readonly #process: Promise<LaunchedProcess>;
   readonly #ended = new AbortController();
   readonly #scrollback = new Scrollback();
-  readonly #inputCounts = new Map<string, number>();
+  readonly #inputCounts = new BoundedMap<string, number>(WRITERS_MAX);
   #shells: readonly string[] | undefined;
   #client: EventQueue | undefined;
   #detachedAtMs: number | undefined;
@@ -146,9 +146,7 @@ export class TerminalSession {
 
   #countInput(writer: string): void {
     const count = (this.#inputCounts.get(writer) ?? 0) + 1;
-    this.#inputCounts.delete(writer); // Keeps the map ordered by last use.
     this.#inputCounts.set(writer, count);
-    if (this.#inputCounts.size > WRITERS_MAX) this.#inputCounts.delete(this.#inputCounts.keys().next().value!);
   }
 
   #awaitReattach(): void {

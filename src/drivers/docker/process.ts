@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { Mutex } from "../../base/mod.ts";
 import { DriverError } from "../driver.ts";
 import type { OutputChunk, Process, TerminalSize } from "../process.ts";
 import { type Call, type EngineClient, unless } from "./client.ts";
@@ -58,7 +59,7 @@ class EngineProcess implements Process {
   readonly #connection: Deno.Conn;
   readonly #isTerminal: boolean;
   /** Writes keep their order. */
-  #written: Promise<void> = Promise.resolve();
+  readonly #writeLock = new Mutex();
   #hasEnded = false;
 
   constructor(client: EngineClient, id: string, call: Call, { connection, first }: RawConnection, isTerminal: boolean) {
@@ -105,8 +106,7 @@ class EngineProcess implements Process {
   }
 
   async #inOrder(task: () => Promise<void>): Promise<void> {
-    const done = this.#written.then(task);
-    this.#written = done.catch(() => {});
+    const done = this.#writeLock.run(task);
     try {
       await done;
     } catch (cause) {

@@ -1,4 +1,4 @@
-import { type CancelTimer, type Clock, within } from "../../base/mod.ts";
+import { type CancelTimer, type Clock, Mutex, within } from "../../base/mod.ts";
 import { DriverError, type InstanceRef } from "../driver.ts";
 import type { Command, OutputChunk, Process, TerminalSize } from "../process.ts";
 import { MarkerScanner, RELEASE_SCRIPT, wrapCommand } from "./exec_framing.ts";
@@ -115,7 +115,7 @@ class WrappedProcess implements Process {
   #preamble = "";
   #exitCode: number | undefined;
   #isClosed = false;
-  #lastWrite: Promise<unknown> = Promise.resolve();
+  readonly #writeLock = new Mutex();
 
   constructor(
     channel: ExecChannel,
@@ -208,8 +208,7 @@ class WrappedProcess implements Process {
   }
 
   async #enqueue(send: () => Promise<void>): Promise<void> {
-    const sent = this.#lastWrite.then(send);
-    this.#lastWrite = sent.catch(() => {});
+    const sent = this.#writeLock.run(send);
     try {
       await sent;
     } catch (cause) {

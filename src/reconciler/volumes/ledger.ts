@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
-import { OneAtATime } from "../../accounts/mod.ts";
+import { Mutex } from "../../base/mod.ts";
 import { DRIVER_NAMES, type DriverInstance, type DriverName, type Instance } from "../../drivers/mod.ts";
 import type { Node, Write } from "../../node/mod.ts";
 import type { RecordView } from "../../records/mod.ts";
@@ -44,7 +44,7 @@ export interface LedgerEntry extends z.output<typeof Fields> {
 export class VolumeLedger implements DeletedSpaces {
   readonly #node: Node;
   /** Serializes changes, so that two spaces cannot claim the same name. */
-  readonly #mutex = new OneAtATime();
+  readonly #mutex = new Mutex();
   readonly #parsed = new WeakMap<RecordView, LedgerEntry>();
   /** Entries of other hosts in shared runtimes, as of the last listing of their claims. */
   readonly #peerEntries = new Map<DriverName, readonly LedgerEntry[]>();

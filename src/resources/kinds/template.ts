@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
+import { type Stored } from "../change.ts";
 import { Permission, type Refusal } from "../../accounts/mod.ts";
 import { line, list, textOfBytes } from "../../base/mod.ts";
 import { readFields, type RecordView } from "../../records/mod.ts";
@@ -13,7 +14,7 @@ import {
   validateSpecification,
   zoneAllowed,
 } from "../../templates/mod.ts";
-import { type Common, defineKind, type ItemOf, LONG_BODY_BYTES_MAX, type Stored } from "../definition.ts";
+import { type Common, defineKind, type ItemOf, LONG_BODY_BYTES_MAX } from "../definition.ts";
 import {
   choiceField,
   flagField,

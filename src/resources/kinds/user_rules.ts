@@ -1,9 +1,9 @@
+import { Mutex } from "../../base/mod.ts";
 import {
   activeAdmins,
   covers,
   isNarrowed,
   oidcIdentityFields,
-  OneAtATime,
   Permission,
   type Principal,
   type Refusal,
@@ -11,8 +11,8 @@ import {
   sshKeyFields,
 } from "../../accounts/mod.ts";
 import { ADMIN_ROLE_ID, readFields, type RecordView, type Value } from "../../records/mod.ts";
-import { added, isAsMade, removed } from "../change.ts";
-import type { Change, Rules, Stored } from "../definition.ts";
+import { added, type Change, isAsMade, removed, type Stored } from "../change.ts";
+import type { Rules } from "../definition.ts";
 import type { ResourceParts } from "../parts.ts";
 import { checkSetupSupport } from "../repository.ts";
 
@@ -54,7 +54,7 @@ type Given = {
 
 /** Creates the authorization, validation and storage hooks for users. */
 export function userRules({ node, timezone, accounts: { access, members, oidcIssuer, sealer } }: ResourceParts) {
-  const turn = new OneAtATime();
+  const turn = new Mutex();
 
   /** Rejects removal of the last active admin. */
   const lastAdmin = (change: Change<Given>): Refusal | undefined => {

@@ -3,8 +3,8 @@ import { Permission, type Refusal } from "../../accounts/mod.ts";
 import { line, textOfBytes } from "../../base/mod.ts";
 import { readFields, type RecordView } from "../../records/mod.ts";
 import { zoneAllowed } from "../../templates/mod.ts";
-import { isAsMade } from "../change.ts";
-import { defineKind, type ItemOf, LONG_BODY_BYTES_MAX, type Stored } from "../definition.ts";
+import { isAsMade, type Stored } from "../change.ts";
+import { defineKind, type ItemOf, LONG_BODY_BYTES_MAX } from "../definition.ts";
 import { flagField, textField, zonesField } from "../fields.ts";
 
 /** Upstream and earlier releases allow 10 MiB. Stored values remain valid until changed. */

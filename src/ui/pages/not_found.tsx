@@ -1,9 +1,9 @@
 import type { Context } from "hono";
+import { principalOf } from "../session.ts";
 import { KeptForm } from "../parts/kept_form.tsx";
 import { gatePage, page, PageTitle } from "../parts/layout.tsx";
 import { sentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
-import { principalOf } from "../visitor.ts";
 
 /** The 404 page, in the frame that the visitor is used to. `what` says it better than "this page" where it is known. */
 export async function notFoundPage(

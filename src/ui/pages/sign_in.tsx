@@ -1,4 +1,5 @@
 import { type Context, Hono } from "hono";
+import { principalOf } from "../session.ts";
 import type { SignInOutcome } from "../../accounts/mod.ts";
 import { callerOf, clearSessionCookie, sessionCookie, setBrowserCookie, setSessionCookie } from "../../web/mod.ts";
 import { readForm } from "../form_body.ts";
@@ -12,7 +13,6 @@ import { RecoveryCodes } from "../parts/recovery_codes.tsx";
 import { asSentence, durationText } from "../refusal.ts";
 import { KEPT_FORM_BYTES_MAX, parseSentForm, readStrangers, type SentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
-import { principalOf } from "../visitor.ts";
 
 const TOO_MANY_FORMS = {
   kind: "unavailable",

@@ -1,5 +1,6 @@
 import { type Context, Hono } from "hono";
 import { deleteCookie, getCookie, setCookie } from "hono/cookie";
+import { principalOf } from "../session.ts";
 import { type SingleSignOn, SSO_CALLBACK_PATH, SSO_FLOW_TTL_MS, SsoError } from "../../sso/mod.ts";
 import { callerOf } from "../../web/mod.ts";
 import { setFlash } from "../flash.ts";
@@ -7,7 +8,6 @@ import { readForm } from "../form_body.ts";
 import { gatePage } from "../parts/layout.tsx";
 import { asSentence } from "../refusal.ts";
 import type { Site } from "../site.ts";
-import { principalOf } from "../visitor.ts";
 import { localPath, openSession } from "./sign_in.tsx";
 
 const FLOW_COOKIE = "knot_sso";

@@ -1,12 +1,12 @@
-/** A map of at most `entriesMax` entries; past that, the least recently used one goes. */
+/** An LRU cache of at most `entriesMax` entries. */
 export class BoundedMap<K, V> {
   readonly #entries = new Map<K, V>();
   readonly #entriesMax: number;
-  /** From so many entries on their order is kept: moving an entry with each use would cost more than all else about it. */
+  /** Recency is tracked only from this size on, because reordering dominates the cost of a lookup. */
   readonly #orderedFrom: number;
   readonly #dropped: (value: V) => void;
 
-  /** @param dropped hears of each value that had to go */
+  /** @param dropped called with each evicted value */
   constructor(entriesMax: number, dropped: (value: V) => void = () => {}) {
     this.#entriesMax = entriesMax;
     this.#orderedFrom = entriesMax / 2;
@@ -17,13 +17,13 @@ export class BoundedMap<K, V> {
     return this.#entries.size;
   }
 
-  /** The value, which counts as used now. */
+  /** Returns a value and marks it as recently used. */
   get(key: K): V | undefined {
     this.touch(key);
     return this.#entries.get(key);
   }
 
-  /** Counts as use of the entry, if there is one. While the map is less than half full nobody asks for the order. */
+  /** Marks an entry as recently used. Does nothing while the map is less than half full. */
   touch(key: K): void {
     if (this.#entries.size < this.#orderedFrom) return;
     const value = this.#entries.get(key);
@@ -32,7 +32,7 @@ export class BoundedMap<K, V> {
     this.#entries.set(key, value);
   }
 
-  /** The value, without counting as use. */
+  /** Returns a value without affecting eviction order. */
   peek(key: K): V | undefined {
     return this.#entries.get(key);
   }
@@ -48,6 +48,10 @@ export class BoundedMap<K, V> {
 
   delete(key: K): void {
     this.#entries.delete(key);
+  }
+
+  [Symbol.iterator](): IterableIterator<[K, V]> {
+    return this.#entries.entries();
   }
 
   values(): IterableIterator<V> {
