@@ -106,3 +106,14 @@ Deno.test("with_run_command of a template from 0.2 is enforced once its switches
   await templates.update(OPERATOR, "t", { with_run_command: false });
   assert.equal(templates.get(OPERATOR, "t")?.run_command_enforced, true);
 });
+
+Deno.test("validation warns about a variable whose value cannot be used, without revealing it", async () => {
+  await using bench = await apiBench();
+  await bench.resources.variables.create(OPERATOR, { name: "size", value: "secret" });
+  const [warning] = await bench.resources.templateFiles.warnings(OPERATOR, {
+    platform: "docker",
+    job: "image: a\nmemory: ${{ .var.size }}",
+  });
+  assert.match(warning, /^job, line 2: with this zone's variables, the start fails: memory must be/);
+  assert.doesNotMatch(warning, /secret/);
+});

@@ -44,7 +44,7 @@ export class TemplateValues {
   }
 
   /** Returns the values for one space, under upstream knot's names. */
-  of(space: RenderableSpace, template: Pick<Template, "id" | "name">) {
+  of(space: RenderableSpace, template: Pick<Template, "id" | "name" | "custom_fields">) {
     const { node, server: { wildcardDomain = "", nomad, configured, ...server }, variables, decrypt } = this.#deps;
     const user = readFields(node.get("user", space.user_id) ?? { fields: {} }, USER);
     return {
@@ -68,7 +68,11 @@ export class TemplateValues {
       },
       nomad: { dc: nomad?.dc ?? "", region: nomad?.region ?? "" },
       var: variables(),
-      custom: Object.fromEntries(space.custom_fields.map(({ name, value }) => [name, value])),
+      // An omitted field is checked like an empty one. Otherwise "/srv/${{ .custom.team }}" would mount all of /srv.
+      custom: Object.fromEntries([
+        ...template.custom_fields.map(({ name }) => [name, ""]),
+        ...space.custom_fields.map(({ name, value }) => [name, value]),
+      ]),
     };
   }
 }

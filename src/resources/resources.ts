@@ -41,6 +41,7 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
     roles: Collection.of(role, parts),
     tokens: Collection.of(token, parts),
   } satisfies Readonly<Record<KindName, Collection>>;
+  const variables = () => variableValues({ ...parts, sealer: parts.accounts.sealer });
   const all = Object.values<Collection>(collections);
   const stopWatching = watchConflicts({ ...given, kinds: all.map(({ kind }) => kind) });
   return {
@@ -50,7 +51,7 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
     /** Idempotent creation for records of other modules. */
     creations,
     /** Returns this server's effective variable values by name, including protected ones. */
-    variableValues: () => variableValues({ ...parts, sealer: parts.accounts.sealer }),
+    variableValues: variables,
     /** Renders a template's job and volumes, or returns the errors. */
     renderJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
       renderJob(template, values, parts.yaml),
@@ -62,7 +63,7 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
       ...collections,
       yaml: parts.yaml,
       drivers: () => parts.node.status().members.flatMap(({ metadata }) => metadata?.services?.drivers ?? []),
-      variableNames: () => Object.keys(variableValues({ ...parts, sealer: parts.accounts.sealer })),
+      variables,
     }),
     close(): void {
       stopWatching();

@@ -98,8 +98,8 @@ interface TemplateFilesDeps {
   readonly yaml: YamlReader;
   /** Lists the drivers that the cluster's servers announce. */
   readonly drivers: () => readonly string[];
-  /** Returns the names of the variables that apply on this server. */
-  readonly variableNames: () => readonly string[];
+  /** Returns the variables that apply on this server. */
+  readonly variables: () => Readonly<Record<string, string>>;
 }
 
 /** The fields of a template file in the shape of the API, with a review of its keys. */
@@ -116,10 +116,10 @@ export class TemplateFiles {
   readonly #groups: Collection<Group>;
   readonly #yaml: YamlReader;
   readonly #drivers: TemplateFilesDeps["drivers"];
-  readonly #variableNames: () => readonly string[];
+  readonly #variables: () => Readonly<Record<string, string>>;
 
-  constructor({ templates, groups, yaml, drivers, variableNames }: TemplateFilesDeps) {
-    this.#variableNames = variableNames;
+  constructor({ templates, groups, yaml, drivers, variables }: TemplateFilesDeps) {
+    this.#variables = variables;
     this.#templates = templates;
     this.#groups = groups;
     this.#yaml = yaml;
@@ -162,16 +162,28 @@ export class TemplateFiles {
 
   /** Validates `platform`, `job` and `volumes`, and warns about other fields of `input` that would have no effect. */
   async validate(principal: Principal, input: unknown): Promise<TemplateReview> {
-    const { errors, warnings, references } = await validateSpecificationInput(input, {
-      yaml: this.#yaml,
-      schedulers: this.#drivers(),
-      userId: principal.userId,
-    });
-    const template = isObject(input) ? input : {};
-    const unresolved = references.length === 0
+    const deps = { yaml: this.#yaml, schedulers: this.#drivers(), userId: principal.userId },
+      template = isObject(input) ? input : {};
+    const { errors, warnings, references } = await validateSpecificationInput(input, deps);
+    const variables = references.length === 0 ? {} : this.#variables();
+    const used = Object.entries(variables).map(([name, value]) => [`.var.${name}`, value])
+      .filter(([name]) => references.some((reference) => reference.name === name));
+    // Variables differ between zones and can change later, so an unsuitable value is only a warning.
+    const unsuitable = errors.length > 0 || used.length === 0
       ? []
-      : undefinedReferences(references, { template, variables: this.#variableNames() });
-    return { errors, warnings: [...warnings, ...unresolved, ...ineffectiveSettings(template)] };
+      : (await validateSpecificationInput(input, { ...deps, values: Object.fromEntries(used) })).errors;
+    return {
+      errors,
+      warnings: [
+        ...unsuitable.map((issue) => ({
+          ...issue,
+          message: `with this zone's variables, the start fails: ${issue.message}`,
+        })),
+        ...warnings,
+        ...undefinedReferences(references, { template, variables: Object.keys(variables) }),
+        ...ineffectiveSettings(template),
+      ],
+    };
   }
 
   /** Returns the warnings of {@link validate}, one line each. */

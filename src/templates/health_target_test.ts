@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { healthTarget } from "./health_target.ts";
 
-Deno.test("healthTarget() takes ports and addresses as people write them", () => {
+Deno.test("healthTarget() accepts short forms of ports and URLs", () => {
   const addresses = [
     ["8080", "http://127.0.0.1:8080"],
     ["8080/health", "http://127.0.0.1:8080/health"],

@@ -29,6 +29,7 @@ export {
   jobText,
   PLATFORMS,
   shareJobFormat,
+  type Specification,
   type SpecificationIssue,
   validateSpecification,
   validateSpecificationInput,

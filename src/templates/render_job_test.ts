@@ -109,7 +109,7 @@ pull: always
   });
 });
 
-Deno.test("what a job leaves out is the engine's choice, and names come from the space", async () => {
+Deno.test("omitted keys get defaults, and names come from the space", async () => {
   assert.deepEqual(await render("image: debian:13"), {
     kind: "ready",
     pull: "missing",

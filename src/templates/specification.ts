@@ -38,7 +38,7 @@ export interface Validation {
 }
 
 /** The parser, and the user whose share of it is used. */
-interface ValidationDeps {
+interface ValidationDeps extends Pick<ValidationOptions, "values"> {
   readonly yaml: YamlReader;
   readonly userId: string;
   /** The schedulers that the cluster's servers use. */
@@ -70,7 +70,7 @@ export async function validateSpecificationInput(input: unknown, deps: Validatio
 /** Validates a job and its volume definition. An empty job is accepted, so that a draft can be saved. */
 export async function validateSpecification(
   specification: Specification,
-  { yaml, userId, schedulers }: ValidationDeps,
+  { yaml, userId, values, schedulers }: ValidationDeps,
 ): Promise<Validation> {
   const errors: SpecificationIssue[] = [], warnings: SpecificationIssue[] = [];
   const references: Array<Validation["references"][number]> = [];
@@ -79,7 +79,7 @@ export async function validateSpecification(
     const format = formatOf(specification, field);
     if (format === undefined || specification[field].trim() === "") continue;
     const read = await yaml.read(userId, specification[field], {
-      validate: { format, paths, platform: specification.platform, schedulers },
+      validate: { format, values, paths, platform: specification.platform, schedulers },
     });
     if (read.kind === "busy") {
       errors.push({ field, message: `was not validated: ${read.reason}. Try again shortly`, line: 0 });

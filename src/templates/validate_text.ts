@@ -38,6 +38,8 @@ export interface ValidationOptions {
   readonly format: "job" | "volumes" | "nomad_volumes" | "text";
   /** For a job: the `paths` that validating the volume definition found. */
   readonly paths?: readonly string[];
+  /** Actual values to use instead of samples, by name, such as `.var.registry`. */
+  readonly values?: Readonly<Record<string, string>>;
   /** For a job: its platform. Keys that this scheduler cannot honor are errors. */
   readonly platform?: string;
   /** For a `container` job: the schedulers that may run it. Keys that one cannot honor are warnings. */
@@ -68,7 +70,7 @@ export function validateText(template: string, options: ValidationOptions): Text
   for (let round = 0, work = 0; round < TRIALS_MAX && work < WORK_MAX; round++) {
     const sample = (name: string) => {
       if (/^\.(?:var|custom)\.\w+$/.test(name)) references.add(name);
-      return KNOWN_VALUES[name] ?? pickSample(candidates, { name, round });
+      return KNOWN_VALUES[name] ?? options.values?.[name] ?? pickSample(candidates, { name, round });
     };
     const rendering = renderWithPlaceholders(template, sampleRootValue({ sample, firstBoot: round % 2 === 0 }));
     if (rendering.kind === "broken") return { errors: rendering.errors, warnings: [], paths: [], references: [] };
@@ -89,7 +91,7 @@ function pickSample(candidates: readonly string[], { name, round }: { name: stri
 }
 
 function runTrial(rendering: Rendering, options: ValidationOptions): Trial {
-  const { format, paths = [] } = options;
+  const { format, paths = [], values = {} } = options;
   if (format === "text") return PASSED;
   const read = readYamlTree(rendering.text);
   if (read.kind === "broken") {
@@ -97,7 +99,12 @@ function runTrial(rendering: Rendering, options: ValidationOptions): Trial {
     return read.reason.startsWith("duplicated") ? { ...PASSED, conditional: errors } : { ...PASSED, errors };
   }
   const { placeholders } = rendering;
-  const context: ParseContext = { placeholders, isKnown: (name) => name in KNOWN_VALUES, errors: [], warnings: [] };
+  const context: ParseContext = {
+    placeholders,
+    isKnown: (name) => name in KNOWN_VALUES || name in values,
+    errors: [],
+    warnings: [],
+  };
   const root = documentRoot(read.tree, context), volumes = new VolumeSet([SAMPLE_ID]);
   for (const path of paths) volumes.paths.set(path, path);
   if (format === "job") checkSchedulers(root, parseJob(root, { spaceId: SAMPLE_ID, name: "", volumes }), options);

@@ -47,7 +47,9 @@ export class YamlReader {
 
   /** Parses `text` on behalf of a user. @throws {Error} if the worker fails */
   async read(userId: string, text: string, options: ReadOptions = {}): Promise<ReadResult | YamlBusy> {
-    if (text.length <= INLINE_CHARACTERS_MAX) return readText(text, options);
+    // Validation renders the text, and loops can expand a short one to the maximum length.
+    const mayExpand = options.validate !== undefined && /\$\{\{-?\s*(?:range|template)\b/.test(text);
+    if (text.length <= INLINE_CHARACTERS_MAX && !mayExpand) return readText(text, options);
     const own = this.#waiting.get(userId) ?? [];
     if (own.length >= WAITING_OF_USER_MAX) {
       return { kind: "busy", reason: `You have ${own.length} long texts waiting to be read as YAML` };

@@ -18,7 +18,7 @@ Deno.test("long texts are read in a thread, with the same outcome as short ones"
   }
 });
 
-Deno.test("a text that takes too long is given up, and the next one is read", async () => {
+Deno.test("a text that times out does not block the next one", async () => {
   const clock = new VirtualClock();
   const reader = new YamlReader(clock);
   const [slow, next] = [reader.read("ann", long("a: 1")), reader.read("ann", long("b: 2"))];
@@ -29,7 +29,7 @@ Deno.test("a text that takes too long is given up, and the next one is read", as
   assert.equal(clock.timers, 0, "the thread has ended");
 });
 
-Deno.test("users take turns, and none fills the queue", async () => {
+Deno.test("users are served round-robin, and one cannot fill the queue", async () => {
   const reader = new YamlReader(new VirtualClock());
   const order: string[] = [];
   const read = async (user: string, text: string) => {

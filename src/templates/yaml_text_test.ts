@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { coerceToModel, readYaml } from "./yaml_text.ts";
 
-Deno.test("readYaml() reads what tools write", () => {
+Deno.test("readYaml() accepts anchors and foreign tags", () => {
   const value = (text: string) => {
     const read = readYaml(text, { valuesMax: 100 });
     return read.kind === "read" ? read.value : read;
@@ -18,7 +18,7 @@ Deno.test("readYaml() reads what tools write", () => {
   assert.deepEqual(value("a: !reset 1\nb: !override [c]\nd: !x {e: f}"), { a: "1", b: ["c"], d: { e: "f" } });
 });
 
-Deno.test("coerceToModel() reads texts as what is wanted in their place", () => {
+Deno.test("coerceToModel() converts strings to the model's types", () => {
   const model = { on: true, count: 0, name: "", days: [{ on: true }] };
   assert.deepEqual(
     coerceToModel(
@@ -35,7 +35,7 @@ Deno.test("coerceToModel() reads texts as what is wanted in their place", () => 
   });
 });
 
-Deno.test("readYaml() says what is wrong, and in which line", () => {
+Deno.test("readYaml() reports syntax errors with their line", () => {
   for (
     const [text, line] of [
       ["a: 1\nb: 2\na: 3", 3],

@@ -11,6 +11,7 @@ import {
   jobText,
   PLATFORMS,
   shareJobFormat,
+  type Specification,
   validateSpecification,
   zoneAllowed,
 } from "../../templates/mod.ts";
@@ -170,7 +171,7 @@ export const template = defineKind({
     return {
       refuse({ task, id, record, given }) {
         if (task !== "delete") {
-          return healthRefusal(record, given) ?? hoursRefusal(record, given) ??
+          return checkHealthTarget(record, given) ?? checkSchedule(record, given) ??
             checkSetupSupport(node, given.on_create_script, given.on_start_script);
         }
         const spaces = node.list("space").filter(({ fields }) => fields.template_id === id).length;
@@ -190,19 +191,9 @@ export const template = defineKind({
         const isIn = (id: string) => principal.groups.includes(id) && node.get("group", id) !== undefined;
         return active && zoneAllowed(zones, zone) && (groups.length === 0 || groups.some(isIn));
       },
-      /** Errors in an unchanged job or volume definition do not block an edit, unless the job format changes. */
       async store({ principal, record, given, sent = Object.keys(given) }): Promise<Stored | Refusal> {
-        const stored = readFields(record ?? { fields: {} }, { platform: "manual", job: "", volumes: "" });
-        const specification = { ...stored, ...given };
-        const { errors, unavailable } = given.job === undefined && given.volumes === undefined &&
-            shareJobFormat(specification.platform, stored.platform)
-          ? { errors: [], unavailable: undefined }
-          : await validateSpecification(specification, { yaml, userId: principal.userId });
-        if (unavailable !== undefined) return { kind: "unavailable", reason: unavailable };
-        const relevant = errors.filter(({ field }) =>
-          field in given || !shareJobFormat(specification.platform, stored.platform)
-        );
-        if (relevant.length > 0) return { kind: "invalid", fields: issuesByField(relevant) };
+        const rejection = await checkSpecification(record, given, { yaml, userId: principal.userId });
+        if (rejection !== undefined) return rejection;
         const savesSwitches = sent.some((name) => ACCESS_SWITCHES.includes(name));
         const startsEnforcing = savesSwitches && record?.fields.run_command_enforced !== true;
         return { values: { ...given, ...(startsEnforcing && { run_command_enforced: true }) } };
@@ -211,8 +202,26 @@ export const template = defineKind({
   },
 });
 
+/** Errors in an unchanged job or volume definition do not block an edit, unless the job format changes. */
+async function checkSpecification(
+  record: RecordView | undefined,
+  given: Partial<Specification>,
+  deps: Parameters<typeof validateSpecification>[1],
+): Promise<Refusal | undefined> {
+  const stored = readFields(record ?? { fields: {} }, { platform: "manual", job: "", volumes: "" });
+  const specification = { ...stored, ...given };
+  const changed = ["job", "volumes"].filter((field) =>
+    field in given || !shareJobFormat(specification.platform, stored.platform)
+  );
+  if (changed.length === 0) return undefined;
+  const { errors, unavailable } = await validateSpecification(specification, deps);
+  if (unavailable !== undefined) return { kind: "unavailable", reason: unavailable };
+  const relevant = errors.filter(({ field }) => changed.includes(field));
+  return relevant.length === 0 ? undefined : { kind: "invalid", fields: issuesByField(relevant) };
+}
+
 /** Rejects a health check without a target, which would always fail and could restart spaces in a loop. */
-function healthRefusal(record: RecordView | undefined, given: Partial<HealthCheck>): Refusal | undefined {
+function checkHealthTarget(record: RecordView | undefined, given: Partial<HealthCheck>): Refusal | undefined {
   if (given.health_check_type === undefined && given.health_check_config === undefined) return undefined;
   const stored = readFields(record ?? { fields: {} }, { health_check_type: "none", health_check_config: "" });
   const { health_check_type: type, health_check_config: config } = { ...stored, ...given };
@@ -222,7 +231,7 @@ function healthRefusal(record: RecordView | undefined, given: Partial<HealthChec
 }
 
 /** Rejects a schedule without days, which would stop every space of the template. */
-function hoursRefusal(record: RecordView | undefined, given: Partial<Hours>): Refusal | undefined {
+function checkSchedule(record: RecordView | undefined, given: Partial<Schedule>): Refusal | undefined {
   if (given.schedule_enabled === undefined && given.schedule === undefined) return undefined;
   const stored = readFields(record ?? { fields: {} }, { schedule_enabled: false });
   const { schedule_enabled, schedule } = { ...stored, schedule: days.read?.(record?.fields.schedule) ?? [], ...given };
@@ -240,7 +249,7 @@ export function whyKept(spaces: number): string {
 /** A template as returned to readers. */
 export type Template = ItemOf<typeof template>;
 
-interface Hours {
+interface Schedule {
   readonly schedule_enabled: boolean;
   readonly schedule: ReadonlyArray<{ readonly enabled: boolean }>;
 }

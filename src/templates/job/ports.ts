@@ -55,6 +55,7 @@ export function parseExposedPorts(field: Field): string[] {
 function collect<T>(field: Field, parse: (entry: Field) => T[]): T[] {
   const ports: T[] = [];
   for (const entry of field.list()) {
+    if (field.hasTooManyErrors) break;
     if (ports.push(...parse(entry)) > PORTS_MAX) {
       return entry.error(`${field.path} has more than ${PORTS_MAX} ports`) ?? [];
     }

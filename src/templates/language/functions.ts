@@ -140,7 +140,7 @@ function index([value, ...names]: readonly Value[], at: number): Value {
       found = lookUp(found, textOf(name, at), at);
     } else if (found instanceof Text && typeof name === "number") {
       found = [...found.plain][name]?.codePointAt(0) ??
-        (found.isSample ? found : new Missing(`index ${name} is out of range`, at));
+        (found.isSample ? found : new Missing(() => `index ${name} is out of range`, at));
     } else if (!(found instanceof Missing)) {
       throw new TemplateError('index takes a map and a key, such as (index .custom "branch")', at);
     }
@@ -153,7 +153,7 @@ function lookUp(map: ValueMap, key: Text, at: number): Value {
   if (found !== undefined) return found;
   const keys = map.values.keys().take(KEYS_LISTED_MAX).map((name) => JSON.stringify(name)).toArray().join(", ");
   return new Missing(
-    `${key.data[0]?.name ?? `the key ${JSON.stringify(key.plain.slice(0, 40))}`} must be one of ${keys}`,
+    () => `${key.data[0]?.name ?? `the key ${JSON.stringify(key.plain.slice(0, 40))}`} must be one of ${keys}`,
     at,
   );
 }

@@ -256,7 +256,10 @@ class Action {
 }
 
 function nil(at: number): Expression {
-  return { kind: "value", value: new Missing('the value is nil; pass one to a template with (template "name" .)', at) };
+  return {
+    kind: "value",
+    value: new Missing(() => 'the value is nil; pass one to a template with (template "name" .)', at),
+  };
 }
 
 function unknownFunction(name: string): string {

@@ -145,8 +145,10 @@ class Renderer {
     }
   }
 
-  #reportMissing({ message, at }: Missing): undefined {
-    if (this.errors.length < ERRORS_MAX && !this.#isCommentedOut(at)) this.errors.push(new TemplateError(message, at));
+  #reportMissing({ describe, at }: Missing): undefined {
+    if (this.errors.length < ERRORS_MAX && !this.#isCommentedOut(at)) {
+      this.errors.push(new TemplateError(describe(), at));
+    }
   }
 
   /** Tells whether the offset is on a YAML comment line. */
@@ -228,7 +230,7 @@ class Renderer {
     if (group instanceof Missing) return group;
     const value = group instanceof ValueMap ? group.get(name, { path, at }) : Missing.named(path, at);
     const isOutside = value instanceof Missing && of.kind === "dot" && this.options.values.values.has(name);
-    return isOutside ? Missing.named(path, at, `$${path}`) : value; // `with` and `range` rebind the dot.
+    return isOutside ? Missing.named(path, at, () => `$${path}`) : value; // `with` and `range` rebind the dot.
   }
 
   #spend(work: number, at: number): void {

@@ -90,7 +90,7 @@ Deno.test("lineAt() finds the line of the template", () => {
   assert.deepEqual(lines, [1, 3, 5]);
 });
 
-Deno.test("no template takes long, or gives a text without end", () => {
+Deno.test("pathological templates hit a work or size limit", () => {
   const LONG = 256 * 1024;
   const hostile: Record<string, string> = {
     "loops in loops": "${{ range 1000000 }}".repeat(20) + "a" + "${{ end }}".repeat(20),

@@ -114,17 +114,21 @@ export class ValueMap {
 
   /** Looks up a key. `path` is the expression in the template, for the message if the key is missing. */
   get(key: string, { path, at }: { path: string; at: number }): Value {
-    return this.find(key) ?? Missing.named(path, at, closest(key, this.values.keys()));
+    return this.find(key) ?? Missing.named(path, at, () => closest(key, this.values.keys()));
   }
 }
 
 /** The value of an undefined name, and `nil`. Conditions treat it as empty, and writing it is an error. */
 export class Missing {
-  constructor(readonly message: string, readonly at: number) {}
+  /** @param describe builds the error message. Lazy, because suggestions are costly and conditions need none. */
+  constructor(readonly describe: () => string, readonly at: number) {}
 
-  static named(path: string, at: number, meant?: string): Missing {
+  static named(path: string, at: number, suggest?: () => string | undefined): Missing {
     const remedy = path.startsWith(".var.") ? ": add a variable of this name for this zone or for all zones" : "";
-    return new Missing(`${path} is undefined${meant === undefined ? remedy : `, did you mean "${meant}"?`}`, at);
+    return new Missing(() => {
+      const meant = suggest?.();
+      return `${path} is undefined${meant === undefined ? remedy : `, did you mean "${meant}"?`}`;
+    }, at);
   }
 }
 

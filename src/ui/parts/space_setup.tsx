@@ -14,25 +14,23 @@ export async function setupCard(props: SpaceProps): Promise<Child> {
   // A live page can only update elements that it already has.
   if (setup.status === "none") return <section id="setup" data-live="" hidden></section>;
   const hasEnded = setup.status === "failed" || setup.status === "succeeded";
+  const facts = space.repo === "" ? {} : { Repository: space.repo, Branch: space.branch, Directory: setup.directory };
   const output = await readOutput(props);
   return (
     <Card id="setup" title="Setup" more={<SetupStatus setup={setup} />} live>
       <div class="body stack tight" data-said={`Setup ${setup.status}`}>
         {setup.status === "failed" && <p class="notice bad">{`${setup.error}. You can still use the space.`}</p>}
         <div class="row">
-          <p class="grow">
-            {space.repo === "" ? "Dotfiles and the template's scripts." : <code>{space.repo}</code>}
-            {space.repo !== "" && space.branch !== "" && (
+          <dl class="facts grow">
+            {Object.entries(facts).filter(([, value]) => value !== "").map(([label, value]) => (
               <>
-                at <code>{space.branch}</code>
+                <dt>{label}</dt>
+                <dd>
+                  <code>{value}</code>
+                </dd>
               </>
-            )}
-            {space.repo !== "" && setup.directory !== "" && (
-              <>
-                in <code>{setup.directory}</code>
-              </>
-            )}
-          </p>
+            ))}
+          </dl>
           {hasEnded && status === "running" && can("operate") && (
             <form method="post" action={`/spaces/${space.space_id}/setup`}>
               <button class="button" type="submit">{setup.status === "failed" ? "Retry setup" : "Run again"}</button>
