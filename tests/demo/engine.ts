@@ -44,7 +44,7 @@ function candidates(): Pick<DemoEngine, "name" | "host">[] {
 
 async function open(address: Pick<DemoEngine, "name" | "host">): Promise<DemoEngine> {
   using client = new EngineClient(address.name, () => [address]);
-  const images = await client.json(Images, { aim: "list images", path: "/images/json" });
+  const images = await client.json(Images, { operation: "list images", path: "/images/json" });
   const tags = images.sort((a, b) => a.Size - b.Size).flatMap(({ RepoTags }) => RepoTags ?? [])
     .filter((tag) => !tag.startsWith("<none>"));
   const hadTools = (await volumesOf(client)).some(({ Id }) => Id === TOOLS_MOUNT.source);
@@ -67,7 +67,7 @@ async function open(address: Pick<DemoEngine, "name" | "host">): Promise<DemoEng
 }
 
 async function volumesOf(client: EngineClient): Promise<z.output<typeof Objects>> {
-  const listed = await client.json(Volumes, { aim: "list volumes", path: "/volumes" });
+  const listed = await client.json(Volumes, { operation: "list volumes", path: "/volumes" });
   return (listed.Volumes ?? []).map(({ Name, Labels }) => ({ Id: Name, Labels }));
 }
 
@@ -75,17 +75,17 @@ async function removeAll(
   client: EngineClient,
   isOurs: (object: z.output<typeof Objects>[0]) => boolean,
 ): Promise<void> {
-  const aim = "remove what the demo created";
+  const operation = "remove what the demo created";
   const objects = {
-    containers: await client.json(Objects, { aim, path: "/containers/json", query: { all: "true" } }),
+    containers: await client.json(Objects, { operation, path: "/containers/json", query: { all: "true" } }),
     volumes: await volumesOf(client),
-    networks: await client.json(Objects, { aim, path: "/networks" }),
+    networks: await client.json(Objects, { operation, path: "/networks" }),
   };
   for (const [kind, listed] of Object.entries(objects)) {
     // Only containers are forced: Podman would otherwise also remove other containers that use a volume.
     const query = kind === "containers" ? { force: "true", v: "true" } : undefined;
     for (const { Id } of listed.filter(isOurs)) {
-      await client.done({ aim, method: "DELETE", path: `/${kind}/${Id}`, query })
+      await client.done({ operation, method: "DELETE", path: `/${kind}/${Id}`, query })
         .catch((error) => console.error(`demo: ${error.message}`));
     }
   }
