@@ -14,7 +14,7 @@ function rowOf(html) {
   return holder.firstElementChild;
 }
 
-/** Shows other contents in the element of this id. */
+/** Replaces the contents of an element. */
 function refill(id, html) {
   const shown = document.getElementById(id);
   const next = shown.cloneNode();
@@ -22,7 +22,7 @@ function refill(id, html) {
   update(shown, next);
 }
 
-/** Says in words what changed, for those who cannot see a row turn red. */
+/** Announces changes to screen readers. */
 function announce(changes) {
   if (changes.length > 0) announcement.textContent = changes.join(", ");
 }
@@ -64,19 +64,19 @@ function connect() {
   events.addEventListener("end", () => location.reload());
   events.addEventListener("error", () => {
     live.textContent = "Connection lost, reconnecting…";
-    // A broken line is mended by the browser itself; after an answer that is no stream it gives up.
+    // The browser reconnects after a network error, but not after an error response.
     if (events.readyState === EventSource.CLOSED) setTimeout(lookAgain, lookAgainMs);
   });
 }
 
-/** The server was restarting, or full: connects as soon as it shows this page again. */
+/** Polls until the server responds again, then reconnects. */
 async function lookAgain() {
   try {
     const answer = await fetch(location.href, { redirect: "manual" });
     if (answer.type === "opaqueredirect" || answer.status === 403 || answer.status === 404) return location.reload();
     if (answer.ok) return connect();
   } catch {
-    // Nobody answers yet.
+    // Still unreachable.
   }
   setTimeout(lookAgain, lookAgainMs);
 }

@@ -1,5 +1,5 @@
-// Some people click twice. The second click must not press what has taken the button's place: "Cancel" after "Start", or "Delete" in the
-// next row. Keys and programs click once.
+// Ignores the second click of a double click, which could hit whatever replaced the button, such as the next row's
+// "Delete".
 addEventListener("click", (event) => {
   if (event.detail > 1 && event.target.closest("button[type=submit]")) event.preventDefault();
 });

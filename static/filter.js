@@ -11,14 +11,14 @@ for (const form of document.querySelectorAll("form[data-filter]")) {
       answer = await fetch(url, { headers: { Accept: "text/html" } });
       page = await answer.text();
     } catch {
-      return; // Offline: the button still works once the line is back.
+      return; // Offline. The submit button still works after reconnecting.
     }
     if (!answer.ok || answer.redirected) return location.assign(url);
     const loaded = new DOMParser().parseFromString(page, "text/html");
     const results = loaded.querySelector("#results");
     if (results === null) return location.assign(url);
     document.querySelector("#results").replaceChildren(...results.childNodes);
-    // Its text is changed in place: a status that is replaced whole is not read out.
+    // Update in place, because screen readers do not announce a replaced status element.
     document.querySelector("#count").textContent = loaded.querySelector("#count").textContent;
     history.replaceState(null, "", url);
   };

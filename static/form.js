@@ -1,14 +1,14 @@
-// Counts what a form has not saved, and asks before that is lost. Adds and removes rows where the form has them.
+// Counts unsaved changes, warns before leaving the page, and adds and removes rows.
 
 const forms = [...document.querySelectorAll("main form[method=post]")];
 
-/** What nobody typed there: browsers fill in passwords by themselves. */
+/** Passwords are excluded because browsers autofill them. */
 const UNCOUNTED = ["hidden", "submit", "fieldset", "password"];
 
-/** The form on its way to the server: it may leave the page. */
+/** The form being submitted, which may leave the page without a warning. */
 let sent;
 
-/** What a control holds, or what the page gave it. */
+/** Returns a control's current or initial value. */
 function valueOf(control, { isFirst }) {
   if (control.type === "checkbox") return isFirst ? control.defaultChecked : control.checked;
   if (control.options === undefined) return isFirst ? control.defaultValue : control.value;
@@ -16,7 +16,7 @@ function valueOf(control, { isFirst }) {
   return (options.find((option) => isFirst ? option.defaultSelected : option.selected) ?? options[0])?.value;
 }
 
-/** What a form holds, by the field of the record. Rows belong to one field together, and empty ones to none. */
+/** Returns a form's values by record field. Non-empty rows are grouped into one field. */
 function contentOf(form, options = { isFirst: false }) {
   const content = new Map();
   for (const control of form.elements) {
@@ -54,7 +54,7 @@ addEventListener("beforeunload", (event) => {
 });
 addEventListener("submit", (event) => sent = event.target);
 addEventListener("input", ({ target }) => {
-  sent = undefined; // The answer did not come, or it is read already.
+  sent = undefined; // The submission failed or has completed.
   const day = target.closest(".week");
   if (day !== null) drawHours(day);
   count();
@@ -90,7 +90,7 @@ function removeRow(list, row) {
   list.querySelector("[data-add]").focus();
 }
 
-/** The hours of a day as a part of it, as the server draws them. */
+/** Redraws a day's schedule bar, matching the server's rendering. */
 function drawHours(day) {
   const [isOn, from, to] = [...day.querySelectorAll("input")].map((cell) =>
     cell.type === "checkbox" ? cell.checked : cell.valueAsNumber / 864_000

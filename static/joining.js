@@ -1,4 +1,4 @@
-// Looks again every two seconds; when the server is ready, opens what was asked for.
+// Polls until the server is ready, then loads the requested page.
 
 const pauseMs = 2_000;
 
@@ -10,7 +10,7 @@ async function look() {
     const shown = document.querySelector("#tried");
     if (loaded !== null && loaded.innerHTML !== shown.innerHTML) shown.replaceChildren(...loaded.childNodes);
   } catch {
-    // The server is restarting: look again.
+    // The server is restarting; retry.
   }
   setTimeout(look, pauseMs);
 }

@@ -1,5 +1,4 @@
-// Keeps what changes by itself up to date, in its place: focus, scroll, open menus and typed text stay. Forms that only say what to do are
-// sent from here, for the same reason.
+// Updates live regions and submits action forms in place, preserving focus, scroll position, open menus and input.
 
 import { update } from "./update.js";
 
@@ -7,13 +6,13 @@ const lookAgainMs = 3_000;
 const line = document.querySelector("#line");
 const news = document.querySelector("#news");
 
-/** Parts that change by themselves. The first one says how soon to look again. */
+/** Returns the live regions. The first sets the polling interval. */
 const liveParts = (page = document) => [...page.querySelectorAll("[data-live]")];
 const parse = (html) => new DOMParser().parseFromString(html, "text/html");
 
 const said = () => [...document.querySelectorAll("[data-said]")].map((element) => element.dataset.said);
 
-/** Updates parts of the page, and says in words what changed, for those who cannot see it. */
+/** Updates regions and announces changes to screen readers. */
 function show(parts) {
   const before = new Set(said());
   const focused = document.activeElement;
@@ -27,12 +26,12 @@ function show(parts) {
 }
 
 let timer;
-/** Counts what was asked for: an answer that was overtaken is not shown. */
+/** Request sequence number, used to discard stale responses. */
 let latest = 0;
-/** Forms whose answers are on their way: these bring the news with them, and a message that nothing may overtake. */
+/** Number of pending form submissions, whose responses take priority over polling. */
 let unanswered = 0;
 
-/** Somebody goes to another page: to load this one again would hold them back. */
+/** A reload would cancel the user's navigation. */
 addEventListener("beforeunload", () => {
   latest++;
   timer = setTimeout(refresh, lookAgainMs);
@@ -55,7 +54,7 @@ async function refresh() {
     if (turn !== latest) return;
     show(next.map((part) => [document.getElementById(part.id), part]));
     line.textContent = "";
-    if (events.readyState === EventSource.CLOSED) connect(); // After an answer that was no stream, browsers give up.
+    if (events.readyState === EventSource.CLOSED) connect(); // Browsers do not reconnect after an error response.
     pauseMs = Number(liveParts()[0].dataset.live);
   } catch {
     if (turn !== latest) return;
@@ -64,7 +63,7 @@ async function refresh() {
   timer = setTimeout(refresh, pauseMs);
 }
 
-/** Sends a form and shows the page that answers. */
+/** Submits a form and displays the response. */
 async function send(address, body) {
   const turn = ++latest;
   unanswered++;
@@ -79,7 +78,7 @@ async function send(address, body) {
   } finally {
     unanswered--;
   }
-  if (liveParts().length > 0) void refresh(); // There may have been news since.
+  if (liveParts().length > 0) void refresh(); // Catch up on changes during the submission.
 }
 
 let isSending = false;
@@ -95,7 +94,7 @@ addEventListener("submit", async (event) => {
   isSending = false;
 });
 
-// A form whose questions follow from an answer.
+// Refresh a form whose fields depend on a selection.
 addEventListener("change", ({ target }) => {
   if (target.type !== "radio" || !target.form.hasAttribute("data-choose")) return;
   const body = new FormData(target.form);
@@ -120,7 +119,7 @@ function connect() {
   events.addEventListener("message", ({ data }) => JSON.parse(data).type.startsWith("space:") && refresh());
 }
 
-/** Only while somebody looks: a browser opens six lines to a server, for all of its windows. */
+/** Subscribes only while the page is visible, because browsers allow six connections per server. */
 function listen() {
   events?.close();
   clearTimeout(timer);

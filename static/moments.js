@@ -7,20 +7,20 @@ let clockOffsetMs = Number(document.documentElement.dataset.wallMs) - Date.now()
 
 let timer;
 
-/** Tells what the server's clock shows now. */
+/** Synchronizes with the server's clock. */
 export function setServerClock(wallMs) {
   clockOffsetMs = wallMs - Date.now();
   tick();
 }
 
-/** Once a second, and together with what else changes: each time the browser lays out the page. */
+/** Updates all times in one batch to limit reflows. */
 function tick() {
   clearTimeout(timer);
   timer = setTimeout(tick, 1_000);
   const nowMs = Date.now() + clockOffsetMs;
   for (const moment of document.querySelectorAll("time[data-moment]")) {
     const atMs = Date.parse(moment.dateTime);
-    // What has happened is not in the future, whatever another server's clock says.
+    // Clock skew must not put past events in the future.
     const isEarly = moment.dataset.moment === "past" && atMs > nowMs;
     const text = isEarly ? "just now" : relativeTime({ atMs, nowMs });
     if (moment.textContent !== text) moment.textContent = text;

@@ -1,7 +1,7 @@
 /** @type {ReadonlyArray<readonly [unit: string, lengthMs: number]>} */
 const steps = [["days", 86_400_000], ["h", 3_600_000], ["min", 60_000], ["s", 1_000]];
 
-/** So much of a unit counts as one: rounding would else speak of 24 hours or 60 minutes. */
+/** Rounds up to the next unit, to avoid "24 h" or "60 min". */
 const nearly = 0.975;
 
 /**

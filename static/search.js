@@ -26,10 +26,10 @@ async function search() {
     const answer = await fetch(`/search?q=${encodeURIComponent(input.value)}`, { headers: { Accept: "text/html" } });
     results = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("#found");
   } catch {
-    // Offline: said below.
+    // Offline; reported below.
   }
   if (turn !== latest) return;
-  // The page below stays: somebody may be typing in it.
+  // Do not navigate, because the page may have unsaved input.
   if (results) found.replaceChildren(...results.childNodes);
   else found.textContent = "The server did not respond, or your session has expired.";
 }
@@ -55,13 +55,13 @@ form.addEventListener("submit", async (event) => {
 
 dialog.addEventListener("keydown", (event) => {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-  if (step === undefined || event.isComposing) return; // Chinese and Japanese are typed with these keys.
+  if (step === undefined || event.isComposing) return; // Input method editors use these keys.
   event.preventDefault();
   const stops = [input, ...found.querySelectorAll("a")];
   stops[stops.indexOf(document.activeElement) + step]?.focus();
 });
 
-// A click beside it.
+// A click on the backdrop.
 dialog.addEventListener("click", (event) => event.target === dialog && dialog.close());
 dialog.addEventListener("close", () => dialog.remove());
 

@@ -1,10 +1,10 @@
-// Brings a part of a page up to date in its place: focus, scroll, open menus and typed text stay.
+// Patches the DOM in place, preserving focus, scroll position, open menus and input.
 
 function isAlike(a, b) {
   return a.nodeName === b.nodeName && a.id === b.id && a.getAttribute?.("class") === b.getAttribute?.("class");
 }
 
-/** Makes `shown` say what `next` says, and leaves alone what does so already. */
+/** Updates `shown` to match `next`, touching only what differs. */
 export function update(shown, next) {
   if (shown.nodeType !== Node.ELEMENT_NODE) {
     if (shown.data !== next.data) shown.data = next.data;

@@ -12,13 +12,13 @@ import { adminBackupCommand } from "./admin_backup.ts";
 import { adminRestoreCommand } from "./admin_restore.ts";
 import { adminSignInLinkCommand } from "./admin_sign_in_link.ts";
 
-/** `knot admin …`: what the operator of the machine may do without signing in. */
+/** `knot admin …`: local administration without signing in. */
 export function adminCommand(io: Io, seats: AdminSeats): Command {
   const atSeat: AtSeat = async (command, task, { mayBegin = false } = {}) => {
     const { config } = readServerConfig(command, io);
     const { dataDir } = config.server;
     await using seat = await seats.connect(dataDir) ?? await openOffline(seats, config, { mayBegin }).catch(
-      async (error) => { // A server that was still starting has the folder, and answers by now.
+      async (error) => { // A server that was still starting holds the lock and may be reachable by now.
         const started = await seats.connect(dataDir);
         if (started === undefined) throw error;
         return started;
@@ -48,7 +48,7 @@ export function adminCommand(io: Io, seats: AdminSeats): Command {
   return command;
 }
 
-/** What to do here in place of commands that only the original has. */
+/** Alternatives to unsupported upstream commands. */
 const IN_PLACE_OF = {
   "rename-zone": "change server.zone and restart the server",
 };
@@ -58,7 +58,7 @@ const NOTES = "\n" +
   "Example:\n" +
   "  knot admin create-user ann ann@example.com --admin";
 
-/** Where there is no database, the folder is more likely mistyped than new: a command does not make one unasked. */
+/** Opens the store. A directory without a database is probably a typo, so it is only created on request. */
 async function openOffline(seats: AdminSeats, config: KnotConfig, { mayBegin }: { mayBegin: boolean }) {
   const { dataDir } = config.server;
   if (mayBegin || await seats.hasData(dataDir)) return await seats.openOffline(config);

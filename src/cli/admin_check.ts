@@ -5,12 +5,12 @@ import type { Io } from "./io.ts";
 import { readServerConfig } from "./settings.ts";
 import { tableOf } from "./table.ts";
 
-/** Without these a server does not know which one it is. */
+/** Prefix of the rows that hold the server's identity. */
 const OWN_ROWS = "meta/";
 
 type DatabaseCheck = NonNullable<OfflineCheck["check"]>;
 
-/** `knot admin check`: reads the whole database, changes nothing; exit code 1 where something is wrong with it. */
+/** `knot admin check`: verifies the database, read-only. Exits with 1 if it finds problems. */
 export function adminCheckCommand(io: Io, seats: AdminSeats): Command {
   const command = new Command("check")
     .description("check the database for corruption without modifying it")
@@ -37,7 +37,7 @@ export function adminCheckCommand(io: Io, seats: AdminSeats): Command {
   });
 }
 
-/** Counts on standard output, problems as failures. @throws {CommandFailure} where there are any */
+/** Prints row counts, and throws a `CommandFailure` if there are problems. */
 function report(
   io: Io,
   { faults, check }: OfflineCheck,
@@ -67,7 +67,7 @@ function countsOf({ rows, counts }: DatabaseCheck): string {
   return tableOf([["KIND", "ROWS"], ...lines, ["all", String(rows)]]);
 }
 
-/** A server sets single rows aside by itself, but for those that say which server it is; a file that is damaged as a whole gets worse. */
+/** Returns the remedy. The server quarantines corrupt rows itself, but cannot repair its identity or the file. */
 function wayOut(faults: readonly string[], check: DatabaseCheck | undefined, dataDir: string): string {
   if (faults.length === 0 && !check?.problems.some(({ row }) => row.startsWith(OWN_ROWS))) {
     return "The server can still start: it quarantines corrupt records and restores them from its peers, if any. " +

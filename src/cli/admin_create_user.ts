@@ -8,10 +8,10 @@ import { readNewPassword } from "./password.ts";
 
 type NewUser = Parameters<Admin["createUser"]>[0];
 
-/** The built-in role that may do everything; its id is the same in every data set. */
+/** The fixed ID of the built-in admin role. */
 const ADMIN_ROLE = "00000000-0000-0000-0000-000000000000";
 
-/** `knot admin create-user`: also the way back in where no admin is left. */
+/** `knot admin create-user`: also recovers access when no admin remains. */
 export function adminCreateUserCommand(io: Io, atSeat: AtSeat): Command {
   const command = new Command("create-user")
     .description("create a user; reads the password from a prompt, standard input or KNOT_PASSWORD")

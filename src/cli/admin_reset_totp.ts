@@ -3,7 +3,7 @@ import type { Admin } from "../admin/mod.ts";
 import type { AtSeat } from "./admin_seat.ts";
 import { CommandFailure } from "./failure.ts";
 
-/** `knot admin reset-totp`: for whoever has lost their authenticator. */
+/** `knot admin reset-totp`: recovers from a lost authenticator. */
 export function adminResetTotpCommand(atSeat: AtSeat): Command {
   const command = new Command("reset-totp")
     .description("reset a user's two-factor authentication; they enroll again at the next sign-in")

@@ -5,7 +5,7 @@ import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { readNewPassword } from "./password.ts";
 
-/** `knot admin set-password`: for whoever has lost theirs. */
+/** `knot admin set-password`: recovers from a lost password. */
 export function adminSetPasswordCommand(io: Io, atSeat: AtSeat): Command {
   const command = new Command("set-password")
     .description("set a user's password; reads it from a prompt, standard input or KNOT_PASSWORD")

@@ -9,7 +9,7 @@ import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { addConfigOptions, readServerConfig } from "./settings.ts";
 
-/** `knot cluster …`: what the running server of this machine knows of the others, and does to its cluster. */
+/** `knot cluster …`: membership commands that run through the local server. */
 export function clusterCommand(io: Io, seats: AdminSeats): Command {
   const atServer: AtServer = async (command, task) => {
     const { config } = readServerConfig(command, io);

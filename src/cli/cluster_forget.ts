@@ -62,7 +62,7 @@ function describeRollout(stillTrusting: Removed["stillTrusting"]): string[] {
   ];
 }
 
-/** A line for each secret that is on the disk, with what to do. */
+/** Lists each exposed secret with its remedy. */
 function exposed({ passwords, oneTimeCodes, servicePasswords, variables }: Removed["exposure"]): string[] {
   return [
     "The stolen disk exposes:",

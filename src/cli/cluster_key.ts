@@ -5,11 +5,11 @@ import { CommandFailure } from "./failure.ts";
 import { generateKey } from "./genkey.ts";
 import type { Io } from "./io.ts";
 
-/** Servers that live have a new key within a second or two; longer than this, in milliseconds, nobody waits for the others. */
+/** How long to wait for members to confirm the new key. Live members need a second or two. */
 const PROGRESS_MS_MAX = 15_000;
 const PROGRESS_LOOK_MS = 200;
 
-/** `knot cluster key`: what a new server needs. */
+/** `knot cluster key`: prints the key that new servers need. */
 export function clusterKeyCommand(atServer: AtServer): Command {
   const command = new Command("key")
     .description("print the current cluster key")
@@ -23,7 +23,7 @@ export function clusterKeyCommand(atServer: AtServer): Command {
   );
 }
 
-/** `knot cluster rotate-key`: the old key lets nobody in from then on. */
+/** `knot cluster rotate-key`: replaces the cluster key. */
 export function clusterRotateKeyCommand(io: Io, atServer: AtServer): Command {
   const command = new Command("rotate-key")
     .description("rotate the cluster key on all servers without downtime")
@@ -49,7 +49,7 @@ async function rotate(io: Io, admin: Admin): Promise<string> {
   return 'Rotated the cluster key. Set server.cluster.key on each server to the output of "knot cluster key"';
 }
 
-/** Names each server that has the key, as it gets it. Returns those that have not. */
+/** Prints each member as it confirms the key, and returns those that did not. */
 async function showProgress(io: Io, admin: Admin, clusterKeyId: string): Promise<Member[]> {
   const told = new Set<string>();
   for (const untilMs = io.nowMs() + PROGRESS_MS_MAX;;) {

@@ -3,7 +3,7 @@ import type { Admin } from "../admin/mod.ts";
 import type { AtServer } from "./admin_seat.ts";
 import { CommandFailure } from "./failure.ts";
 
-/** `knot cluster leave`: takes the server of this machine out of its cluster, and stops it. */
+/** `knot cluster leave`: removes the local server from its cluster and stops it. */
 export function clusterLeaveCommand(atServer: AtServer): Command {
   const command = new Command("leave")
     .description("permanently remove this server from the cluster and stop it")
@@ -26,7 +26,7 @@ export function clusterLeaveCommand(atServer: AtServer): Command {
 
 type Leaving = Extract<Awaited<ReturnType<Admin["leaveCluster"]>>, { kind: "leaving" }>;
 
-/** Who was not told goes on counting on this server, and keeps what was deleted until it has seen it. */
+/** Describes which peers were notified. */
 function leavingText({ nodeId, reached, others }: Leaving): string {
   const leaves = "The server is leaving the cluster and stopping";
   if (others === 0) return `${leaves}; it was the only member`;

@@ -8,7 +8,7 @@ import { peerViewMatrix } from "./peer_view_matrix.ts";
 import { printJson } from "./print_json.ts";
 import { tableOf } from "./table.ts";
 
-/** `knot cluster members`: all servers with zone, hostname, end of the id, state, address, version, last contact, records, whether in sync, and keys. */
+/** `knot cluster members`: lists members and their status. */
 export function clusterMembersCommand(io: Io, seats: AdminSeats): Command {
   const command = new Command("members")
     .description("list cluster members")
@@ -79,7 +79,7 @@ function seenBy(member: Member, views: PeerViews) {
 }
 
 function timeOf(ms: number | undefined): string | null {
-  const time = new Date(ms ?? NaN); // Another server's clock may tell anything.
+  const time = new Date(ms ?? NaN); // A peer's timestamp may be out of range.
   return Number.isNaN(time.getTime()) ? null : time.toISOString();
 }
 
@@ -122,21 +122,21 @@ function asTable(members: readonly Member[], nowMs: number): string {
   return tableOf([header, ...rows]);
 }
 
-/** Clocks under time synchronisation are nearer to each other than this. */
+/** Smaller offsets are normal under NTP and are not shown. */
 const CLOCK_SHOWN_MS = 1_000;
 
 function isClockOff({ clockOffsetMs = 0 }: Pick<Member, "clockOffsetMs">): boolean {
   return Math.abs(clockOffsetMs) > CLOCK_SHOWN_MS;
 }
 
-/** Against this server's: `+1.4 s`. */
+/** Formats the clock offset from this server: `+1.4 s`. */
 function clockText(member: Pick<Member, "clockOffsetMs">): string {
   if (!isClockOff(member)) return "";
   const seconds = member.clockOffsetMs! / 1_000;
   return `${seconds > 0 ? "+" : ""}${seconds.toFixed(1)} s`;
 }
 
-/** In the unit that people would say: `5 s ago`, `3 min ago`. */
+/** Formats a relative time: `5 s ago`, `3 min ago`. */
 function ago(ms: number | undefined, nowMs: number): string {
   if (ms === undefined) return "never";
   const seconds = Math.max(0, Math.round((nowMs - ms) / 1000));

@@ -1,4 +1,4 @@
-/** Reads an option that may be given several times: all of its values, in their order. */
+/** Accumulates the values of a repeatable option. */
 export function collect(value: string, before: readonly string[] = []): readonly string[] {
   return [...before, value];
 }

@@ -4,7 +4,7 @@ import type { Io } from "./io.ts";
 const SHELLS = ["bash", "zsh", "fish"] as const;
 type Shell = (typeof SHELLS)[number];
 
-/** `knot completion SHELL`: a script that completes commands and flags. `program` gives the whole tree when asked. */
+/** `knot completion SHELL`: prints a completion script for the command tree that `program` returns. */
 export function completionCommand(io: Io, program: () => Command): Command {
   return new Command("completion")
     .description("print a completion script for bash, zsh or fish")
@@ -18,7 +18,7 @@ Examples:
   source <(knot completion bash)                                   in ~/.bashrc, likewise zsh in ~/.zshrc
   knot completion fish > ~/.config/fish/completions/knot.fish`;
 
-/** What can follow each command, by its path below the program: `""`, `"cluster"`, `"cluster members"`. */
+/** Completions by command path: `""`, `"cluster"`, `"cluster members"`. */
 type Words = ReadonlyMap<string, { readonly commands: readonly string[]; readonly flags: readonly string[] }>;
 
 function wordsByCommand(program: Command, path = ""): Words {
@@ -33,7 +33,7 @@ function wordsByCommand(program: Command, path = ""): Words {
   return words;
 }
 
-/** Completion of zsh's own comes first: a short ~/.zshrc has not loaded it. */
+/** Loads zsh's completion system, which a minimal ~/.zshrc may not have done. */
 const ZSH_START = `(( $+functions[compdef] )) || { autoload -U compinit && compinit }
 autoload -U +X bashcompinit && bashcompinit`;
 
@@ -48,7 +48,7 @@ function scriptOf(shell: Shell, words: Words): string {
   }
 }
 
-/** Follows the words that name commands, then offers what the command at hand takes, and file names. */
+/** Generates a script that completes the current subcommand's arguments, falling back to file names. */
 function bashScript(words: Words): string {
   const cases = [...words].map(([path, { commands, flags }]) =>
     `    "${path}") words="${[...commands, ...flags.map((flag) => `--${flag}`)].join(" ")}" ;;`

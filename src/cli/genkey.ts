@@ -12,14 +12,14 @@ export function genkeyCommand(io: Io): Command {
     .addHelpText("after", "\nExamples:\n  knot genkey\n  KNOT_CLUSTER_KEY=$(knot genkey) knot server")
     .action(() => {
       const key = generateKey();
-      // The original's form for people; the bare key for `$(knot genkey)`.
+      // Upstream's format on a terminal, and the bare key for `$(knot genkey)`.
       io.stdout(io.stdoutIsTerminal ? `Encryption Key: ${key}\n\n` : `${key}\n`);
     });
 }
 
-/** 32 letters and digits, each of the 62 equally likely. */
+/** Generates 32 uniformly random alphanumeric characters. */
 export function generateKey(entropy: Entropy = systemEntropy): string {
-  const evenMax = Math.floor(256 / ALPHABET.length) * ALPHABET.length; // Bytes past it would favour the first letters.
+  const evenMax = Math.floor(256 / ALPHABET.length) * ALPHABET.length; // Rejection sampling avoids modulo bias.
   let key = "";
   while (key.length < CLUSTER_KEY_LENGTH) {
     for (const byte of entropy(CLUSTER_KEY_LENGTH)) {

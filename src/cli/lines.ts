@@ -1,6 +1,6 @@
 import { CommandFailure } from "./failure.ts";
 
-/** The lines of an answer, each as soon as it is whole. @throws {CommandFailure} when the connection is cut */
+/** Yields the lines of a response. Throws a `CommandFailure` if the connection drops. */
 export async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
   let rest = "";
   try {

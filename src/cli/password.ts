@@ -2,8 +2,8 @@ import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 
 /**
- * A new password: from KNOT_PASSWORD, else the first line of piped standard input, else asked for twice without echo.
- * Never an argument, which every user of the machine could read in the process list.
+ * Reads a new password from KNOT_PASSWORD, piped input or a confirmed prompt. Arguments are not accepted, because the
+ * process list exposes them.
  */
 export async function readNewPassword(io: Io): Promise<string> {
   if (io.env.KNOT_PASSWORD) return io.env.KNOT_PASSWORD;

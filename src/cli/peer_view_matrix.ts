@@ -3,7 +3,7 @@ import { tableOf } from "./table.ts";
 
 type PeerView = NonNullable<ReturnType<PeerViews["get"]>>[number];
 
-/** What each server (rows) thinks of each other (columns). A link that works in one direction only shows in one half alone. */
+/** Builds a table of each server's (row) view of each peer (column). One-way links appear as asymmetry. */
 export function peerViewMatrix(members: readonly Member[], views: PeerViews): string {
   const names = members.map(({ label }) => label);
   const header = ["SEEN BY", ...names];

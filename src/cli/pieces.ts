@@ -1,10 +1,10 @@
 /**
- * Just fits the buffer of 64 KiB that a server reads into. With other sizes Deno 2.9 moves what waits about in its memory: an upload is 40 times
- * slower then, and everything else on that server waits for seconds.
+ * Just fits the server's 64 KiB read buffer. Other sizes make Deno 2.9 copy its backlog repeatedly, which slows uploads
+ * 40-fold and blocks the server for seconds.
  */
 export const PIECE_BYTES = 65_000;
 
-/** The same bytes, {@link PIECE_BYTES} at a time. */
+/** Rechunks a stream to {@link PIECE_BYTES}. */
 export function inPieces(): TransformStream<Uint8Array, Uint8Array> {
   let piece = new Uint8Array(PIECE_BYTES), filled = 0;
   return new TransformStream({
@@ -22,7 +22,7 @@ export function inPieces(): TransformStream<Uint8Array, Uint8Array> {
   });
 }
 
-/** What somebody types or pipes, as it comes. */
+/** Streams input as it becomes available. */
 export function inputInPieces(input: { read(into: Uint8Array): Promise<number | null> }): ReadableStream<Uint8Array> {
   return new ReadableStream({
     async pull(controller) {

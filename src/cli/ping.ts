@@ -30,7 +30,7 @@ export function pingCommand(io: Io): Command {
   });
 }
 
-/** Who only watches a server, as a monitor does, often may not read its configuration. */
+/** Reads the configuration if possible. Monitoring users often lack access to it. */
 function configured(command: Command, io: Io, { isServerNamed }: { isServerNamed: boolean }) {
   try {
     const { url, tls } = readConfig(command, io).config.server;

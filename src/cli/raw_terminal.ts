@@ -1,18 +1,18 @@
 /** Longer texts come in several reads. */
 const READ_BYTES = 16 * 1024;
-/** As terminals were born. */
+/** Fallback terminal size. */
 const SIZE = { columns: 80, rows: 24 };
 
-/** This terminal, key by key: Ctrl-C is a key like others. Disposing of it sets it back. */
+/** The local terminal in raw mode, where Ctrl-C is ordinary input. Disposing restores the previous mode. */
 export interface RawTerminal extends Disposable {
   readonly size: { readonly columns: number; readonly rows: number };
-  /** What was typed; undefined at the end of input. */
+  /** Reads input, or returns undefined at EOF. */
   read(): Promise<Uint8Array | undefined>;
-  /** Returns what unsubscribes. */
+  /** Subscribes to size changes. Returns an unsubscribe function. */
   onResize(listener: () => void): () => void;
 }
 
-/** Takes over the terminal of this process. It is set back however the process ends, unless it is killed. */
+/** Switches the terminal to raw mode, and restores it on exit unless the process is killed. */
 export function openRawTerminal(): RawTerminal {
   const setBack = () => Deno.stdin.setRaw(false);
   Deno.stdin.setRaw(true);
@@ -24,7 +24,7 @@ export function openRawTerminal(): RawTerminal {
         const { columns, rows } = Deno.consoleSize();
         return { columns: columns || SIZE.columns, rows: rows || SIZE.rows };
       } catch {
-        return SIZE; // Some terminals do not tell.
+        return SIZE; // Some terminals do not report a size.
       }
     },
     async read() {
@@ -40,13 +40,10 @@ export function openRawTerminal(): RawTerminal {
   };
 }
 
-/**
- * The runtime's raw mode is about input alone: the terminal would still go back to the first column at each line feed, which editors do not
- * expect. Setting it back ends this, too.
- */
+/** Disables output processing, which the runtime's raw mode leaves on and which breaks full-screen editors. */
 function leaveOutputAlone(): void {
   try {
     new Deno.Command("stty", { args: ["-opost"], stdin: "inherit", stdout: "null", stderr: "null" }).outputSync();
-  } catch { // Windows has none, and needs none.
+  } catch { // Neither available nor needed on Windows.
   }
 }

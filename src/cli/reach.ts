@@ -2,10 +2,10 @@ import { proxyFor } from "../base/mod.ts";
 import { CommandFailure, readable } from "./failure.ts";
 import type { Io } from "./io.ts";
 
-/** Longer than any server that works takes. */
+/** Default response timeout. */
 export const ANSWER_TIMEOUT_MS = 10_000;
 
-/** What the runtime says of a certificate, and what that means. */
+/** Explanations for the runtime's certificate errors. */
 const CERTIFICATE_PROBLEMS = [
   ["UnknownIssuer", "its certificate is signed by an unknown CA (trust it with --ca-file)"],
   ["CaUsedAsEndEntity", "it presents a CA certificate: issue a server certificate signed by that CA"],
@@ -14,10 +14,10 @@ const CERTIFICATE_PROBLEMS = [
   ["NotValidYet", "its certificate is not valid yet, or this machine's clock is wrong"],
 ] as const;
 
-/** What ends a request while its body is read from a file of this machine. */
+/** Matches a failure to read a local file that is being uploaded. */
 const UNREAD_FILE = /^E[A-Z]+: ([^,]+), \w+ '(.+)'$/;
 
-/** The header for a token. @throws {CommandFailure} for what is none: the runtime's own error would show it */
+/** Returns the `Authorization` value. Validates the token first, because the runtime's error would print it. */
 export function bearer(token: string): string {
   if (/^[!-~]+$/.test(token.trim())) return `Bearer ${token.trim()}`;
   throw new CommandFailure("The token is malformed or incomplete. Copy it again", "usage");
@@ -26,7 +26,7 @@ export function bearer(token: string): string {
 /**
  * Sends a request to `server`.
  *
- * @throws {CommandFailure} where `server` is no URL, leads on to another address, or nothing answers there: says why
+ * @throws {CommandFailure} if the URL is invalid, redirects or is unreachable
  */
 export async function reached(io: Io, server: string, request: () => Promise<Response>): Promise<Response> {
   if (!/^https?:\/\//i.test(server) || !URL.canParse(server)) {
@@ -58,7 +58,9 @@ async function answerTo(io: Io, server: string, request: () => Promise<Response>
   }
 }
 
-/** A name may lead elsewhere than people think: to 127.0.1.1 on Debian, to an old address in /etc/hosts. */
+/**
+ * Describes what the hostname resolves to, which may be surprising: 127.0.1.1 on Debian, or a stale /etc/hosts entry.
+ */
 async function resolvedPlace(io: Io, server: string): Promise<string> {
   const { hostname } = new URL(server);
   const addresses = await io.addressesOf(hostname);
@@ -67,7 +69,7 @@ async function resolvedPlace(io: Io, server: string): Promise<string> {
     : ` (${hostname} resolves to ${addresses.join(", ")})`;
 }
 
-/** A proxy of the environment answers in place of the server, or cannot find it. */
+/** Describes the proxy in use, if any, since it may have caused the error. */
 export function byProxy(io: Io, server: string): string {
   const proxy = proxyFor(server, io.env);
   if (proxy === undefined) return "";
@@ -79,7 +81,7 @@ function innermost(error: unknown): unknown {
   return error instanceof TypeError && error.cause instanceof Error ? innermost(error.cause) : error;
 }
 
-/** The runtime tells the cause last, behind a chain of layers: of errors, and of words in the innermost. */
+/** Extracts the root cause from the runtime's nested errors. */
 function causeOf(outer: unknown): string {
   const error = innermost(outer);
   if (error instanceof DOMException && error.name === "TimeoutError") {

@@ -10,7 +10,7 @@ interface ReloadableServer {
   readonly running?: { renewCertificates(): boolean };
 }
 
-/** What the configuration is read anew for: what the server was started with, and runs on. */
+/** The running server and the configuration it started with. */
 interface Reloaded {
   readonly command: Command;
   readonly io: Io;
@@ -18,7 +18,7 @@ interface Reloaded {
   readonly life: ReloadableServer;
 }
 
-/** Answers SIGHUP: takes up what a running server can take up, the log and renewed certificates. Never throws. */
+/** Handles SIGHUP by reloading log settings and certificates. Never throws. */
 export async function reload({ command, io, started, life }: Reloaded): Promise<void> {
   const log = logger("config");
   try {
@@ -44,7 +44,7 @@ function renewCertificates({ running }: ReloadableServer): void {
   }
 }
 
-/** Names of what differs, as the file has them. Values stay out: some are secret. */
+/** Lists the changed keys, without their possibly secret values. */
 function changedKeys(before: object, after: object, path: string): string[] {
   const read = (of: object, name: string): unknown => (of as Record<string, unknown>)[name];
   return Object.keys(after).flatMap((name) => {

@@ -6,15 +6,14 @@ import type { Io } from "./io.ts";
 import type { ServerLife } from "./server.ts";
 import { VERSION } from "./version.ts";
 
-/** A server carries on after an error that nobody caught, and says so, at most once in 10 s for each message. */
+/** Rate limit for logging uncaught errors, which do not stop the server. */
 const STRAY_ERRORS_LIMIT = { perKeyMs: 10_000, keysMax: 16, clock: systemClock };
 
 /**
- * Runs one command to its end.
+ * Runs a command line. Never rejects: errors are printed as `knot: …`, with a stack trace if KNOT_DEBUG is 1.
  *
- * @param args as after the name of the program
- * @returns exit code: 0 done, 1 failed, 2 usage or configuration. Never rejects; failures are shown as lines `knot: …`,
- * with their stack where KNOT_DEBUG is 1.
+ * @param args the arguments after the program name
+ * @returns the exit code: 0 for success, 1 for failure, 2 for a usage or configuration error
  */
 export async function run(args: readonly string[], io: Io, backend: Backend): Promise<number> {
   const life: ServerLife = { exitCode: EXIT.done };
@@ -42,9 +41,9 @@ function createProgram(io: Io): Command {
     .description("Self-hosted, container-based development environments.")
     .version(VERSION, "-v, --version", "print the version")
     .helpOption("-h, --help", "show help")
-    .helpCommand(false) // Ours goes deeper than one level.
+    .helpCommand(false) // The custom help command supports nested commands.
     .addHelpText("after", PROGRAM_EXAMPLES)
-    .enablePositionalOptions() // Else the program would take the flags of its commands that are called the same.
+    .enablePositionalOptions() // Otherwise the program would consume subcommand flags with the same name.
     .exitOverride()
     .configureHelp({ sortSubcommands: false, helpWidth: HELP_WIDTH })
     .configureOutput({
@@ -69,11 +68,11 @@ const PROGRAM_EXAMPLES = "\n" +
   "  knot connect https://knot1.example.com       sign in to a server\n\n" +
   "Exit codes: 0 success, 1 failure, 2 invalid usage or configuration. Set KNOT_DEBUG=1 for stack traces.";
 
-/** Commander begins with "error: " and puts its suggestion, if it has one, on a line of its own. `command`: how it is called. */
+/** Reformats a Commander error and its suggestion as one line. */
 function oneLine(text: string, command: string): string {
   const line = text.trimEnd().replace(/^error: /, "knot: ").replace(/\n\(Did you mean (.*)\?\)/, ": did you mean $1?");
   if (/: (?:did you mean|there is) /.test(line)) return `${line}\n`;
-  const [, option] = /[ ,][–—]([a-z][a-z-]*)/.exec(line) ?? []; // Programs for texts make one long dash of two hyphens.
+  const [, option] = /[ ,][–—]([a-z][a-z-]*)/.exec(line) ?? []; // Word processors turn two hyphens into a dash.
   const way = option === undefined ? `see ${command} --help` : `long options start with two hyphens: --${option}`;
   return `${line.replace(/\.$/, "")}: ${way}\n`;
 }
@@ -81,7 +80,7 @@ function oneLine(text: string, command: string): string {
 /** Help is the same in every terminal and in tests. */
 const HELP_WIDTH = 110;
 
-/** Commands made elsewhere know nothing of the output and the exit rules of the program. `path`: how the parent is called. */
+/** Recursively applies the program's output and exit settings to its subcommands. */
 function adopt(parent: Command, path = "knot"): void {
   for (const command of parent.commands) {
     const own = `${path} ${command.name()}`;
@@ -92,7 +91,7 @@ function adopt(parent: Command, path = "knot"): void {
 }
 
 function reported(error: unknown, io: Io): number {
-  if (error instanceof CommanderError) { // It has said what is wrong, or has shown help or version.
+  if (error instanceof CommanderError) { // Commander has already printed the error, help or version.
     return error.exitCode === 0 ? EXIT.done : EXIT.usage;
   }
   if (error instanceof ProgramEnded) return error.exitCode;

@@ -11,12 +11,12 @@ export interface RunningServer {
   readonly url: string;
   /** Resolves with the exit code when the server has stopped, for whatever reason. */
   readonly finished: Promise<number>;
-  /** Stops gracefully; repeated calls wait for the same end. */
+  /** Shuts down gracefully. Idempotent. */
   stop(): Promise<void>;
   /**
-   * Takes up certificates whose files have changed; tells whether the server's own had.
+   * Reloads changed certificate files and returns whether the server's own certificate changed.
    *
-   * @throws {Error} when they cannot be used; then the old ones stay
+   * @throws {Error} if the files are invalid; the previous certificates stay in use
    */
   renewCertificates(): boolean;
 }
@@ -25,20 +25,20 @@ export interface RunningServer {
 export type StartServer = (config: KnotConfig, options: StartOptions) => Promise<RunningServer>;
 
 interface StartOptions {
-  /** Ends an unfinished start. */
+  /** Aborts startup. */
   readonly signal: AbortSignal;
-  /** The local data are set aside before: for a cluster's other data set, or to be filled again. */
+  /** Moves the local data aside first, to join another cluster or to resync. */
   readonly fresh?: "adopt" | "reseed";
 }
 
-/** What a server tells the process that runs it. */
+/** Server state shared with the hosting process. */
 export interface ServerLife {
-  /** Between the end of the start and the end of the stop. */
+  /** Set from the end of startup until shutdown completes. */
   running?: RunningServer;
   exitCode: number;
 }
 
-/** `knot server`: runs until it is told to stop. */
+/** `knot server`: runs until it is stopped. */
 export function serverCommand(io: Io, startServer: StartServer, life: ServerLife): Command {
   const command = new Command("server")
     .description("run a server")
@@ -51,7 +51,7 @@ export function serverCommand(io: Io, startServer: StartServer, life: ServerLife
     const fresh = adopt ? "adopt" : reseed ? "reseed" : undefined;
     if (fresh !== undefined) checkPeers(config, fresh);
     await announce(warnings, config, io);
-    let reloaded = Promise.resolve(); // In the order of the signals.
+    let reloaded = Promise.resolve(); // Serializes reloads.
     const unsubscribe = io.onReloadSignal(() => {
       reloaded = reloaded.then(() => reload({ command, io, started: config, life }));
     });
@@ -70,7 +70,7 @@ export function serverCommand(io: Io, startServer: StartServer, life: ServerLife
 const ADOPT_HELP = "move the local data aside and join the peers' cluster, which has a different ID (use once)";
 const RESEED_HELP = "move the local database aside and resync from the cluster (use once)";
 
-/** Nobody could fill a server on its own. */
+/** Requires a peer to resync from before discarding local data. */
 function checkPeers({ server: { cluster } }: KnotConfig, fresh: "adopt" | "reseed"): void {
   const reason = cluster.advertiseAddr === ""
     ? "cluster mode is off (server.cluster.advertise_addr)"
@@ -94,14 +94,14 @@ const EXAMPLES = "\n" +
   "  knot server --cluster-advertise-addr knot1.internal:3100 --cluster-peer knot2.internal:3100\n" +
   "  knot server --config /etc/knot/knot.toml --reseed     recover from a corrupt database";
 
-/** Whoever reads the log as JSON reads it line by line: there, warnings are log lines. */
+/** Prints configuration warnings, as log entries if the format is JSON. */
 async function announce(warnings: readonly string[], config: KnotConfig, io: Io): Promise<void> {
   if (config.log.format === "text") return printWarnings(warnings, io);
   await configureLog({ ...config.log, write: (line) => io.stderr(`${line}\n`) });
   for (const warning of warnings) logger("config").warn("Configuration warning", { warning });
 }
 
-/** The first signal stops gracefully, also in the middle of the start; the second ends the process at once. */
+/** Runs the server. The first signal stops it gracefully, even during startup; the second exits immediately. */
 async function serve({ config, fresh, io, startServer, life }: {
   config: KnotConfig;
   fresh: StartOptions["fresh"];
@@ -133,9 +133,9 @@ async function started(config: KnotConfig, startServer: StartServer, options: St
   try {
     return await startServer(config, options);
   } catch (error) {
-    if (options.signal.aborted) return undefined; // Told to stop before it had started: that is a clean end.
+    if (options.signal.aborted) return undefined; // Stopping during startup is a clean exit.
     const reason = readable(error);
-    const whole = reason.startsWith("Cannot "); // Says itself what was tried.
+    const whole = reason.startsWith("Cannot "); // The message already names the operation.
     throw new CommandFailure(whole ? reason : `Cannot start the server: ${reason}`, "failed", { cause: error });
   }
 }

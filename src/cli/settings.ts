@@ -12,7 +12,7 @@ export function addConfigOptions(command: Command, keys: readonly Key[] = KEY_NA
   return command;
 }
 
-/** Reads the configuration as the flags of `command`, the environment and the file have it. */
+/** Loads the configuration from flags, environment and file. */
 export function readConfig(
   command: Command,
   io: Io,
@@ -26,10 +26,9 @@ export function readConfig(
 const OTHERS_WRITE = 0o002;
 
 /**
- * The same for a command that opens the data folder, or sends the server there what nobody else may see.
+ * Loads the configuration for a command that opens the data directory or sends secrets to its server.
  *
- * A relative folder that no flag and no variable names is only found, in whatever folder the command runs: there it must
- * not be somebody else's. It is given back whole, so that messages say where it is.
+ * An implicit relative data directory must not belong to another user. The returned path is absolute.
  */
 export function readServerConfig(command: Command, io: Io): { config: KnotConfig } {
   const { config } = readConfig(command, io);
@@ -54,7 +53,7 @@ export function printWarnings(warnings: readonly string[], io: Io): void {
   for (const warning of warnings) io.stderr(`knot: warning: ${warning}\n`);
 }
 
-/** What was given on the command line, by long flag name: behind the command, and in front of it (`knot --config F server`). */
+/** Collects flags by long name, including those before the subcommand (`knot --config F server`). */
 export function flagsOf(command: Command): Flags {
   const given: Record<string, Flags[string]> = command.parent === null ? {} : { ...flagsOf(command.parent) };
   for (const option of command.options) {
@@ -71,7 +70,7 @@ function optionsOf(key: Key): Option[] {
   const names = short === undefined ? `--${flag}` : `-${short}, --${flag}`;
   const description = `${help} [${environment}]`;
   switch (form) {
-    case "boolean": // `--flag`, `--flag=false` and `--no-flag` all work; the last need not fill the help.
+    case "boolean": // Supports `--flag`, `--flag=false` and a hidden `--no-flag`.
       return [new Option(`${names} [${placeholder}]`, description), new Option(`--no-${flag}`).hideHelp()];
     case "list":
       return [new Option(`${names} <${placeholder}>`, description).argParser(collect)];

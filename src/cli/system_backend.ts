@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import type { Backend } from "./commands.ts";
 
-/** What the store makes in a data folder; a database without its first file is damaged, not missing. */
+/** The store's files. A WAL without its database means corruption, not an empty directory. */
 const DATABASE_FILES = ["knot.db", "knot.db-wal"];
 
-/** The server and stores of this product. It is loaded only where a command needs it: `knot version` does not. */
+/** Creates the real backend, which loads the server code lazily. */
 export function systemBackend(): Backend {
   return {
     async startServer(config, options) {

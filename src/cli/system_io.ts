@@ -10,7 +10,7 @@ import { inputInPieces } from "./pieces.ts";
 import { openRawTerminal } from "./raw_terminal.ts";
 import { readFirstLine, readSecret } from "./terminal.ts";
 
-/** This process: its streams, environment, signals and network. */
+/** Creates the {@link Io} of the current process. */
 export function systemIo(): Io {
   return {
     env: Deno.env.toObject(),
@@ -59,9 +59,9 @@ const TEXT_LENGTH_MAX = 16 * 1024 * 1024;
 
 const readFile: ReadFile = (path, look) => {
   if (look === undefined || Deno.build.os === "windows") return decodeText(Deno.readFileSync(path));
-  look(factsOf(Deno.lstatSync(path))); // Somebody else's pipe is refused here: opening it could take for ever.
+  look(factsOf(Deno.lstatSync(path))); // Reject another user's FIFO before opening it, which could block forever.
   using file = Deno.openSync(path);
-  look(factsOf(file.statSync())); // Of the file that is read, whatever has happened to its name.
+  look(factsOf(file.statSync())); // Check the opened file too, in case the path was swapped.
   return readAll(file);
 };
 
@@ -70,7 +70,7 @@ function factsAt(path: string): FileFacts | undefined {
   try {
     return factsOf(Deno.lstatSync(path));
   } catch {
-    return undefined; // There is nothing, or nothing that this user may see.
+    return undefined; // Missing or inaccessible.
   }
 }
 
@@ -100,7 +100,7 @@ async function readInput(): Promise<string> {
   return text + decoder.end();
 }
 
-/** A reader sees the old text or the new one, never a part, and nobody else sees either. */
+/** Atomically replaces a file, with mode 600. */
 function writePrivateFile(path: string, text: string): void {
   Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
   const unfinished = `${path}.${crypto.randomUUID()}`;
@@ -127,7 +127,7 @@ async function saveFile(path: string, bytes: ReadableStream<Uint8Array>): Promis
   }
 }
 
-/** The shell takes the command line apart: it may have quotes and flags. Windows gets it word by word. */
+/** Runs the editor through the shell, so it may include quotes and flags. On Windows it is split on spaces. */
 async function editFile(editor: string, path: string): Promise<number> {
   const [program, ...args] = Deno.build.os === "windows"
     ? [...editor.split(" "), path]
@@ -140,11 +140,11 @@ function terminalWidth(): number | undefined {
   try {
     return Deno.stdout.isTerminal() ? Deno.consoleSize().columns || undefined : undefined;
   } catch {
-    return undefined; // Some terminals do not tell.
+    return undefined; // Some terminals do not report a size.
   }
 }
 
-/** A folder that was removed under the shell has no name any more: then only absolute paths work. */
+/** Returns the working directory. If it was deleted, only absolute paths work. */
 function workingFolder(): string {
   try {
     return Deno.cwd();
@@ -153,12 +153,12 @@ function workingFolder(): string {
   }
 }
 
-/** Of standard output. */
+/** Whether standard output is a broken pipe. */
 let readerHasGone = false;
 
 /**
- * Synchronous, so that everything is out before the process ends. What standard error does not take, as on a full disk, is lost: nowhere is left
- * to say so, and a server must start all the same.
+ * Writes synchronously, so output is flushed before exit. Failures on standard error are ignored, so that a full disk
+ * cannot prevent startup.
  */
 function writeAll(stream: { writeSync(bytes: Uint8Array): number }, content: string | Uint8Array): void {
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
@@ -180,7 +180,7 @@ function onStopSignal(listener: () => void): () => void {
 }
 
 function onReloadSignal(listener: () => void): () => void {
-  if (Deno.build.os === "windows") return () => {}; // There it means that the window was closed.
+  if (Deno.build.os === "windows") return () => {}; // On Windows, SIGHUP means that the console was closed.
   Deno.addSignalListener("SIGHUP", listener);
   return () => Deno.removeSignalListener("SIGHUP", listener);
 }
@@ -202,7 +202,7 @@ function onStrayError(listener: (error: unknown) => void): () => void {
   };
 }
 
-/** Past any proxy where this machine itself is asked. */
+/** Creates an HTTP client that bypasses proxies for loopback addresses. */
 function clientFor(url: string, caCerts: readonly string[] = []): Deno.HttpClient {
   const options = { caCerts: [...caCerts], poolMaxIdlePerHost: 0 };
   return isLoopback(new URL(url).hostname) ? directClient(options) : Deno.createHttpClient(options);
@@ -210,7 +210,8 @@ function clientFor(url: string, caCerts: readonly string[] = []): Deno.HttpClien
 
 async function fetchOnce(url: string, { caCerts, timeoutMs, ...rest }: FetchInit): Promise<Response> {
   const client = clientFor(url, caCerts);
-  const request = { ...rest, client, redirect: "manual" } as const; // On its way on, a POST would become a GET without token.
+  // Following a redirect would turn a POST into an unauthenticated GET.
+  const request = { ...rest, client, redirect: "manual" } as const;
   if (timeoutMs === undefined) return await fetch(url, request); // The process ends with the stream.
   try {
     const response = await fetch(url, { ...request, signal: AbortSignal.timeout(timeoutMs) });

@@ -1,20 +1,17 @@
 import { printable } from "../base/mod.ts";
 
-/** A column keeps this much when a table is made to fit, in characters. */
+/** Minimum width of a truncated column. */
 const COLUMN_MIN = 6;
-/** People copy it to the next command. */
+/** IDs are never truncated, because users copy them. */
 const ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 
-/** What terminals show in two columns. */
+/** Double-width characters. */
 const WIDE = /[\p{sc=Han}\p{sc=Hangul}\p{sc=Hiragana}\p{sc=Katakana}\p{Emoji_Presentation}\u3000-\u303e\uff01-\uff60]/u;
 const ASCII = /^[ -~]*$/;
-/** Takes marks and joined emoji for a part of their letter. Made when it is needed: that takes some 60 ms. */
+/** Grapheme segmenter. Created lazily, because that takes about 60 ms. */
 let segmenter: Intl.Segmenter | undefined;
 
-/**
- * Rows of cells as text in columns. Control and direction characters, which other servers may have sent, are escaped.
- * Lines longer than `columns` characters are made to fit: the widest cells lose their ends, but ids never do.
- */
+/** Formats an aligned table and escapes control characters. To fit `columns`, truncates the widest cells except IDs. */
 export function tableOf(rows: ReadonlyArray<readonly string[]>, { columns }: { columns?: number } = {}): string {
   const clean = rows.map((row) => row.map(printable));
   const widths = (clean[0] ?? []).map((_, column) => Math.max(...clean.map((row) => widthOf(row[column]))));
@@ -29,7 +26,7 @@ export function tableOf(rows: ReadonlyArray<readonly string[]>, { columns }: { c
   return lines.map((line) => `${line}\n`).join("");
 }
 
-/** In columns of a terminal. */
+/** Returns the display width in terminal columns. */
 function widthOf(text: string): number {
   return ASCII.test(text) ? text.length : lettersOf(text).reduce((sum, letter) => sum + columnsOf(letter), 0);
 }
@@ -49,7 +46,7 @@ function columnsOf(letter: string): 1 | 2 {
   return WIDE.test(letter) ? 2 : 1;
 }
 
-/** Takes from the widest column that may lose something until all fit, with two blanks between them, or none has any to give. */
+/** Shrinks the widest truncatable column until the table fits or none can shrink. */
 function fit(
   widths: number[],
   { columns = Infinity, isWhole }: { columns?: number; isWhole(column: number): boolean },
@@ -63,7 +60,7 @@ function fit(
   }
 }
 
-/** A time of the API as a cell: to the minute, in UTC. Empty for the epoch, which stands for never. Other texts stay as they are. */
+/** Formats a timestamp to the minute in UTC. The epoch means "never" and is blank; other strings are unchanged. */
 export function timeCell(text: string): string {
   if (/^1970-01-01T00:00:00(\.0+)?Z$/.test(text)) return "";
   return text.replace(/^(\d{4}-\d\d-\d\d)T(\d\d:\d\d):\d\d(\.\d+)?Z$/, "$1 $2Z");

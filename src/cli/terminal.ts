@@ -1,12 +1,12 @@
 import { decodeText } from "../base/mod.ts";
 
-/** What reading needs of standard input. */
+/** The subset of standard input used here. */
 export interface Input {
   read(buffer: Uint8Array): Promise<number | null>;
   setRaw?(raw: boolean): void;
 }
 
-/** Longest line or secret that is taken, in bytes: far past any password. */
+/** Maximum length of a line or secret. */
 const INPUT_BYTES_MAX = 4096;
 
 const CONTROL = { C: 3, D: 4, BACKSPACE: 8, LINE_FEED: 10, RETURN: 13, U: 21, DELETE: 127 } as const;
@@ -53,7 +53,7 @@ export async function readSecret(
   }
 }
 
-/** One key. Without the terminal's own line editing, erasing is ours to do. */
+/** Handles one key, including erasing, which raw mode leaves to the application. */
 function press(byte: number, bytes: number[]): "entered" | "cancelled" | undefined {
   switch (byte) {
     case CONTROL.RETURN:
@@ -68,7 +68,7 @@ function press(byte: number, bytes: number[]): "entered" | "cancelled" | undefin
       return;
     case CONTROL.BACKSPACE:
     case CONTROL.DELETE:
-      while ((bytes.pop() ?? 0) >> 6 === 0b10); // The other bytes of a character past ASCII.
+      while ((bytes.pop() ?? 0) >> 6 === 0b10); // Remove UTF-8 continuation bytes.
       return;
     default:
       if (byte >= 32 && bytes.length < INPUT_BYTES_MAX) bytes.push(byte);
@@ -78,7 +78,7 @@ function press(byte: number, bytes: number[]): "entered" | "cancelled" | undefin
 function decoded(bytes: readonly number[]): string {
   try {
     return decodeText(Uint8Array.from(bytes));
-  } catch (error) { // A password with lost letters would let nobody in.
+  } catch (error) { // Replacing invalid bytes would silently change the password.
     throw new Error(`Cannot read standard input: ${(error as Error).message}`, { cause: error });
   }
 }

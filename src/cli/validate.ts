@@ -4,7 +4,7 @@ import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { flagsOf, printWarnings } from "./settings.ts";
 
-/** `knot validate [FILE]`: says what a server would make of a configuration file. Exit code 2 where it has problems. */
+/** `knot validate [FILE]`: validates and summarizes a configuration. Exits with 2 on errors. */
 export function validateCommand(io: Io): Command {
   const command = new Command("validate")
     .description("validate a configuration file; exits with 2 if it has errors")

@@ -54,6 +54,8 @@ export interface Field<T = Value> {
   readonly isAsked?: true;
   /** Re-authenticates the caller and is not stored. */
   readonly isProof?: true;
+  /** Stored for upstream clients but has no effect. The web UI neither shows nor changes it. */
+  readonly isCompatibilityOnly?: true;
   /** The options of a `choice` field. */
   readonly choices?: readonly string[];
   /** The kind that a `records` field references. */

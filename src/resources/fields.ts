@@ -96,6 +96,6 @@ export function limitFields(about: string) {
     max_spaces: numberField("Spaces", { max: 10_000, part }),
     compute_units: numberField("Compute units", { part }),
     storage_units: numberField("Storage units", { part }),
-    max_tunnels: numberField("Tunnels", { part }),
+    max_tunnels: numberField("Tunnels", { isCompatibilityOnly: true }),
   };
 }

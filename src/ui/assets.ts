@@ -2,9 +2,8 @@ import { type Context, Hono } from "hono";
 import { createHash } from "node:crypto";
 
 /**
- * Where the static files may lie, seen from this module: beside the bundle (whose `import.meta.dirname` is its own folder, also
- * inside a compiled executable), or beside `src/` in the source tree. The bundle's place comes first: seen from inside an executable
- * the other one is a folder of the machine, into which somebody else may have put scripts.
+ * Locations of the static files relative to this module: next to the bundle, or in the source tree. The bundle comes
+ * first, because from a compiled executable the other path is an untrusted host directory.
  */
 const STATIC_FOLDER_CANDIDATES = ["./static", "../../static"];
 
@@ -25,18 +24,18 @@ interface Asset {
   readonly etag: string;
 }
 
-/** The static files, held in memory: no request reaches the file system, so no path can leave the folder. */
+/** Static files served from memory, which rules out path traversal. */
 export interface Assets {
-  /** Address of a file, with its fingerprint, so that it may be cached for ever; the bare path for an unknown file. */
+  /** Returns a file's fingerprinted, cacheable URL, or the plain path if it is unknown. */
   url(name: string): string;
   /** Routes under `/static`. */
   readonly routes: Hono;
 }
 
 /**
- * Reads all files of the static folder once.
+ * Loads all static files.
  *
- * @throws {Error} if none of the places where the folder may lie can be read
+ * @throws {Error} if the directory is not found
  */
 export function loadAssets(folder: string = findStaticFolder()): Assets {
   const assets = new Map<string, Asset>();

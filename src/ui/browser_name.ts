@@ -1,7 +1,7 @@
-/** Names for programs that do not say one we know are cut: they are long, and chosen by the caller. */
+/** Truncation limit for unrecognized user agents. */
 const UNKNOWN_CHARACTERS_MAX = 60;
 
-/** In this order: every browser also claims to be its elders. */
+/** Order matters, because browsers include the tokens of their predecessors. */
 const BROWSERS: ReadonlyArray<readonly [pattern: RegExp, name: string]> = [
   [/\bEdgA?\/|\bEdgiOS\//, "Edge"],
   [/\bOPR\//, "Opera"],
@@ -19,7 +19,7 @@ const SYSTEMS: ReadonlyArray<readonly [pattern: RegExp, name: string]> = [
   [/\bLinux\b/, "Linux"],
 ];
 
-/** A `User-Agent` header in words that tell one's devices apart: "Firefox on Linux". What is no browser is named as it names itself. */
+/** Summarizes a `User-Agent` header, such as "Firefox on Linux". */
 export function browserName(userAgent: string): string {
   const browser = BROWSERS.find(([pattern]) => pattern.test(userAgent))?.[1];
   const system = SYSTEMS.find(([pattern]) => pattern.test(userAgent))?.[1];

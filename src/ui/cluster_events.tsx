@@ -9,22 +9,19 @@ import { spacesByServer } from "./cluster_summary.ts";
 import { ClusterZones } from "./parts/cluster_zones.tsx";
 import type { SignedIn, Site } from "./site.ts";
 
-/** Open Cluster Info pages, all visitors together: a room of screens is 20. */
+/** Maximum open Cluster Info pages per server. */
 const EVENT_STREAMS_MAX = 100;
 
-/** People read changes, they do not count them; `onStatus` alone would report 4 a second. */
+/** Throttles updates, which `onStatus` reports up to four times a second. */
 const PUSH_INTERVAL_MS = 1_000;
 
-/**
- * A quiet cluster is looked at so often: last contacts and round trips move without a word. It is also how soon a visitor who lost
- * the permission is shown out, and it keeps proxies, which give up on silence, from closing the stream.
- */
+/** Refresh interval without status events. Also bounds the delay of permission checks and serves as a keep-alive. */
 const REFRESH_INTERVAL_MS = 2_000;
 
-/** All pages are shown what one of them was shown so shortly before, in ms. */
+/** How long a rendered snapshot is shared between streams. */
 const LOOK_INTERVAL_MS = 250;
 
-/** Pages are closed by people: a full house is not soon empty. */
+/** Retry delay once the stream limit is reached. */
 const RETRY_AFTER_S = 15;
 
 /** A page whose stream broke waits this long before it connects again. */
@@ -44,9 +41,9 @@ interface ClusterUpdate {
 
 /** The event streams of all open Cluster Info pages. */
 export interface ClusterEvents {
-  /** Answers `GET /cluster-info/events`. */
+  /** Handles `GET /cluster-info/events`. */
   open(c: Context<SignedIn>): Response | Promise<Response>;
-  /** Ends all streams: a server that stops would wait for them for ever. */
+  /** Closes all streams, which would otherwise block shutdown. */
   close(): void;
 }
 
@@ -96,28 +93,28 @@ async function push(
       shown = next;
       await signal.next();
     }
-    // Without this the browser would connect again at once, and for ever, to be refused each time.
+    // Stops the browser from reconnecting indefinitely.
     if (!stream.aborted) await stream.writeSSE({ event: "end", data: "" });
   } finally {
     signal.stop();
   }
 }
 
-/** What pages show. */
+/** A rendered snapshot of the page. */
 interface Shown {
-  /** By id, in order; one that tells the same stays the same object. */
+  /** Ordered rows by ID. Unchanged rows keep their identity. */
   readonly rows: ReadonlyMap<string, Row>;
   readonly picture: string;
   readonly summary: string;
 }
 
-/** Rows are compared by what they tell, not by their HTML: "3 s ago" grows old in the browser by itself. */
+/** A rendered row. Compared by data rather than HTML, because the browser updates relative times. */
 interface Row {
   readonly facts: string;
   readonly html: string;
 }
 
-/** Looks at the cluster for all open pages together, and renders only what changed. */
+/** Renders snapshots for all open pages, reusing unchanged rows. */
 class Screen {
   #shown: Shown | undefined;
   #lookedMs = -Infinity;
@@ -129,23 +126,26 @@ class Screen {
     if (this.#shown !== undefined && clock.monotonicMs() - this.#lookedMs < LOOK_INTERVAL_MS) return this.#shown;
     this.#lookedMs = clock.monotonicMs();
     const status = node.status();
+    const spaces = spacesByServer(node);
     this.#shown = {
-      rows: new Map(sorted(status).map((member) => [rowId(member), this.#rowOf(member, status.recordCount)])),
+      rows: new Map(sorted(status).map((member) => [rowId(member), this.#rowOf(member, status.recordCount, spaces)])),
       picture: String(
-        <ClusterZones members={status.members} views={peerViews.latest()} spaces={spacesByServer(node)} />,
+        <ClusterZones members={status.members} views={peerViews.latest()} spaces={spaces} />,
       ),
-      // Its times grow old in the browser, too: it is compared as at no time.
-      summary: String(<ClusterSummaryFacts status={status} nowMs={0} />),
+      summary: String(<ClusterSummaryFacts status={status} nowMs={clock.wallMs()} />),
     };
     return this.#shown;
   }
 
-  #rowOf(member: MemberStatus, recordCount: number): Row {
-    const facts = JSON.stringify(member.self ? [member, recordCount] : member);
+  #rowOf(member: MemberStatus, recordCount: number, spaces: ReadonlyMap<unknown, number>): Row {
+    const facts = JSON.stringify([member, spaces.get(member.id), member.self && recordCount]);
     const known = this.#shown?.rows.get(rowId(member));
     if (known?.facts === facts) return known;
     const nowMs = this.site.clock.wallMs();
-    return { facts, html: String(<ServerRow member={member} recordCount={recordCount} nowMs={nowMs} />) };
+    return {
+      facts,
+      html: String(<ServerRow member={member} recordCount={recordCount} spaces={spaces} nowMs={nowMs} />),
+    };
   }
 }
 
@@ -159,7 +159,7 @@ function difference(shown: Shown | undefined, next: Shown): Omit<ClusterUpdate, 
   };
 }
 
-/** Wakes its one waiter when the status changed, `PUSH_INTERVAL_MS` after the last time at the earliest, or for the next regular look. */
+/** Wakes a single waiter on a throttled status change or at the next refresh. */
 function changeSignal(site: Site): { next(): Promise<void>; stop(): void } {
   let stopped = false;
   let changed = false;

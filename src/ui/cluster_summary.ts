@@ -1,18 +1,25 @@
 import type { MemberStatus, Node, NodeStatus } from "../node/mod.ts";
 
-/** The cluster in a few numbers. */
+/** Member counts for the cluster summary. */
 export interface ClusterSummary {
   readonly alive: number;
   readonly total: number;
-  /** Live servers that hold what this one holds, this one included. */
+  /** Alive members that are in sync, including this server. */
   readonly inSync: number;
 }
 
-/** Counts members by state. Those that left are not counted: they are remembered, and no part of the cluster. */
+/** Returns a member's replication state. The summary and the table both use it, so they always agree. */
+export function syncStateOf({ self, state, inSync, isForeign }: MemberStatus): "in_sync" | "catching_up" | "unknown" {
+  if (state !== "alive" || isForeign) return "unknown";
+  if (self || inSync === true) return "in_sync";
+  return inSync === false ? "catching_up" : "unknown";
+}
+
+/** Counts members by state, excluding those that have left. */
 export function clusterSummary(status: NodeStatus): ClusterSummary {
   const members = status.members.filter((member) => member.state !== "left");
   const alive = members.filter((member) => member.state === "alive");
-  const inSync = alive.filter((member) => member.self || member.inSync === true).length;
+  const inSync = members.filter((member) => syncStateOf(member) === "in_sync").length;
   return {
     alive: alive.length,
     total: members.length,
@@ -20,13 +27,13 @@ export function clusterSummary(status: NodeStatus): ClusterSummary {
   };
 }
 
-/** Name of a server as people know it: its hostname, else the beginning of its id. */
+/** Returns a server's hostname, or else its ID prefix. */
 export function serverName(member: MemberStatus): string {
   const hostname = member.metadata?.hostname ?? "";
   return hostname === "" ? member.id.slice(0, 8) : hostname;
 }
 
-/** How many spaces there are, by the id of their server. */
+/** Counts spaces by server ID. */
 export function spacesByServer(node: Node): ReadonlyMap<unknown, number> {
   const spaces = Map.groupBy(node.list("space"), ({ fields }) => fields.node_id);
   return new Map([...spaces].map(([id, { length }]) => [id, length]));

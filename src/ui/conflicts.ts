@@ -4,14 +4,14 @@ import { claimedZones } from "../templates/mod.ts";
 import type { Site } from "./site.ts";
 import { textOf, wordsOf } from "./values.ts";
 
-/** Fields whose name another record owns, of one that is in conflict. */
+/** Returns the unique fields that a conflicting record lost to another. */
 export function lostNames(site: Site, kind: Kind, item: Common): string[] {
   if (!item.in_conflict) return [];
   const unique = kindDefinition(kind.records[0])?.uniqueNames ?? {};
   return Object.keys(kind.fields).filter((name) => name in unique && winnerOf(site, kind, item, name) !== undefined);
 }
 
-/** The form of the record that owns the name in `field`, which `item` claims, too; undefined where nobody does any more. */
+/** Returns the edit URL of the record that won the name in `field`, if any. */
 export function winnerPath(site: Site, kind: Kind, item: Common, field: string): string | undefined {
   const winner = winnerOf(site, kind, item, field);
   return winner && `/${kind.many}/${winner}/edit`;

@@ -1,12 +1,11 @@
 import { type Input, rebased } from "./form_body.ts";
 import type { Complaint } from "./refusal.ts";
 
-/** Longer texts are not repeated in the message: the record itself shows them. */
+/** Longer values are omitted from the message. */
 const SHOWN_CHARACTERS_MAX = 80;
 
 /**
- * How a form is shown again that would write over what its author has not seen: what `names` hold now, and the hidden base with which saving
- * again replaces exactly that.
+ * Builds the form state for an edit conflict: the current values, and a new base so that saving again overwrites them.
  */
 export function contested(
   { names, encoded, now }: { names: readonly string[]; encoded: string; now: Input },

@@ -11,22 +11,22 @@ const FLASH_MAX_AGE_S = 30;
 /** A sentence fits; a cookie over 4 KiB would be dropped by the browser. */
 const FLASH_CHARACTERS_MAX = 300;
 
-/** Between a sentence and its detail; neither has one. */
+/** Separates a message from its detail. */
 const DETAIL_MARK = "\n";
 
-/** In front of a sentence that tells of a failure. */
+/** Prefix of an error message. */
 const PROBLEM_MARK = "!";
 
 /** One sentence for the top of the next page. */
 export interface Flash {
   readonly text: string;
-  /** What is worth a smaller line below it. */
+  /** Secondary text below the message. */
   readonly detail?: string;
-  /** It tells of a failure. */
+  /** Whether the message reports an error. */
   readonly problem: boolean;
 }
 
-/** Shows `text` on the next page that this visitor sees, as good news unless it tells of a `problem`. */
+/** Sets the flash message for the next page. */
 export function setFlash(
   c: Context,
   text: string,
@@ -44,7 +44,7 @@ export function setFlash(
   });
 }
 
-/** Takes the sentence that the last write left, if any. Callers show it as text, never as markup. */
+/** Consumes the flash message, if any. It must be rendered as text, never as markup. */
 export function takeFlash(c: Context): Flash | undefined {
   const name = cookieName(c, FLASH_COOKIE);
   const value = getCookie(c, name)?.slice(0, FLASH_CHARACTERS_MAX);

@@ -3,15 +3,15 @@ import { trimLine } from "../base/mod.ts";
 import { BODY_BYTES_MAX, givenBack, hashed, isHashed, type Read } from "../resources/mod.ts";
 import { FormTooLargeError, readFormData } from "./form_bytes.ts";
 
-/** Longer texts and lists stand in the hidden base as their hash, so that a form does not carry them twice. Sets stay, to be merged. */
+/** Longer values are hashed in the hidden base, so a form does not carry them twice. Sets are kept for merging. */
 const BASE_VALUE_CHARACTERS_MAX = 1_024;
 
-/** A hidden base may not be larger than the records it can stem from: a thousand groups, 256 zones, and what is short. */
+/** Fits the largest valid base: 1,000 groups, 256 zones and the short fields. */
 const BASE_CHARACTERS_MAX = 128 * 1_024;
 /** More elements than any set of a record may get. */
 const BASE_SET_ELEMENTS_MAX = 2_000;
 
-/** A record as it is given, before or after editing. */
+/** A record's input values. */
 export type Input = Readonly<Record<string, unknown>>;
 
 /** The fields of a sent form. Line breaks are `\n`, as before the browser made them `\r\n` (HTML §4.10.21.4). */
@@ -28,7 +28,7 @@ export class FormBody {
     return typeof value === "string" ? unixLines(value) : "";
   }
 
-  /** One line of text, without what nobody sees around it. */
+  /** Returns a trimmed single-line value. */
   line(name: string): string {
     return trimLine(this.text(name));
   }
@@ -38,7 +38,7 @@ export class FormBody {
     return this.#data.get(name) === "true";
   }
 
-  /** A number; 0 for an empty field, and the text for what is none: the service names the field, and it is shown again. */
+  /** Returns a number, 0 if empty, or the raw string if invalid so that validation can report it. */
   number(name: string): number | string {
     return numberIn(this.line(name));
   }
@@ -48,33 +48,33 @@ export class FormBody {
     return this.#data.getAll(name).filter((value) => typeof value === "string").map(unixLines);
   }
 
-  /** The texts of all fields whose names begin with `prefix`, by what follows it. */
+  /** Returns the fields that start with `prefix`, keyed by the rest of their name. */
   textsBehind(prefix: string): Record<string, string> {
     const names = [...this.#data.keys()].filter((name) => name.startsWith(prefix));
     return Object.fromEntries(names.map((name) => [name.slice(prefix.length), this.text(name)]));
   }
 
-  /** A text field of words apart by line breaks or commas. */
+  /** Returns a comma- or newline-separated list. */
   words(name: string): string[] {
     return this.text(name).split(/[\n,]/).map(trimLine).filter((word) => word !== "");
   }
 }
 
-/** The whole number that a text says; 0 for none, and the text itself where it says something else. `1.000` may mean a thousand. */
+/** Parses an integer. Returns 0 if empty, and the raw string if invalid or ambiguous, like `1.000`. */
 export function numberIn(text: string): number | string {
   const digits = text.normalize("NFKC");
   return /^([+-]?\d+(e\d+)?)?$/i.test(digits) ? Number(digits) : text;
 }
 
 /**
- * Reads a form; one that cannot be parsed is an empty one, of which the service then names the missing fields.
+ * Reads a form, treating a malformed one as empty.
  *
- * @throws {FormTooLargeError} past `bytesMax`
+ * @throws {FormTooLargeError} if it exceeds `bytesMax`
  */
 export async function readForm(c: Context, { bytesMax = BODY_BYTES_MAX } = {}): Promise<FormBody> {
   try {
     const data = await readFormData(c, bytesMax);
-    c.get("admitAgain")?.(); // It may have been on its way for minutes.
+    c.get("admitAgain")?.(); // Permissions may have changed during a slow upload.
     return new FormBody(data);
   } catch (error) {
     if (error instanceof FormTooLargeError) throw error;
@@ -82,7 +82,7 @@ export async function readForm(c: Context, { bytesMax = BODY_BYTES_MAX } = {}): 
   }
 }
 
-/** What was read before editing, for the hidden field `base`: JSON in which long texts are hashes. */
+/** Encodes the merge base for the hidden `base` field, with long values hashed. */
 export function encodeBase(input: Input): string {
   return JSON.stringify(
     Object.fromEntries(
@@ -95,9 +95,8 @@ export function encodeBase(input: Input): string {
 }
 
 /**
- * Splits a sent edit into what somebody changed, and what they had read. Fields that still are what was read are left out: nobody touched them,
- * and a text that merely went through a textarea must not count as edited. A base that is no base is no base: then current values are
- * compared.
+ * Splits a submitted form into its changed fields and its merge base. Browser normalization does not count as a change.
+ * An invalid base is treated as empty.
  */
 export function applyBase(sent: Input, encoded: string): { readonly changes: Input; readonly read: Read } {
   const read = decodeBase(encoded);
@@ -105,7 +104,7 @@ export function applyBase(sent: Input, encoded: string): { readonly changes: Inp
   return { changes: Object.fromEntries(Object.entries(sent).filter((field) => !isUntouched(field))), read };
 }
 
-/** The hidden base after its author was shown what `names` hold now: saving again replaces exactly that. */
+/** Updates `names` in the base to their current values, so that saving again overwrites them. */
 export function rebased(encoded: string, current: Input, names: readonly string[]): string {
   const seen = Object.fromEntries(names.map((name) => [name, current[name]]));
   return JSON.stringify({ ...decodeBase(encoded), ...JSON.parse(encodeBase(seen)) });
@@ -132,7 +131,7 @@ function decodeBase(encoded: string): Input {
   }
 }
 
-/** What {@link encodeBase} may have written: nothing that takes long to compare. */
+/** Checks that a base value is within the limits of {@link encodeBase}. */
 function isShort(value: unknown): boolean {
   return isSet(value) ? value.length <= BASE_SET_ELEMENTS_MAX : !isLong(value);
 }
@@ -145,7 +144,7 @@ function isSame(sent: unknown, read: unknown): boolean {
   if (isHashed(read)) return read.sha256 === hashed(sent).sha256;
   if (typeof sent !== "string") return JSON.stringify(sent) === JSON.stringify(read);
   if (typeof read !== "string") return false;
-  // A one-line field was trimmed on the way; nobody meant to edit the space around it.
+  // Trimming a single-line field is not an edit.
   return givenBack(read) === givenBack(sent) || (!read.includes("\n") && trimLine(read) === sent);
 }
 

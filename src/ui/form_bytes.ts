@@ -4,7 +4,7 @@ import { nextTurn } from "../base/mod.ts";
 import { BODY_BYTES_MAX } from "../resources/mod.ts";
 import { readParts } from "../web/mod.ts";
 
-/** A form of our longest records over a slow line. */
+/** Allows the largest form over a slow connection. */
 const LONG_FORM_MS_MAX = 180_000;
 /** Each waiting connection costs memory. */
 const FORM_MS_MAX = 15_000;
@@ -17,14 +17,14 @@ export class FormTooLargeError extends Error {
   override readonly name = "FormTooLargeError";
 }
 
-/** Forms by their request: a page that refuses one shows it again. */
+/** Caches parsed forms, so that an error page can redisplay them. */
 const read = new WeakMap<Request, FormData>();
 
 /**
- * The body of a form, bounded before anything is made of it. The same for each who asks.
+ * Parses a form once per request, enforcing limits before parsing.
  *
- * @throws {FormTooLargeError} past `bytesMax` or the number of fields
- * @throws {TypeError} if it cannot be parsed, or does not come in time
+ * @throws {FormTooLargeError} if it has too many bytes or fields
+ * @throws {TypeError} if it is malformed or times out
  */
 export async function readFormData(c: Context, bytesMax: number): Promise<FormData> {
   const known = read.get(c.req.raw);
@@ -54,14 +54,14 @@ async function bytesOf(c: Context, bytesMax: number): Promise<Uint8Array<ArrayBu
   return Buffer.concat(parts);
 }
 
-/** How the form is encoded, said again in our own words: what the parser takes for the end of a field is what is counted. */
+/** Canonicalizes the content type, so that the parser and the field count use the same separator. */
 function encodingOf(contentType: string): { readonly type: string; readonly separator: string } {
   const boundary = /^multipart\/form-data *;(?:.*?;)?? *boundary="?([^"; ]+)/i.exec(contentType)?.[1];
   if (boundary === undefined) return { type: contentType.split(";")[0], separator: "&" };
   return { type: `multipart/form-data; boundary="${boundary}"`, separator: `--${boundary}` };
 }
 
-/** One character for each byte: texts are searched natively, bytes are not. */
+/** Maps bytes to characters, because native string search is faster. */
 const byteDecoder = new TextDecoder("latin1");
 
 /** Whether `separator`, of ASCII, is in `bytes` more than `max` times. */

@@ -11,7 +11,7 @@ import { ZoneTags } from "./parts/zones.tsx";
 import type { Site } from "./site.ts";
 import { textOf, wordsOf } from "./values.ts";
 
-/** The columns that follow from a kind's definition: its name, who belongs to it, and its fields. */
+/** Derives a kind's table columns from its definition. */
 export function generalColumns<Item extends Common>(
   site: Site,
   collection: Collection<Item>,
@@ -19,7 +19,8 @@ export function generalColumns<Item extends Common>(
 ): Column<Item>[] {
   const { kind } = collection;
   const { members } = site.accounts;
-  const fields = kind.columns.flatMap((name) => columnOf<Item>(site, name, kind.fields[name]) ?? []);
+  const fields = kind.columns.filter((name) => !kind.fields[name]?.isCompatibilityOnly)
+    .flatMap((name) => columnOf<Item>(site, name, kind.fields[name]) ?? []);
   return [
     {
       key: "name",
@@ -34,7 +35,7 @@ export function generalColumns<Item extends Common>(
   ];
 }
 
-/** What a record is called: the way to its form, for those who manage it, and to another name where it has lost this one. */
+/** A record's name, with edit and conflict links for managers. */
 export function NameCell<Item extends Common>(
   { site, collection, item, principal }: {
     site: Site;
@@ -95,7 +96,7 @@ function columnOf<Item extends Common>(site: Site, key: string, field: Field | u
   }
 }
 
-/** What the records are called whose ids a field holds. */
+/** Resolves referenced IDs to names. */
 export function namesOf({ resources }: Site, of: Field["of"], ids: unknown): string[] {
   if (of === "permission") return Array.isArray(ids) ? ids.map((number) => permissionName(Number(number))) : [];
   if (of === undefined) return wordsOf(ids);

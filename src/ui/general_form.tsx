@@ -8,32 +8,34 @@ import { CheckField, CheckGroup, type Errors, Section, SelectField, TextArea, Te
 import { inOrder } from "./parts/zones.tsx";
 import { numberOf, textOf, wordsOf } from "./values.ts";
 
-/** Fields that have a control in general forms. */
+/** Returns the fields that generated forms display. */
 function shownFields(kind: Kind, task: "create" | "edit"): Array<[string, Field]> {
-  return [...fieldsFor(kind, task)].filter(([, { control, isSecret }]) => control !== "hidden" && !isSecret);
+  return [...fieldsFor(kind, task)].filter(([, { control, isSecret, isCompatibilityOnly }]) =>
+    control !== "hidden" && !isSecret && !isCompatibilityOnly
+  );
 }
 
-/** Names of a kind's fields as people know them: in the form and in its summary of errors alike. */
+/** Returns a kind's field labels. */
 export function labelsOf({ fields, inputs }: Kind): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries({ ...fields, ...inputs }).map(([name, { label }]) => [name, label]));
 }
 
-/** A new record's form. */
+/** Returns the default values for a new record's form. */
 export function blankOf(kind: Kind): Input {
   return Object.fromEntries(shownFields(kind, "create").map(([name, field]) => [name, field.default]));
 }
 
-/** A record in the shape of its form. */
+/** Converts a record to form values. */
 export function inputOf(kind: Kind, item: object): Input {
   return Object.fromEntries(shownFields(kind, "edit").map(([name]) => [name, valueOf(item, name)]));
 }
 
-/** A sent form in the shape in which records are given. */
+/** Converts a submitted form to a record's input. */
 export function readInput(kind: Kind, form: FormBody, task: "create" | "edit"): Input {
   return Object.fromEntries(shownFields(kind, task).map(([name, field]) => [name, valueIn(form, name, field)]));
 }
 
-/** Some fields of a sent form. */
+/** Reads selected fields of a submitted form. */
 export function readFields(fields: Kind["fields"], form: FormBody, names: readonly string[]): Input {
   return Object.fromEntries(names.map((name) => [name, valueIn(form, name, fields[name])]));
 }
@@ -57,7 +59,7 @@ function valueIn(form: FormBody, name: string, { control, of }: Field): unknown 
   }
 }
 
-/** The form that follows from a kind's definition. `hints`: in place of the usual ones. */
+/** The form generated from a kind's definition. `hints` overrides field hints. */
 export function GeneralForm<Item>(
   { kind, view, hints = {} }: { kind: Kind; view: FormView<Item>; hints?: Readonly<Record<string, string>> },
 ): Child {
@@ -164,7 +166,7 @@ const Permissions: FC<{ name: string; label: string; chosen: readonly string[]; 
   );
 };
 
-/** Offers what exists, two of one name apart, and what the record has although it no longer exists, so that it can be taken away. */
+/** Builds selection options. Marks name conflicts, and includes deleted references so that they can be removed. */
 export function choicesOf(existing: readonly Choice[], chosen: unknown): Array<{ value: string; label: string }> {
   const known = new Set(existing.map(({ id }) => id));
   const gone = wordsOf(chosen).filter((id) => !known.has(id));

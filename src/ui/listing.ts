@@ -2,21 +2,21 @@ import type { Child } from "hono/jsx";
 import type { Principal } from "../accounts/mod.ts";
 import type { Collection, Common } from "../resources/mod.ts";
 
-/** Rows on one page of a list: a screenful or four, and cheap to render with 100,000 records behind it. */
+/** Page size of lists. */
 export const PAGE_ROWS_MAX = 100;
 
-/** Nobody types a longer search; what is beyond is cut off. */
+/** Longer queries are truncated. */
 const SEARCH_CHARACTERS_MAX = 200;
 
-/** Far behind the end of every list. */
+/** Upper bound for page numbers. */
 const PAGE_MAX = 10_000;
 
-/** What is searched for, as the address has it. */
+/** Parses the search query parameter. */
 export function searchIn(text: string | null | undefined): string {
   return (text ?? "").trim().slice(0, SEARCH_CHARACTERS_MAX);
 }
 
-/** The page of a list, as the address has it, from 1. */
+/** Parses the 1-based page parameter. */
 export function pageIn(text: string | null | undefined): number {
   const page = Number(text ?? "1");
   return Number.isInteger(page) && page >= 1 && page <= PAGE_MAX ? page : 1;
@@ -27,17 +27,17 @@ export interface Column<Row> {
   /** Name in `?sort=`. */
   readonly key: string;
   readonly label: string;
-  /** What is sorted by. The first column is the name. */
+  /** Returns the sort value. The first column is the name. */
   value(row: Row): string | number;
-  /** What is shown; the value where absent. */
+  /** Renders the cell. Defaults to the sort value. */
   cell?(row: Row): Child;
-  /** Aligned right, with even digits. */
+  /** Right-aligned, with tabular digits. */
   readonly numeric?: boolean;
   /** May be one long word, such as an address: breaks anywhere. */
   readonly breakable?: boolean;
 }
 
-/** How a list is looked at, as it stands in the address. */
+/** A list's search, sort and page parameters. */
 export interface ListQuery {
   readonly search: string;
   /** A column's key. */
@@ -47,7 +47,7 @@ export interface ListQuery {
   readonly page: number;
 }
 
-/** The part of a list to show. */
+/** One page of a list. */
 export interface Listing<Row> {
   readonly rows: readonly Row[];
   readonly query: ListQuery;
@@ -69,7 +69,7 @@ export function listQuery(url: URL, columns: ReadonlyArray<Column<never>>): List
   };
 }
 
-/** The part of a list that `query` asks for. A page beyond the last one shows the last one. */
+/** Returns the requested page, clamped to the last one. */
 export async function listing<Row extends Common>(
   collection: Collection<Row>,
   principal: Principal,
@@ -90,7 +90,7 @@ export async function listing<Row extends Common>(
   return { rows, query: { ...query, page }, matching, total, pages };
 }
 
-/** The address of the same list, looked at in another way. */
+/** Returns the list's URL with modified parameters. */
 export function listAddress(path: string, query: ListQuery, change: Partial<ListQuery>): string {
   const { search, sort, descending, page } = { ...query, ...change };
   const parameters = new URLSearchParams();

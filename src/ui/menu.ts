@@ -3,24 +3,24 @@ import { type Kind, KINDS } from "../resources/mod.ts";
 import type { IconName } from "./parts/icon.tsx";
 import { capitalised } from "./values.ts";
 
-/** One line of the main menu. */
+/** A navigation menu entry. */
 export interface MenuItem {
   readonly path: string;
   readonly label: string;
   readonly icon: IconName;
-  /** Who makes and edits its records, where it is a list of them. */
+  /** Permission required to create the list's records. */
   readonly createdBy?: PermissionNumber;
 }
 
 interface MenuRule extends MenuItem {
-  /** Who sees it; everybody signed in where absent. */
+  /** Permission required to see the entry, if any. */
   readonly permission?: PermissionNumber;
   readonly isFor?: (principal: Principal) => boolean;
-  /** Shown in cluster mode alone. */
+  /** Shown only in cluster mode. */
   readonly clusteredOnly?: boolean;
 }
 
-/** Lines of the menu that belong together. */
+/** A section of the navigation menu. */
 export interface MenuPart {
   readonly title?: string;
   readonly items: readonly MenuItem[];
@@ -28,7 +28,7 @@ export interface MenuPart {
 
 const { ViewAuditLogs, ViewClusterInfo } = Permission;
 
-/** The list of each kind that has pages, in the part of the menu that it names. */
+/** Returns the resource lists in a menu section. */
 function listsIn(title?: string): MenuRule[] {
   return Object.values(KINDS).flatMap(({ many, icon, menu, permission, readFor }: Kind) =>
     permission === undefined || menu !== title ? [] : {
@@ -41,15 +41,15 @@ function listsIn(title?: string): MenuRule[] {
   );
 }
 
-/** Whose work the dashboard shows. */
+/** Permissions that make the dashboard relevant. */
 const MANAGING = [ViewClusterInfo, ...Object.values(KINDS).flatMap(({ permission }: Kind) => permission ?? [])];
 
-/** Whether somebody has pages of spaces. */
+/** Checks whether the user can access space pages. */
 export function usesSpaces(principal: Principal): boolean {
   return principal.can(Permission.UseSpaces) || principal.can(Permission.ManageSpaces);
 }
 
-/** Whether the first page is that of spaces: for those who manage nothing, and have no dashboard. */
+/** Checks whether the home page is the space list rather than the dashboard. */
 export function beginsWithSpaces(principal: Principal): boolean {
   return usesSpaces(principal) && !MANAGING.some((permission) => principal.can(permission));
 }
@@ -78,7 +78,7 @@ const MENU: ReadonlyArray<{ readonly title?: string; readonly items: readonly Me
   },
 ];
 
-/** What this visitor finds in the menu, in its order. A page that is not in here refuses the visitor as well. */
+/** Returns the menu sections that the user may access. */
 export function menuParts(principal: Principal, { clustered }: { clustered: boolean }): MenuPart[] {
   const isShown = ({ permission, isFor, clusteredOnly }: MenuRule) =>
     (permission === undefined || principal.can(permission)) && isFor?.(principal) !== false &&

@@ -1,5 +1,5 @@
 /**
- * The pages: server-rendered, real forms that work without scripts, and small scripts for what is live. Pages only translate
- * between people and the services of accounts and templates; they decide nothing but how things look.
+ * The web UI: server-rendered pages and forms that work without JavaScript, with small scripts for live updates. Pages
+ * call the same services as the API and contain only presentation logic.
  */
 export { type Ui, uiRoutes } from "./routes.tsx";

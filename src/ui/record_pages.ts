@@ -16,13 +16,13 @@ import type { SignedIn, Site } from "./site.ts";
 import { textOf, wordsOf } from "./values.ts";
 import { permit } from "./visitor.ts";
 
-/** A page tells on how many servers a change is; people wait no longer than this for those that answer, in milliseconds. */
+/** Waits briefly for replication, so that the page can report the number of copies. */
 const SHOWN_COPIES = { copies: "all", waitMs: 300 } as const;
 
-/** Bytes that a form takes for a character of an old text: two for a line break, and hardly more for all else together. */
+/** Estimated form bytes per character of stored text. */
 const ENCODED_BYTES = 2;
 
-/** The texts of a record: a variable of 1 MiB, and some more, so that a value that is a little too long is shown again. */
+/** Slightly above the 1 MiB variable limit, so that a value just over it is redisplayed with an error. */
 const TEXT_CHARACTERS_MAX = 1.25 * 1024 * 1024;
 
 /** The pages of one kind: list, create, edit, delete. Every write ends in a redirect, or in the form with what is wrong. */
@@ -51,7 +51,7 @@ export function recordPages<Item extends Common>(
   const isDeleted = (c: Context<SignedIn>) =>
     kind.records.some((record) => site.node.ids(record).includes(c.req.param("id") ?? ""));
   const isCheck = (form: FormBody) => own.check !== undefined && form.text("intent") === "check";
-  /** What was refused, by the names that the form has for its fields. */
+  /** Maps a rejection to the form's field names. */
   const complaintAbout = (refusal: Refusal): Complaint => {
     const complaint = complaintOf(refusal, one);
     const errors = Object.entries(complaint.errors)
@@ -140,20 +140,20 @@ export function recordPages<Item extends Common>(
     const outcome = await collection.delete(c.var.principal, item?.id ?? "", { write: SHOWN_COPIES });
     if (!isGone(outcome)) return deletePage(c, pages, item!, complaintOf(outcome, one));
     if (outcome.kind === "deleted") setFlash(c, `Deleted ${one} “${name}”.`, { detail: copiesText(outcome) });
-    else setFlash(c, `This ${one} has been deleted.`); // Most likely by the first of two clicks.
+    else setFlash(c, `This ${one} has been deleted.`); // Probably a duplicate submission.
     return c.redirect(path, 303);
   });
   return routes;
 }
 
-/** Nothing where this server is the only one. */
+/** Describes replication progress. Empty for a single server. */
 function copiesText({ copies, members }: Replicated): string {
   if (members <= 1) return "";
   if (copies >= members) return `Replicated to all ${members} servers.`;
   return `Replicated to ${copies} of ${members} servers; the rest will sync when they are reachable.`;
 }
 
-/** A zone may get its first server later; mostly it is a slip, and then nobody would find out why a template is not offered. */
+/** Warns about a zone without servers, which is usually a typo. */
 function emptyZoneText(site: Site, zones: readonly string[]): string {
   const known = [site.zone, ...site.node.status().members.map(({ metadata }) => metadata?.zone ?? "")].map(lineKey);
   const empty = zones.map((zone) => zone.replace("!", "")).find((zone) => !known.includes(lineKey(zone)));
@@ -161,8 +161,9 @@ function emptyZoneText(site: Site, zones: readonly string[]): string {
 }
 
 /**
- * What is refused is shown again, and that page is several times as long as its texts. @throws {FormTooLargeError} when they have more than
- * `charactersMax` together
+ * Rejects input that would be too large to redisplay.
+ *
+ * @throws {FormTooLargeError} if its strings exceed `charactersMax` in total
  */
 function refuseLongTexts(input: Input, charactersMax: number): void {
   const characters = Object.values(input).reduce<number>((sum, value) => sum + textOf(value).length, 0);
@@ -171,7 +172,7 @@ function refuseLongTexts(input: Input, charactersMax: number): void {
   }
 }
 
-/** What is stored may be older than its check: then it stays, and its page says so. */
+/** Builds the notice for stored values that predate the validation rules. */
 function storedBefore(one: string, errors: Complaint["errors"]): Complaint {
   const message = `This ${one} fails current validation. You can keep the invalid values and still edit other fields.`;
   return { status: 200, errors, message };

@@ -92,9 +92,13 @@ Deno.test("of two forms that are sent at the same moment and change the same, on
   const root = await bench.visitor("root");
   const asRead = formFields(await (await root.get(`/groups/${id}/edit`)).text());
   const send = (fields: Record<string, string>) => root.post(`/groups/${id}/edit`, { ...asRead, ...fields });
-  const answers = await Promise.all([send({ max_spaces: "1" }), send({ max_spaces: "2" }), send({ max_tunnels: "3" })]);
+  const answers = await Promise.all([
+    send({ max_spaces: "1" }),
+    send({ max_spaces: "2" }),
+    send({ compute_units: "3" }),
+  ]);
   assert.deepEqual(answers.map(({ status }) => status).sort(), [303, 303, 409]);
-  assert.equal(bench.resources.groups.get(OPERATOR, id)!.max_tunnels, 3);
+  assert.equal(bench.resources.groups.get(OPERATOR, id)!.compute_units, 3);
 });
 
 Deno.test("every refused field is called the same in the summary and beside it", async () => {
@@ -110,7 +114,7 @@ Deno.test("every refused field is called the same in the summary and beside it",
       compute_units: bad,
       timezone: "Mars/X",
     },
-    "/groups/create": { name: " ", max_spaces: bad, storage_units: bad, max_tunnels: bad },
+    "/groups/create": { name: " ", max_spaces: bad, storage_units: bad, compute_units: bad },
     "/variables/create": { name: "1", zones: "au, ! gb" },
     "/templates/create": {
       name: " ",
@@ -343,4 +347,26 @@ Deno.test("a new template's form begins with one that works", async () => {
   assert.equal((await root.submit("/templates/create", { name: "go" })).status, 303);
   const { job, with_terminal } = bench.resources.templates.get(OPERATOR, "go")!;
   assert.deepEqual([/^image: debian/.test(job), with_terminal], [true, true]);
+});
+
+Deno.test("forms omit fields that have no effect, and saving preserves their values", async () => {
+  await using bench = await uiBench();
+  const root = await bench.visitor("root");
+  const cases = [
+    ["groups", { name: "devs" }, { max_tunnels: 3 }],
+    ["users", { username: "ann", email: "ann@example.com", password: "long enough" }, { max_tunnels: 3 }],
+    ["variables", { name: "db_host" }, { restricted: true }],
+    ["templates", { name: "web", platform: "manual" }, { allow_node_migration: true, with_vscode_tunnel: true }],
+  ] as const;
+  for (const [kind, required, unused] of cases) {
+    const created = await bench.resources[kind].create(OPERATOR, { ...required, ...unused });
+    assert.ok(created.kind === "created", kind);
+    const path = `/${kind}/${created.id}/edit`;
+    const fields = formFields(await (await root.get(path)).text());
+    assert.equal((await root.post(path, fields)).status, 303, kind);
+    for (const [name, value] of Object.entries(unused)) {
+      assert.equal(name in fields, false, name);
+      assert.equal(Reflect.get(bench.resources[kind].get(OPERATOR, created.id)!, name), value, name);
+    }
+  }
 });

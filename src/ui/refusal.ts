@@ -2,18 +2,18 @@ import type { DeleteOutcome, Refusal } from "../accounts/mod.ts";
 import type { Errors } from "./parts/fields.tsx";
 import { capitalised } from "./values.ts";
 
-/** A refused write as a page says it. */
+/** The errors to display for a rejected write. */
 export interface Complaint {
   readonly status: 200 | 403 | 404 | 409 | 422 | 429 | 503 | 507;
-  /** A sentence for the top of the page; absent where the fields say it all. */
+  /** A form-level message, unless the field errors suffice. */
   readonly message?: string;
   readonly errors: Errors;
-  /** The visitor asked for a check alone. */
+  /** Whether the user requested validation without saving. */
   readonly checked?: boolean;
   readonly warnings?: readonly string[];
 }
 
-/** Translates what a service refused. `thing` is the record in words: "user". */
+/** Maps a service rejection to form errors. `thing` names the kind, such as "user". */
 export function complaintOf(refusal: Refusal, thing: string): Complaint {
   switch (refusal.kind) {
     case "invalid":
@@ -64,26 +64,26 @@ export function complaintOf(refusal: Refusal, thing: string): Complaint {
   }
 }
 
-/** Whether what was to be deleted is not there any more: most likely by the first of two clicks. */
+/** Checks whether the record is now deleted, possibly by a duplicate submission. */
 export function isGone(
   outcome: DeleteOutcome,
 ): outcome is Extract<DeleteOutcome, { kind: "deleted" | "not_found" }> {
   return outcome.kind === "deleted" || outcome.kind === "not_found";
 }
 
-/** "40 seconds", "15 minutes": as people say it. */
+/** Formats a duration, such as "40 seconds" or "15 minutes". */
 export function durationText(seconds: number): string {
   if (seconds < 100) return seconds === 1 ? "a second" : `${seconds} seconds`;
   return `${Math.ceil(seconds / 60)} minutes`;
 }
 
-/** A cause as a sentence of its own: capital in front, full stop behind. */
+/** Capitalizes a message and ends it with a period. */
 export function asSentence(reason: string): string {
   const text = capitalised(reason);
   return /[.!?]$/.test(text) ? text : `${text}.`;
 }
 
-/** The same for a write without a form of its own, in one sentence. */
+/** Formats a rejection as one sentence, for actions without a form. */
 export function complaintText(refusal: Refusal, thing: string): string {
   const { message, errors } = complaintOf(refusal, thing);
   const fields = Object.entries(errors).map(([name, why]) => `${name} ${why}`).join(", ");

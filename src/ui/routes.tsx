@@ -37,16 +37,16 @@ import { createSpaceProbes } from "./space_probes.ts";
 import { permit, signedIn } from "./visitor.ts";
 import { ssoRoutes } from "./pages/sso.tsx";
 
-/** The pages, ready to be mounted. */
+/** The web UI's routes and lifecycle. */
 export interface Ui {
-  /** Answers every path: mount it at "/" after the API and all other routes. */
+  /** Handles every path, so mount it at "/" after all other routes. */
   readonly app: Hono;
   /** Ends the event streams, which a graceful stop would otherwise wait for. */
   close(): void;
 }
 
 /**
- * Builds the pages.
+ * Creates the web UI.
  *
  * @throws {Error} if the static files are not found
  */
@@ -123,7 +123,7 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
   app.post("/templates/starter", guard, permit(site, Permission.ManageTemplates), (c) => addStarterTemplate(c, site));
   for (const collection of all) {
     const { many, permission } = collection.kind;
-    if (permission === undefined) continue; // Everybody's own are on the account page.
+    if (permission === undefined) continue; // Per-user resources are on the account page.
     app.use(`/${many}/*`, guard);
     app.route(`/${many}`, pages.get(collection) ?? recordPages(site, collection));
   }

@@ -13,9 +13,8 @@ const CONTENT_SECURITY_POLICY = [
 ].join("; ");
 
 /**
- * Headers of every page. `same-origin` as referrer policy and not `no-referrer`: the latter makes browsers send
- * `Origin: null` with our own forms, which the cross-site check would refuse.
- * They are prepared before there is an answer: a header that is added to one makes another of it each time, whose body is sent as a stream.
+ * Sets security headers before the handler runs, because adding them later copies the response into a slower streamed
+ * one. The referrer policy is `same-origin`: `no-referrer` would send `Origin: null` and fail the CSRF check.
  */
 export const securityHeaders: MiddlewareHandler = async (c, next) => {
   c.header("Content-Security-Policy", CONTENT_SECURITY_POLICY);
@@ -25,15 +24,12 @@ export const securityHeaders: MiddlewareHandler = async (c, next) => {
   c.header("Cross-Origin-Opener-Policy", "same-origin");
   c.header("Cross-Origin-Resource-Policy", "same-origin");
   c.header("Permissions-Policy", "camera=(), geolocation=(), microphone=()");
-  // Pages show what only this visitor may see; a shared computer's history must not keep them. Files of our own say otherwise.
+  // Pages are private and must not be cached. Static files override this.
   c.header("Cache-Control", "no-store");
   await next();
 };
 
-/**
- * For a page whose script writes styles while it runs. Style elements need `nonce`; styles of single elements are free. Neither can load
- * anything from elsewhere, nor run a script.
- */
+/** Relaxes the CSP to allow style attributes, and style elements with `nonce`. */
 export function allowOwnStyles(c: Context, nonce: string): void {
   const styles = `style-src-elem 'self' 'nonce-${nonce}'; style-src-attr 'unsafe-inline'`;
   c.header("Content-Security-Policy", `${CONTENT_SECURITY_POLICY}; ${styles}`);

@@ -10,7 +10,7 @@ import type { PeerViewWatch } from "./peer_view_watch.ts";
 import type { SpaceProbes } from "./space_probes.ts";
 import type { SingleSignOn } from "../sso/mod.ts";
 
-/** What the pages are built of. */
+/** Dependencies of the web UI. */
 export interface UiParts {
   readonly node: Node;
   /** Absent if the routes are served without a network. */
@@ -20,11 +20,11 @@ export interface UiParts {
   /** Absent on a server without web ports. */
   readonly webProxy?: WebProxy;
   readonly spaces: Spaces;
-  /** Of this program, as shown in the footer of the menu. */
+  /** The knot version, shown in the menu footer. */
   readonly version: string;
   /** This server's zone. */
   readonly zone: string;
-  /** `server.url`: where people reach this server; its origin counts as our own behind a proxy. */
+  /** The public URL, whose origin is trusted for CSRF checks. */
   readonly url: string;
   /** Absent unless single sign-on is configured. */
   readonly sso?: SingleSignOn;
@@ -32,18 +32,18 @@ export interface UiParts {
   readonly log: Logger;
 }
 
-/** The parts and the loaded static files: what every page gets. */
+/** The context passed to every page. */
 export interface Site extends UiParts {
   readonly assets: Assets;
   readonly peerViews: PeerViewWatch;
   readonly probes: SpaceProbes;
 }
 
-/** Hono's environment on pages behind the sign-in. */
+/** The Hono environment of authenticated pages. */
 export interface SignedIn {
   Variables: {
     principal: Principal;
-    /** After a form was waited for: rights may be gone since. */
+    /** Re-authenticates after reading a form, because permissions may have changed. */
     admitAgain: () => void;
   };
 }

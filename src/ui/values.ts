@@ -1,4 +1,4 @@
-/** What a form shows of a value that may be anything: services' input, or what a browser sent. */
+/** Coercions for displaying unvalidated values in forms. */
 
 /** The value where it is text, else "". */
 export function textOf(value: unknown): string {

@@ -8,10 +8,10 @@ import { sentForm } from "./sent_form.ts";
 import { principalOf } from "./session.ts";
 import type { SignedIn, Site } from "./site.ts";
 
-/** As long as an unused session lives on the server; sent again with each page, so that it slides as the session does. */
+/** Matches the session's idle timeout. Each page renews the cookie. */
 const SESSION_COOKIE_MAX_AGE_S = 14 * 86_400;
 
-/** Lets signed-in visitors through; others go to the sign-in page and come back to where they wanted to be. */
+/** Requires a session, redirecting through the sign-in page if there is none. */
 export function signedIn(site: Site): MiddlewareHandler<SignedIn> {
   return async (c, next) => {
     const principal = principalOf(c, site);
@@ -39,7 +39,7 @@ export function signedIn(site: Site): MiddlewareHandler<SignedIn> {
   };
 }
 
-/** Lets those with `permission` through; others see the 403 page. */
+/** Requires a permission, rendering the 403 page without it. */
 export function permit(site: Site, permission: PermissionNumber): MiddlewareHandler<SignedIn> {
   return async (c, next) => {
     if (!c.var.principal.can(permission)) return forbiddenPage(c, site);

@@ -16,7 +16,7 @@ interface Output {
   readonly json?: true;
 }
 
-/** `knot users …` and its like: a command for each kind of record, all from the one table. */
+/** Creates a command, such as `knot users`, for each resource kind. */
 export function recordCommands(io: Io): Command[] {
   return KINDS.map((kind) => {
     const { command, one, example } = kind;
@@ -78,7 +78,7 @@ function showCommand(io: Io, kind: Kind): Command {
       const told = [idName, kind.nameField, ...kind.columns, "in_conflict"].filter((field) => field in record);
       const fields = { ...pick(record, told), ...await editable(kind, record, new Names(remote)) };
       const text = yamlOf(fields);
-      // A terminal would obey control characters; a file gets the text as it is.
+      // Escape control characters only on a terminal.
       io.stdout(io.stdoutIsTerminal ? text.split("\n").map(printable).join("\n") : text);
     });
 }

@@ -21,7 +21,7 @@ interface Credentials {
   readonly totp_code: string;
 }
 
-/** `knot connect URL`: signs in, and keeps an API token for the commands that manage records. */
+/** `knot connect URL`: signs in and saves an API token. */
 export function connectCommand(io: Io): Command {
   return new Command("connect")
     .description("sign in to a server and save an API token for other commands")
@@ -129,7 +129,7 @@ function earlierToken(io: Io, server: string): string | undefined {
     const kept = keptConnection(io);
     return kept?.server === server ? kept.token : undefined;
   } catch {
-    return undefined; // A damaged file is written anew.
+    return undefined; // A corrupt file will be overwritten.
   }
 }
 
@@ -155,7 +155,7 @@ async function ask(io: Io, question: string): Promise<string> {
   return (await io.readLine() ?? "").trim();
 }
 
-/** Plain HTTP is fine on this machine alone. */
+/** Checks for plain HTTP to a non-loopback host. */
 function isOpenToListeners(server: string): boolean {
   const { protocol, hostname } = new URL(server);
   return protocol === "http:" && !isLoopback(hostname);

@@ -2,16 +2,16 @@ import { join, resolve } from "node:path";
 import { CommandFailure, readable } from "../failure.ts";
 import type { Io } from "../io.ts";
 
-/** The server that the commands for records talk to, and what opens it. */
+/** A server URL and its credentials. */
 export interface Connection {
   readonly server: string;
   /** An API token. */
   readonly token: string;
-  /** PEM of a private authority. */
+  /** PEM certificates of a private CA. */
   readonly ca?: string;
 }
 
-/** The user's folder for what knot keeps. @throws {CommandFailure} where the user has no home */
+/** Returns the user's knot configuration directory. Throws if there is no home directory. */
 export function userFolder({ home }: Io): string {
   if (home === undefined) {
     throw new CommandFailure("Cannot find your configuration directory: HOME is not set", "usage");
@@ -21,7 +21,7 @@ export function userFolder({ home }: Io): string {
 
 const fileOf = (io: Io) => join(userFolder(io), "connection.json");
 
-/** Keeps a connection for the next commands, in a file that only the user can read. */
+/** Saves the connection to a private file and returns its path. */
 export function keepConnection(io: Io, connection: Connection): string {
   const file = fileOf(io);
   try {
@@ -32,7 +32,7 @@ export function keepConnection(io: Io, connection: Connection): string {
   return file;
 }
 
-/** What `knot connect` kept; undefined where it never ran. @throws {CommandFailure} for a file that it did not write */
+/** Loads the connection saved by `knot connect`, if any. Throws if the file is corrupt. */
 export function keptConnection(io: Io): Connection | undefined {
   if (io.home === undefined) return undefined;
   const file = fileOf(io);
@@ -46,16 +46,16 @@ export function keptConnection(io: Io): Connection | undefined {
   try {
     const { server, token, ca } = JSON.parse(text) as Partial<Connection>;
     if (typeof server === "string" && typeof token === "string") return { server: serverIn(server), token, ca };
-  } catch { // The same as a file that lacks something.
+  } catch { // Reported below as a corrupt file.
   }
   throw new CommandFailure(`Cannot read "${file}": the file is corrupt. Run knot connect URL to recreate it`);
 }
 
 /**
- * The connection of this command: `KNOT_SERVER` and `KNOT_TOKEN`, as scripts set them, else the kept one. A kept token is
- * sent to no other server than its own.
+ * Returns the connection from `KNOT_SERVER` and `KNOT_TOKEN`, or else the saved one. A saved token is only used for its
+ * own server.
  *
- * @throws {CommandFailure} where there is none
+ * @throws {CommandFailure} if there is none
  */
 export function currentConnection(io: Io): Connection {
   const { KNOT_SERVER, KNOT_TOKEN: token, KNOT_CA_FILE: caFile } = io.env;
@@ -74,7 +74,7 @@ export function currentConnection(io: Io): Connection {
   return token ? { ...kept, token } : kept;
 }
 
-/** Certificates in PEM. @throws {CommandFailure} where the file cannot be read */
+/** Reads a PEM CA file. Throws a `CommandFailure` if it is unreadable. */
 export function readAuthority(io: Io, file: string): string {
   try {
     return io.readFile(resolve(io.cwd, file));
@@ -83,7 +83,7 @@ export function readAuthority(io: Io, file: string): string {
   }
 }
 
-/** A server's address as it is kept and compared. What people copy is the address of a page. */
+/** Normalizes a server URL, which users often copy from a page of the web UI. */
 export function serverIn(address: string): string {
   const { protocol, origin } = URL.parse(address) ?? {};
   return protocol === "http:" || protocol === "https:" ? origin! : address;

@@ -9,10 +9,10 @@ import { Names } from "./names.ts";
 import { sendable } from "./record.ts";
 import { remoteOf } from "./remote.ts";
 
-/** `knot users create NAME` and its like. */
+/** `knot KIND create NAME`. */
 export function createCommand(io: Io, kind: Kind): Command {
   const { command, one, path, idName, nameField, columns, example, asked } = kind;
-  /** A file that `show` printed has them. */
+  /** Read-only fields that appear in the output of `show`. */
   const shownOnly = [idName, "in_conflict", ...columns].filter((field) => !Object.hasOwn(kind.fields, field));
   const secrets = asked.length === 0 ? "" : `; reads the ${asked.join(" and ")} from a prompt or standard input`;
   return withFieldOptions(new Command("create"))

@@ -9,7 +9,7 @@ import type { Kind } from "./kinds.ts";
 import { openRecord } from "./open_record.ts";
 import { remoteOf } from "./remote.ts";
 
-/** `knot users edit NAME` and its like: sends only what changed. */
+/** `knot KIND edit NAME`: sends only the changed fields. */
 export function editCommand(io: Io, kind: Kind): Command {
   const { command, one, idName, example } = kind;
   return withFieldOptions(new Command("edit"))
@@ -46,7 +46,7 @@ export function editCommand(io: Io, kind: Kind): Command {
     });
 }
 
-/** A name as a shell takes it for one word. */
+/** Quotes a name as one shell word. */
 function shellWord(name: string): string {
   return /^[\w.@-]+$/.test(name) ? name : `'${name.replaceAll("'", `'\\''`)}'`;
 }

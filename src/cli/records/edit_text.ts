@@ -5,29 +5,29 @@ import type { Io } from "../io.ts";
 import { userFolder } from "./connection.ts";
 import type { Fields } from "./remote.ts";
 
-/** What is edited, and what becomes of it. */
+/** An editor session's content and callbacks. */
 export interface TextEdit {
-  /** In the words of the commands: `template`. */
+  /** The kind's singular name, such as `template`. */
   readonly one: string;
   readonly name: string;
-  /** The command that sends a kept file: `knot templates edit debian`. */
+  /** The command that resubmits a saved file: `knot templates edit debian`. */
   readonly command: string;
   readonly fields: Fields;
-  /** What a text changes. @throws {CommandFailure} for a text with a mistake: the editor opens again, and shows it */
+  /** Parses the changes. Throwing a `CommandFailure` reopens the editor with the error. */
   readonly changesIn: (text: string) => Fields;
   readonly send: (changes: Fields) => Promise<void>;
 }
 
-/** An editor that is a program may make the same mistake for ever. */
+/** Bounds retries, because a scripted editor may repeat its mistake forever. */
 const OPENED_MAX = 20;
 
-/** Marks what we say of a text, to take it out before the next look. */
+/** Prefix of inserted error comments, which are stripped before parsing. */
 const PROBLEM = "# ! ";
 
 /**
- * Opens fields in the user's editor and sends what changed. Returns the changes; none where the user changed nothing.
+ * Opens fields in the user's editor, then sends and returns the changes.
  *
- * @throws {CommandFailure} where nothing was sent: what the user wrote is then in a file, which the message names
+ * @throws {CommandFailure} if nothing was sent; the message names the file with the user's edits
  */
 export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
   const { one, name, command, fields, changesIn, send } = edit;
@@ -57,7 +57,7 @@ export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
     if (Object.keys(changes).length === 0) break;
     try {
       await send(changes);
-    } catch (error) { // Only what changed is kept: the rest may be old when it is sent again.
+    } catch (error) { // Save only the changes, because other fields may be stale by the retry.
       io.writePrivateFile(file, yamlOf(changes));
       const lines = error instanceof CommandFailure ? error.message.split("\n") : [readable(error)];
       const way = `Your changes are saved in "${file}". To retry: ${command} --file "${file}"`;
@@ -70,7 +70,7 @@ export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
   return {};
 }
 
-/** The text after the editor has closed, without what we had said of it. */
+/** Runs the editor and returns the result without error comments. */
 async function edited(io: Io, { editor, file, opened }: { editor: string; file: string; opened: string }) {
   io.writePrivateFile(file, opened);
   const code = await io.editFile(editor, file).catch((error) => {
@@ -89,7 +89,7 @@ async function edited(io: Io, { editor, file, opened }: { editor: string; file: 
   return text.startsWith(PROBLEM) ? text.slice(text.indexOf("\n") + 1) : text;
 }
 
-/** YAML that keeps every text as it is: long lines stay whole. */
+/** Serializes to YAML without folding long lines. */
 export function yamlOf(fields: Fields): string {
   return dump(fields, { lineWidth: -1, noRefs: true });
 }

@@ -6,17 +6,17 @@ import { linesOf } from "../lines.ts";
 import { currentConnection } from "./connection.ts";
 import { remoteOf } from "./remote.ts";
 
-/** A server says something every 15 s. After this time, in ms, it is gone, or a router on the way has forgotten the connection. */
+/** Read timeout. The server sends a keep-alive every 15 s. */
 const SILENT_MS_MAX = 45_000;
 
-/** One change, as the server tells it. */
+/** A change event from the server. */
 interface Change {
   /** `users:changed`. */
   readonly type: string;
   readonly payload?: { readonly id?: string };
 }
 
-/** `knot events`: records that change, from now on. */
+/** `knot events`: prints change events. */
 export function eventsCommand(io: Io): Command {
   return new Command("events")
     .description("wait for the next change event and print it")
@@ -44,7 +44,7 @@ export function eventsCommand(io: Io): Command {
     });
 }
 
-/** What comes from a server. @throws {CommandFailure} when it has fallen silent, or `work` gives nothing */
+/** Awaits the next read. Throws a `CommandFailure` on timeout or end of stream. */
 async function heard<T>(server: string, work: Promise<T | undefined>): Promise<T> {
   const came = await within(systemClock, SILENT_MS_MAX, work);
   if (came === undefined) throw new CommandFailure(`The event stream from ${server} timed out: run the command again`);
@@ -55,10 +55,10 @@ async function heard<T>(server: string, work: Promise<T | undefined>): Promise<T
 async function* changesIn(body: ReadableStream<Uint8Array>, server: string): AsyncGenerator<Change> {
   const lines = linesOf(body);
   while (true) {
-    const next = await heard(server, lines.next().catch(() => undefined)); // The line was cut.
+    const next = await heard(server, lines.next().catch(() => undefined)); // The connection dropped.
     if (next.done) return;
     if (!next.value.startsWith("data: ")) continue;
     const change = JSON.parse(next.value.slice("data: ".length));
-    if (typeof change.type === "string") yield change; // The greeting has none.
+    if (typeof change.type === "string") yield change; // The initial event has no type.
   }
 }

@@ -3,7 +3,7 @@ import { collect } from "../collect.ts";
 import type { Kind } from "./kinds.ts";
 import { isReference } from "./names.ts";
 
-/** Adds the ways to give fields, as {@link givenFields} reads them. */
+/** Adds the `--set`, `--file` and `--secret` options. */
 export function withFieldOptions(command: Command): Command {
   return command
     .option("--set <FIELD=VALUE>", "set a field (repeatable)", collect)
@@ -11,7 +11,7 @@ export function withFieldOptions(command: Command): Command {
     .option("--secret <FIELD>", "read a field from a hidden prompt or standard input", collect);
 }
 
-/** What to write for a field. */
+/** Value formats for help output. */
 const FORMS = {
   text: "text",
   number: "number",
@@ -22,7 +22,7 @@ const FORMS = {
   private_text: "string: --secret or --file",
 } as const;
 
-/** A help text's list of what can be written. */
+/** Lists the writable fields for help output. */
 export function fieldHelp(kind: Kind, task: "create" | "edit"): string {
   const lines = [...kind.fieldsFor(task)].map(([name, field]) =>
     `  ${name.padEnd(28)}  ${isReference(field) ? "comma-separated names" : FORMS[field]}`

@@ -13,7 +13,7 @@ export interface FieldOptions {
   readonly set?: readonly string[];
   /** YAML or JSON; `-` is standard input. */
   readonly file?: string;
-  /** Names of fields whose values are asked for, or piped in. */
+  /** Fields to read from a prompt or standard input. */
   readonly secret?: readonly string[];
 }
 
@@ -24,9 +24,9 @@ interface Task {
 }
 
 /**
- * All fields that were given, as people write them: other records by name. What `--set` says beats the file.
+ * Collects field values from all options, with references still as names. `--set` overrides the file.
  *
- * @throws {CommandFailure} for an unknown field, a value of the wrong form, and a secret among the arguments
+ * @throws {CommandFailure} for an unknown field, a malformed value or a secret passed as an argument
  */
 export async function givenFields(io: Io, options: FieldOptions, task: Task): Promise<Fields> {
   const { set = [], file, secret = [] } = options;
@@ -47,7 +47,7 @@ export async function givenFields(io: Io, options: FieldOptions, task: Task): Pr
   return { ...given, ...await readSecrets(io, secrets, task) };
 }
 
-/** A text of the user: a file, or standard input for `-`. */
+/** Reads a file, or standard input for `-`. */
 export async function readText(io: Io, file: string, tried: string): Promise<string> {
   try {
     return file === "-" ? await io.readInput() : io.readFile(resolve(io.cwd, file));
@@ -57,7 +57,7 @@ export async function readText(io: Io, file: string, tried: string): Promise<str
   }
 }
 
-/** Fields in YAML, of which JSON is a part. A text is what was written: the password `0815` is no number. */
+/** Parses YAML or JSON fields. String fields stay strings, so the password `0815` is not a number. */
 export function fieldsIn(yaml: string, { kind, tried, source }: { kind: Kind; tried: string; source: string }): Fields {
   let values: unknown, texts: unknown;
   try {
@@ -88,7 +88,7 @@ function withoutSection(parsed: unknown): Fields {
   return { ...fields, ...features };
 }
 
-/** What the field holds. @throws {CommandFailure} for a name that is none, with the one that was meant */
+/** Returns a field's type. Throws a `CommandFailure` with a suggestion if it is unknown. */
 export function known(name: string, { kind, task, tried }: Task): Field {
   const fields = kind.fieldsFor(task);
   const field = fields.get(name);
@@ -146,7 +146,7 @@ function valueOf(text: string, field: Field, subject: string): unknown {
   }
 }
 
-/** One secret is all of standard input, so that it can have lines. Several have a line each, in their order. */
+/** Reads secrets. A single piped secret may span lines; multiple secrets take one line each. */
 async function readSecrets(io: Io, names: readonly string[], { tried }: Task): Promise<Fields> {
   if (names.length === 0) return {};
   if (io.stdinIsTerminal) {

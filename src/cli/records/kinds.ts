@@ -8,14 +8,14 @@ import {
   KINDS as DEFINED,
 } from "../../resources/mod.ts";
 
-/** Ids of other records, or numbers of permissions: people see and write names. */
+/** A field of record IDs or permission numbers, which users read and write as names. */
 export interface Reference {
-  /** Lists all of them. */
+  /** The API path that lists the targets. */
   readonly path: string;
   readonly idName: string;
 }
 
-/** How a field is written. A `secret` is never an argument and never shown; a `private_text` is no argument either, but shown. */
+/** A field's CLI type. Neither `secret` nor `private_text` is accepted as an argument, and `secret` is never shown. */
 export type Field = "text" | "number" | "yes_no" | "texts" | "objects" | "secret" | "private_text" | Reference;
 
 /** One kind of record, as the command line manages it. */
@@ -26,11 +26,11 @@ export interface Kind extends Pick<Defined, "one" | "columns" | "nameField" | "e
   readonly idName: string;
   /** Fields besides the name that can be written. */
   readonly fields: Readonly<Record<string, Field>>;
-  /** Secrets that `create` asks for, unless a file has them. */
+  /** Secrets that `create` prompts for unless a file supplies them. */
   readonly asked: readonly string[];
-  /** Without a route for one record: it is looked up in the list. What a creation answers is no id, but a secret that is shown this once. */
+  /** A per-user kind: records are looked up through the list, and creation returns a one-time secret. */
   readonly isOwned: boolean;
-  /** What can be written at a creation or an edit, the name first. */
+  /** Returns the writable fields, name first. */
   fieldsFor(task: "create" | "edit"): ReadonlyMap<string, Field>;
 }
 

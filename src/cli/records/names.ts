@@ -3,7 +3,7 @@ import { CommandFailure } from "../failure.ts";
 import type { Field, Reference } from "./kinds.ts";
 import { type Fields, type Remote, rowsOf } from "./remote.ts";
 
-/** Names of what records refer to, read from the server once for each command. */
+/** Resolves references between IDs and names, with a per-command cache. */
 export class Names {
   readonly #remote: Remote;
   readonly #lists = new Map<Reference, Promise<readonly Fields[]>>();
@@ -12,16 +12,16 @@ export class Names {
     this.#remote = remote;
   }
 
-  /** The names behind ids. An id stands for itself where nobody knows it, or the token does not open the names. */
+  /** Maps IDs to names. Unknown or inaccessible IDs are returned unchanged. */
   async of(reference: Reference, ids: unknown): Promise<string[]> {
     const rows = await this.#rows(reference).catch(() => []);
     return listed(ids).map((id) => String(rows.find((row) => row[reference.idName] === id)?.name ?? id));
   }
 
   /**
-   * The ids behind names, or ids, as people wrote them. What `present` holds is taken though nobody knows it.
+   * Maps names or IDs to IDs. Unknown values in `present` are kept.
    *
-   * @throws {CommandFailure} for any other name that nobody knows
+   * @throws {CommandFailure} for any other unknown name
    */
   async idsOf(reference: Reference, names: unknown, { tried, present }: { tried: string; present: unknown }) {
     const rows = await this.#rows(reference);

@@ -7,11 +7,11 @@ import type { Fields, Remote } from "./remote.ts";
 /** A record that is being edited. */
 export interface OpenRecord {
   readonly id: string;
-  /** What can be edited, as people read and write it. */
+  /** The editable fields, with references as names. */
   readonly fields: Fields;
-  /** What of `wanted` differs from the record. @throws {CommandFailure} for a field that cannot be changed */
+  /** Returns the fields that differ from the record. Throws if one is read-only. */
   changesIn(wanted: Fields): Fields;
-  /** Changes the record, unless somebody else has changed the same fields since it was opened. */
+  /** Applies the changes, unless they conflict with a concurrent edit. */
   send(changes: Fields): Promise<void>;
 }
 

@@ -3,7 +3,7 @@ import type { Kind } from "./kinds.ts";
 import { isReference, type Names } from "./names.ts";
 import { type Fields, type Remote, rowsOf } from "./remote.ts";
 
-/** A record as the server has it, and its version where it tells one. */
+/** A fetched record and its version, if any. */
 export interface Found {
   readonly record: Fields;
   readonly etag?: string;
@@ -27,7 +27,7 @@ export async function find(remote: Remote, kind: Kind, { name, tried }: { name: 
   throw new CommandFailure(`${tried}: ${problem}. ${ifMissing}`);
 }
 
-/** The fields that can be edited, as people read and write them: other records by name, and no secrets. */
+/** Returns the editable fields, with references as names and without secrets. */
 export async function editable(kind: Kind, record: Fields, names: Names): Promise<Fields> {
   const shown: Record<string, unknown> = {};
   for (const [name, field] of kind.fieldsFor("edit")) {
@@ -37,7 +37,7 @@ export async function editable(kind: Kind, record: Fields, names: Names): Promis
   return shown;
 }
 
-/** The same the other way round, as the server takes it. */
+/** Converts edited fields back to the API's format. */
 export async function sendable(
   kind: Kind,
   fields: Fields,

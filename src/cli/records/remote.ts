@@ -4,55 +4,55 @@ import type { Io } from "../io.ts";
 import { ANSWER_TIMEOUT_MS, bearer, reached } from "../reach.ts";
 import { type Connection, currentConnection, serverIn } from "./connection.ts";
 
-/** A record, or a part of one, by the names of the API. */
+/** Record fields by their API names. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** One request to the API. */
 export interface Call {
   readonly method?: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   readonly path: string;
-  /** How a failure begins: `Cannot show user "ann"`. */
+  /** Error message prefix: `Cannot show user "ann"`. */
   readonly tried: string;
   /** Sent as JSON. */
   readonly json?: unknown;
-  /** Sent as it is. */
+  /** Raw YAML body. */
   readonly yaml?: string;
-  /** Sent as it is, for as long as it takes. */
+  /** Streamed body, without a timeout. */
   readonly bytes?: {
     readonly type: string;
     readonly open: () => ReadableStream<Uint8Array>;
     /**
-     * Sent before it, to where the answer comes from the same place. A server that refuses does not read on: what it says would be lost, and
-     * what was read of standard input, too.
+     * A preflight request to the same server. Rejecting the upload itself would lose both the error response and any
+     * consumed standard input.
      */
     readonly first: Omit<Call, "bytes" | "tried">;
   };
   readonly headers?: Readonly<Record<string, string>>;
-  /** What to do where the server has no such record. */
+  /** Hint to append to a 404 error. */
   readonly ifMissing?: string;
-  /** The answer's body is read as it comes, for as long as the server sends. */
+  /** Streams the response without a timeout. */
   readonly isStream?: true;
 }
 
-/** A server's REST API. */
+/** A REST API client. */
 export interface Remote {
-  /** @throws {CommandFailure} for every answer that is no success: says what the server said, and the way out */
+  /** Sends a request. Throws a `CommandFailure` for any error response. */
   call(call: Call): Promise<Response>;
-  /** The same, for an answer in JSON. */
+  /** Sends a request and parses the JSON response. */
   read<T = Fields>(call: Call): Promise<T>;
-  /** The same, with the answer's status and headers. */
+  /** Like `read`, but also returns the status and headers. */
   readWhole<T = Fields>(call: Call): Promise<{ readonly body: T; readonly response: Response }>;
-  /** The same, for the address of the server that answered: what lies in a space is to be had on its own server alone. */
+  /** Sends a request and returns the URL of the server that handled it. */
   serverFor(call: Call): Promise<string>;
 }
 
-/** An empty name in a path, as of a variable that is not set, "." and "..": they would lead elsewhere. */
+/** Matches empty, "." and ".." path segments, which would address a different route. */
 const NO_NAME = /\/\.{0,2}(?:\/|$)/;
 
 /**
- * Talks to the connected server, or to that of another connection; without a token only what is open to everybody answers.
+ * Creates a client for the given or current connection.
  *
- * @throws {CommandFailure} where there is no connection
+ * @throws {CommandFailure} if there is no connection
  */
 export function remoteOf(
   io: Io,
@@ -113,7 +113,7 @@ function typeOf({ yaml, bytes }: Call): string {
   return bytes?.type ?? (yaml === undefined ? "application/json" : "application/yaml");
 }
 
-/** Where another server has to be asked, the token goes there, but never in the open after it was sealed. */
+/** Checks that sending the token to another server does not downgrade from HTTPS to HTTP. */
 export function isAsSafe(other: string, home: string): boolean {
   return /^https:\/\//i.test(other) || (/^http:\/\//i.test(other) && !/^https:/i.test(home));
 }
@@ -125,7 +125,7 @@ interface Told {
   readonly ifMissing?: string;
 }
 
-/** What a server refused, and the way out: a line for each field that is wrong. */
+/** Converts an error response to a failure with one line per invalid field. */
 async function refusal(response: Response, { server, hasToken, tried, ifMissing }: Told): Promise<string[]> {
   const { status, headers } = response;
   const { error, fields } = await response.json().catch(() => ({})) as { error?: unknown; fields?: object };
@@ -142,12 +142,12 @@ async function refusal(response: Response, { server, hasToken, tried, ifMissing 
   return [printable(`${tried}: ${error}${contested}${next}`)];
 }
 
-/** The one field that nobody would think of. */
+/** Returns a hint for `current_password`, which users rarely expect. */
 function wayOut(field: string): string {
   return field === "current_password" ? ": add --secret current_password" : "";
 }
 
-/** The records in the answer of a list: some come bare, others beside their number. */
+/** Extracts the records from a list response, which may be a bare array or an object. */
 export function rowsOf(answer: unknown): readonly Fields[] {
   const rows = Array.isArray(answer) ? answer : Object.values(Object(answer)).find(Array.isArray);
   return (rows ?? []) as readonly Fields[];

@@ -14,7 +14,7 @@ interface Issue {
   readonly line: number;
 }
 
-/** `knot templates export|import|validate`: templates as files, which mean the same on another cluster. */
+/** `knot templates export|import|validate`: portable template files. */
 export function templateFileCommands(io: Io, kind: Kind): Command[] {
   return [exportCommand(io, kind), importCommand(io, kind), validateCommand(io, kind)];
 }

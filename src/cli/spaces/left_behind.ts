@@ -7,7 +7,7 @@ import { currentConnection } from "../records/connection.ts";
 import { type Fields, isAsSafe, type Remote, remoteOf, rowsOf } from "../records/remote.ts";
 import { tableOf } from "../table.ts";
 
-/** What lies on one server. */
+/** A result from one server. */
 interface Found {
   readonly row: Fields;
   readonly remote: Remote;
@@ -15,7 +15,7 @@ interface Found {
 
 const SERVER = ["--server <HOSTNAME>", "server to use if the name exists on more than one"] as const;
 
-/** `knot spaces undelete`: deleted spaces, for as long as their volumes are there. */
+/** `knot spaces undelete`: restores a deleted space while its volumes are retained. */
 export function undeleteCommand(io: Io): Command {
   return new Command("undelete")
     .description("restore a deleted space with its volumes, or list restorable spaces if no name is given")
@@ -45,7 +45,7 @@ export function undeleteCommand(io: Io): Command {
     });
 }
 
-/** `knot spaces volumes`: what spaces have left behind. */
+/** `knot spaces volumes`: manages unused volumes. */
 export function volumesCommand(io: Io): Command {
   return new Command("volumes")
     .description("manage unused volumes")
@@ -97,7 +97,7 @@ function deleteCommand(io: Io): Command {
     });
 }
 
-/** Each server knows of its own disks alone: the first one names the others. Those that do not answer are told of. */
+/** Queries the connected server and the others that it lists, warning about unreachable ones. */
 async function onAllServers(io: Io, call: { readonly path: string; readonly tried: string }): Promise<Found[]> {
   const connection = currentConnection(io);
   const home = remoteOf(io, connection);
@@ -116,7 +116,7 @@ async function onAllServers(io: Io, call: { readonly path: string; readonly trie
   return found;
 }
 
-/** The one that is meant. @throws {CommandFailure} where there is none, or several have the name */
+/** Returns the single match. Throws a `CommandFailure` for none or several. */
 function only(
   found: readonly Found[],
   { name, server, keys, tried, list }: {
@@ -135,7 +135,7 @@ function only(
   throw new CommandFailure(`${tried}: ${problem}. See ${list}`);
 }
 
-/** Until it goes by itself. */
+/** Formats the time until expiry. */
 function leftText(seconds: unknown): string {
   if (typeof seconds !== "number") return "never";
   const hours = Math.ceil(seconds / 3_600);

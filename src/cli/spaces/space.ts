@@ -3,20 +3,20 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io.ts";
 import type { Fields, Remote } from "../records/remote.ts";
 
-/** Between two looks at a space that starts. */
+/** Status polling interval. */
 const LOOK_MS = 500;
-/** An image of some gigabytes over a slow line. */
+/** Allows pulling a multi-gigabyte image over a slow connection. */
 const WAIT_MS_MAX = 60 * 60_000;
 
-/** A line that is lost for longer will not come back soon. */
+/** How long to tolerate connection errors while polling. */
 const LOST_MS_MAX = 60_000;
 
-/** Where the API has a space, by name or id. */
+/** Returns a space's API path. */
 export function addressOf(name: string): string {
   return `/api/spaces/${encodeURIComponent(name)}`;
 }
 
-/** Waits until a space is in `state`, and answers with it. @throws {CommandFailure} with the reason when it fails */
+/** Polls until the space reaches `state` and returns it. Throws a `CommandFailure` if it fails. */
 export async function settled(
   remote: Remote,
   io: Io,
@@ -36,7 +36,7 @@ export async function settled(
     seenMs = io.nowMs();
     if (space.state === state) return space;
     const reason = typeof space.reason === "string" ? space.reason : "";
-    if (space.state === "failed" || space.state === "stopped") { // The latter outside of its hours, for one.
+    if (space.state === "failed" || space.state === "stopped") { // A schedule, for example, can stop a starting space.
       throw new CommandFailure(printable(`${tried}: ${reason || "the space was stopped by another request"}`));
     }
     const news = space.state === "waiting"

@@ -85,7 +85,10 @@ export const user = defineKind({
       hint: "An IANA name, such as Europe/London. If empty, new users get the server's time zone and existing " +
         "users keep theirs.",
     }),
-    github_username: textField("GitHub username", { rule: line.max(GITHUB_NAME_CHARACTERS_MAX) }),
+    github_username: textField("GitHub username", {
+      rule: line.max(GITHUB_NAME_CHARACTERS_MAX),
+      hint: "SSH keys are not imported from GitHub.",
+    }),
     git_name: textField("Git name", { hint: "The author of commits in spaces. Defaults to the username." }),
     git_email: textField("Git email", { hint: "Defaults to the account's email." }),
     dotfiles_repo: textField("Dotfiles repository", {

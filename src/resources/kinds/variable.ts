@@ -48,9 +48,7 @@ export const variable = defineKind({
     value: textField("Value", { control: "code", rule: valueText, isPrivate: true, isAsked: true }),
     zones: zonesField,
     protected: flagField("Protected", { hint: "Templates can use the value, but it is never displayed again." }),
-    restricted: flagField("Restricted", {
-      hint: "Stored for compatibility with upstream knot. Has no effect.",
-    }),
+    restricted: flagField("Restricted", { isCompatibilityOnly: true }),
   },
   inputs: {
     local: flagField("Local", {

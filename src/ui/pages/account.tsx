@@ -26,7 +26,7 @@ const PASSWORD_LABELS = {
   password_again: "Confirm new password",
 } as const;
 
-/** What the last form on this page said, shown in place of what is stored. */
+/** A submitted form's state, displayed instead of the stored values. */
 interface Attempt {
   readonly form: "profile" | "password" | "codes" | "sso";
   readonly complaint: Complaint;
@@ -34,12 +34,12 @@ interface Attempt {
   readonly base?: string;
 }
 
-/** Pages under `/account`: what users do about themselves, without any permission. */
+/** Self-service pages under `/account`, which require no permission. */
 export function accountRoutes(site: Site): Hono<SignedIn> {
   const { users } = site.resources;
   const routes = new Hono<SignedIn>();
   routes.get("/", (c) => accountPage(c, site));
-  // Where a refused form stands, for those who open the address again.
+  // Handle GET requests to the URL of a rejected form.
   routes.on(
     "GET",
     ["/profile", "/password", "/codes", "/recovery-codes", "/tokens", "/sso"],
@@ -128,7 +128,7 @@ async function changePassword(site: Site, principal: Principal, form: FormBody):
   const outcome = await change(current_password);
   const isWrong = outcome.kind === "invalid" && outcome.fields.current_password !== undefined;
   if (!isWrong || current_password === "") return outcome;
-  const again = await change(password); // The first of two clicks has changed it already.
+  const again = await change(password); // A duplicate submission has already changed the password.
   return again.kind === "updated" ? again : outcome;
 }
 
@@ -222,7 +222,7 @@ function ProfileCard({ user, attempt }: { user: User; attempt?: Attempt }) {
   );
 }
 
-/** Asked for by several forms of the page: each has its own id. */
+/** The current password field. Each form on the page gives it a different ID. */
 const PresentPassword: FC<{ id?: string; required?: boolean; hint?: string; errors: Errors }> = (
   { required = true, ...more },
 ) => (

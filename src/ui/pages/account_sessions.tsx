@@ -8,7 +8,7 @@ import { Table } from "../parts/table.tsx";
 import { complaintText, isGone } from "../refusal.ts";
 import type { SignedIn, Site } from "../site.ts";
 
-/** Ends the session that the path names, one's own or that of somebody whom one manages. `back`: where it was listed. */
+/** Revokes the session in the path and redirects to `back`. */
 export async function endSession(c: Context<SignedIn>, site: Site, back: string): Promise<Response> {
   const outcome = await site.accounts.sessions.delete(c.var.principal, c.req.param("session") ?? "");
   if (isGone(outcome)) setFlash(c, "Revoked the session.");
@@ -16,7 +16,7 @@ export async function endSession(c: Context<SignedIn>, site: Site, back: string)
   return c.redirect(back, 303);
 }
 
-/** Where a user is signed in. The visitor's present session is ended by signing out. `path`: where sessions are ended. */
+/** A user's sessions, with buttons to revoke all but the current one. `path` is the form action prefix. */
 export const SessionsCard: FC<{ sessions: readonly Session[]; nowMs: number; path: string }> = (
   { sessions, nowMs, path },
 ) => (

@@ -15,13 +15,13 @@ import { notFoundPage } from "./not_found.tsx";
 
 const UP = { label: "My account", path: "/account" } as const;
 
-/** Pages under `/account/tokens`. A new token's value is in the answer to the form itself: it is stored nowhere else. */
+/** Pages under `/account/tokens`. A new token's value appears only in the form's response. */
 export function tokenRoutes(site: Site): Hono<SignedIn> {
   const { tokens } = site.resources;
   const routes = new Hono<SignedIn>();
   routes.post("/", async (c) => {
     const form = await readForm(c);
-    const { principal } = c.var; // As it is now.
+    const { principal } = c.var; // Re-read after the form has been received.
     const name = form.line("name");
     const input = { name, scopes: form.list("scopes"), expires_after: form.line("expires_after") };
     const outcome = await tokens.create(principal, input, { key: form.text("request") });
@@ -82,7 +82,7 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
   return routes;
 }
 
-/** Deletes the token that the path names, one's own or that of somebody whom one manages. `back`: where it was listed. */
+/** Deletes the token in the path and redirects to `back`. */
 export async function deleteToken(c: Context<SignedIn>, site: Site, back: string): Promise<Response> {
   const outcome = await site.resources.tokens.delete(c.var.principal, c.req.param("token") ?? "");
   if (isGone(outcome)) setFlash(c, "Deleted the token.");
@@ -91,8 +91,8 @@ export async function deleteToken(c: Context<SignedIn>, site: Site, back: string
 }
 
 /**
- * The form alone. `knot connect` of the original opens it as `/api-tokens/create/NAME` where one-time codes are asked for, and waits for
- * somebody to type in the token that comes next.
+ * Renders the standalone token form, which upstream's `knot connect` opens at `/api-tokens/create/NAME` when TOTP is
+ * enabled.
  */
 export function newTokenPage(
   c: Context<SignedIn>,
@@ -138,12 +138,12 @@ export const TokensCard: FC<{ tokens: readonly Token[]; nowMs: number }> = ({ to
   </section>
 );
 
-/** They let nobody in, and count among those that a user may have. */
+/** Returns the expired tokens, which still count toward the user's limit. */
 function expiredOf(tokens: readonly Token[], nowMs: number): Token[] {
   return tokens.filter(({ expires_after }) => Date.parse(expires_after) <= nowMs);
 }
 
-/** Tokens with what they may do. `children` is what can be done with each. */
+/** A table of tokens and their scopes. `children` renders each row's actions. */
 export const TokenTable: FC<{ tokens: readonly Token[]; nowMs: number; children: (token: Token) => Child }> = (
   { tokens, nowMs, children },
 ) => (
@@ -165,7 +165,7 @@ export const TokenTable: FC<{ tokens: readonly Token[]; nowMs: number; children:
   />
 );
 
-/** What people choose from; the other scopes are for programs of the original. */
+/** Scopes offered in the UI. The others exist for upstream clients. */
 const SCOPE_CHOICES = [
   { value: "read", label: "Read", hint: "read-only access, excluding secrets" },
   { value: "metrics", label: "Metrics", hint: "for Prometheus" },

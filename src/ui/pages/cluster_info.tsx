@@ -8,10 +8,11 @@ import { page, PageTitle } from "../parts/layout.tsx";
 import { clusterNeeds, clusterWellness, Needs } from "../parts/needs.tsx";
 import type { SignedIn, Site } from "../site.ts";
 
-/** The page `/cluster-info`: what needs a look, the zones and all servers, kept up to date by `/cluster-info/events`. */
+/** Renders `/cluster-info`: health, zones and members, updated live by `/cluster-info/events`. */
 export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Promise<Response> {
   const status = site.node.status();
   const nowMs = site.clock.wallMs();
+  const spaces = spacesByServer(site.node);
   const head = { title: "Cluster Info", active: "/cluster-info", scripts: ["cluster.js"] };
   const content = (
     <>
@@ -37,18 +38,18 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
             <ClusterZones
               members={status.members}
               views={site.peerViews.latest()}
-              spaces={spacesByServer(site.node)}
+              spaces={spaces}
             />
           </div>
         </section>
-        <ClusterTable members={sorted(status)} recordCount={status.recordCount} nowMs={nowMs} />
+        <ClusterTable members={sorted(status)} recordCount={status.recordCount} spaces={spaces} nowMs={nowMs} />
       </div>
     </>
   );
   return page(c, site, head, content);
 }
 
-/** What needs a look, and the cluster in numbers. */
+/** The cluster's health and member counts. */
 export const ClusterSummaryFacts: FC<{ status: NodeStatus; nowMs: number }> = ({ status, nowMs }) => {
   const summary = clusterSummary(status);
   return (
@@ -60,7 +61,7 @@ export const ClusterSummaryFacts: FC<{ status: NodeStatus; nowMs: number }> = ({
         </div>
         <dl class="facts body">
           <dt>In sync</dt>
-          <dd>{`${summary.inSync} of ${summary.alive}`}</dd>
+          <dd>{`${summary.inSync} of ${summary.total}`}</dd>
           <dt>Local records</dt>
           <dd>{status.recordCount.toLocaleString("en")}</dd>
           <dt>Cluster</dt>
@@ -71,7 +72,7 @@ export const ClusterSummaryFacts: FC<{ status: NodeStatus; nowMs: number }> = ({
   );
 };
 
-/** Members by zone, then by address: an order that does not jump while states change. */
+/** Sorts members by zone and address, which stays stable as states change. */
 export function sorted(status: NodeStatus): NodeStatus["members"] {
   return status.members.toSorted((a, b) =>
     (a.metadata?.zone ?? "~").localeCompare(b.metadata?.zone ?? "~") ||

@@ -17,7 +17,7 @@ interface Tile {
   readonly of?: string;
 }
 
-/** The page `/`: what needs the visitor, what there is, and the ways to it. */
+/** Renders the dashboard: alerts, counts and shortcuts. */
 export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const { principal } = c.var;
   if (beginsWithSpaces(principal)) return c.redirect("/spaces", 303);
@@ -28,7 +28,7 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
     ...conflictsOf(principal, site),
   ];
   const tiles = await tilesOf(principal, site, seesCluster ? clusterSummary(status) : undefined);
-  const wellness = [...(seesCluster ? clusterWellness(status) : []), "No name conflicts"];
+  const wellness = [...(seesCluster ? clusterWellness(status) : []), { isOk: true, text: "No name conflicts" }];
   const content = (
     <>
       <PageTitle title="Dashboard" lead={`Hello ${principal.username}.`}>
@@ -71,12 +71,12 @@ function withStep(need: Need): Need {
 
 const CONFLICT = "The same name was used on two servers during a network partition. Rename or delete the newer record.";
 
-/** The kinds whose records this visitor may mend. */
+/** Returns the collections that the user manages. */
 function managed(principal: Principal, { resources }: Site): Collection[] {
   return resources.all.filter(({ kind: { permission } }) => permission !== undefined && principal.can(permission));
 }
 
-/** What lost its name in a partition, of what this visitor may mend. */
+/** Returns alerts for name conflicts that the user can resolve. */
 function conflictsOf(principal: Principal, site: Site): Need[] {
   const needs: Need[] = [];
   for (const collection of managed(principal, site)) {

@@ -6,7 +6,7 @@ import { gatePage } from "../parts/layout.tsx";
 import { sentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
 
-/** The page for our own failures. It tells no cause: that is in the log, for those who may read it. */
+/** Renders the 500 page. The cause is only logged. */
 export async function failurePage(c: Context, site: Site): Promise<Response> {
   const text = "The server could not load this page. Try again, or see the server log for details.";
   const kept = <KeptForm sent={await sentForm(c)} />;
@@ -24,7 +24,7 @@ export async function staleAccessPage(c: Context, site: Site): Promise<Response>
   });
 }
 
-/** The answer to a form that another site's page sent. */
+/** Renders the rejection of a cross-site form. */
 export async function crossSitePage(c: Context, site: Site): Promise<Response> {
   const text = (
     <>
@@ -36,7 +36,7 @@ export async function crossSitePage(c: Context, site: Site): Promise<Response> {
   return await refusedPage(c, site, { title: "Request rejected", status: 403, text, kept });
 }
 
-/** The answer to a form over the limit, which `reason` names. */
+/** Renders the rejection of an oversized form. */
 export function tooLargePage(c: Context, site: Site, reason: string): Response | Promise<Response> {
   const text = `${reason}. Go back, shorten your input and submit again.`;
   return refusedPage(c, site, { title: "Form too large", status: 413, text });

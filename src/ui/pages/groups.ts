@@ -2,7 +2,7 @@ import type { Group } from "../../resources/mod.ts";
 import type { OwnPages } from "../own_pages.ts";
 import type { Site } from "../site.ts";
 
-/** What is special about the pages under `/groups`: a template whose only group is gone is for nobody, not for everybody. */
+/** Overrides for `/groups`. Warns that deleting a template's only group makes it unavailable. */
 export function groupPages({ node }: Site): OwnPages<Group> {
   return {
     deletion({ id }) {

@@ -38,7 +38,7 @@ export async function joiningPage(c: Context, site: Site): Promise<Response> {
   }, content);
 }
 
-/** Which peers were asked, and what came of it. */
+/** The results of join attempts, by peer. */
 export const Tried: FC<{ tried: Extract<Readiness, { kind: "joining" }>["tried"] }> = ({ tried }) =>
   tried.length === 0 ? <p class="quiet">Connecting to peers.</p> : (
     <>

@@ -5,7 +5,7 @@ import { gatePage, page, PageTitle } from "../parts/layout.tsx";
 import { sentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
 
-/** The 404 page, in the frame that the visitor is used to. `what` says it better than "this page" where it is known. */
+/** Renders the 404 page, optionally with a more specific message. */
 export async function notFoundPage(
   c: Context,
   site: Site,

@@ -1,7 +1,7 @@
 import type { Role } from "../../resources/mod.ts";
 import type { OwnPages } from "../own_pages.ts";
 
-/** What is special about the pages under `/roles`: one is built in. */
+/** Overrides for `/roles`. */
 export const rolePages: OwnPages<Role> = {
   columns: (_site, _principal, general) =>
     general.map((column) =>

@@ -10,7 +10,7 @@ import { page, PageTitle } from "../parts/layout.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf } from "../values.ts";
 
-/** Of each kind of record; its list has the others. */
+/** Maximum results per kind. */
 const RECORDS_SHOWN_MAX = 5;
 
 interface Hit {
@@ -20,7 +20,7 @@ interface Hit {
   readonly detail?: string;
 }
 
-/** The page `/search`: where to go, what to do, and records by name. `search.js` shows its results over any other page. */
+/** Renders `/search`: pages, actions and records. `search.js` displays the results in a dialog. */
 export async function searchPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const { principal } = c.var;
   const text = searchIn(c.req.query("q"));

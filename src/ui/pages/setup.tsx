@@ -10,7 +10,7 @@ import { openSession } from "./sign_in.tsx";
 import { callerOf } from "../../web/mod.ts";
 import { Tried } from "./joining.tsx";
 
-/** Names of the fields: in the form and in its summary of errors alike. */
+/** Field labels for the form and its error summary. */
 const LABELS = {
   token: "Setup token",
   username: "Username",
@@ -18,7 +18,7 @@ const LABELS = {
   password: "Password",
   password_again: "Confirm password",
 } as const;
-/** One for each start: a link from an older log line does not work. */
+/** The token changes at each start, which invalidates older links. */
 const WRONG_TOKEN = "does not match the token in the server log, which changes at every restart";
 
 interface Filled {
@@ -36,7 +36,7 @@ interface Problem {
 const WRONG_TOKEN_PROBLEM: Problem = { status: 403, errors: { token: WRONG_TOKEN } };
 const WRONG_LINK_PROBLEM: Problem = { ...WRONG_TOKEN_PROBLEM, message: "This link is no longer valid:" };
 
-/** Pages under `/setup`: the first administrator, made by who can read the log or the data folder. */
+/** Pages under `/setup`, which create the initial administrator. */
 export function setupRoutes(site: Site): Hono {
   const routes = new Hono();
   routes.get("/", (c) => {
@@ -48,13 +48,13 @@ export function setupRoutes(site: Site): Hono {
   routes.post("/", async (c) => {
     const form = await readForm(c);
     const given = form.line("token");
-    const token = URL.parse(given)?.searchParams.get("token") ?? given; // Some paste the whole link.
+    const token = URL.parse(given)?.searchParams.get("token") ?? given; // Also accept the whole setup link.
     const filled = { token, username: form.line("username"), email: form.line("email") };
     const mismatch = passwordMismatch(form);
     if (mismatch !== undefined) return setupPage(c, site, filled, { status: 422, errors: mismatch });
     const password = form.text("password");
     const outcome = await site.accounts.setup.setUp({ ...filled, password }, callerOf(c));
-    if (outcome.kind === "set_up" || outcome.kind === "already_set_up") { // Perhaps by the first of two clicks.
+    if (outcome.kind === "set_up" || outcome.kind === "already_set_up") { // Possibly by a duplicate submission.
       const { email, token } = filled;
       const { signIn } = site.accounts;
       const signedIn = outcome.kind === "set_up" && signIn.ssoOnly

@@ -52,15 +52,12 @@ export function signInRoutes(site: Site): Hono {
   return routes;
 }
 
-/** Asks who sends a form without a session, and keeps what was typed until then. */
+/** Renders the sign-in page for an expired session, preserving the submitted form. */
 export function signInAgainPage(c: Context, site: Site, kept: SentForm): Response | Promise<Response> {
   return signInPage(c, site, { next: "/", kept });
 }
 
-/**
- * Sets the cookie of a sign-in that worked, and goes on: to `next`, or to the form that was kept, by way of the one-time-code secret where
- * there is a new one.
- */
+/** Sets the session cookie and continues to `next` or the preserved form, after TOTP enrollment if needed. */
 export function openSession(
   c: Context,
   site: Site,
@@ -87,14 +84,14 @@ export function openSession(
   return gatePage(c, site, { title: "Signed in again" }, content);
 }
 
-/** A path of this server, to go to after signing in; "/" for anything that a browser would take elsewhere ("//host", "/\host"). */
+/** Returns a safe local redirect target, or "/" for an open redirect such as "//host" or "/\host". */
 export function localPath(wanted: string | undefined): string {
   const here = "http://here.invalid";
   const url = wanted?.startsWith("/") === true ? URL.parse(wanted, here) : null;
   return url === null || url.origin !== here ? "/" : url.pathname.replace(/^\/{2,}/, "/") + url.search;
 }
 
-/** From this very page, and no cookie of ours came along: it was refused, or is for https alone. */
+/** Detects a redirect from the sign-in page whose cookie the browser rejected. */
 function cameBackWithoutCookies(c: Context): boolean {
   const isFromHere = URL.parse(c.req.header("Referer") ?? "")?.pathname === "/login";
   return isFromHere && sessionCookie(c) === undefined && callerOf(c).browser === "";

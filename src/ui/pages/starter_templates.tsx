@@ -8,7 +8,7 @@ import { pageBefore } from "../page_before.ts";
 import { complaintText } from "../refusal.ts";
 import type { SignedIn, Site } from "../site.ts";
 
-/** Templates that are there with one click, for a cluster that has none. */
+/** One-click starter templates for the empty state. */
 export const StarterTemplates: FC = () => (
   <form class="picks" method="post" action="/templates/starter">
     {STARTER_TEMPLATES.map(({ name, description }, at) => (
@@ -23,13 +23,14 @@ export const StarterTemplates: FC = () => (
   </form>
 );
 
-/** Adds one, to be changed as any other. */
+/** Creates an ordinary template from a starter. */
 export async function addStarterTemplate(c: Context<SignedIn>, site: Site): Promise<Response> {
   const wanted = (await readForm(c)).line("name");
   const template = STARTER_TEMPLATES.find(({ name }) => name === wanted);
   if (template !== undefined) {
     const outcome = await site.resources.templates.create(c.var.principal, template);
-    const isThere = outcome.kind === "created" || outcome.kind === "name_taken"; // By the first of two clicks.
+    // A duplicate submission may have created it.
+    const isThere = outcome.kind === "created" || outcome.kind === "name_taken";
     if (isThere) setFlash(c, `Added template “${template.name}”.`);
     else setFlash(c, complaintText(outcome, "template"), { problem: true });
   }

@@ -21,16 +21,9 @@ const { fields: FIELDS } = KINDS.templates;
 type Name = keyof typeof FIELDS;
 
 const LOOK = ["name", "platform", "icon_url", "description", "active"] satisfies Name[];
-const AUDIENCE = ["groups", "zones", "allow_node_migration"] satisfies Name[];
+const AUDIENCE = ["groups", "zones"] satisfies Name[];
 const ACCESS = ["with_terminal", "with_ssh", "with_code_server", "with_run_command"] satisfies Name[];
 const SETUP = ["on_create_script", "on_start_script", "setup_timeout_seconds"] satisfies Name[];
-/** Fields that are stored for upstream clients and have no effect. The form neither shows nor changes them. */
-const WITHOUT_CONTROL = {
-  startup_script_id: undefined,
-  shutdown_script_id: undefined,
-  with_vscode_tunnel: undefined,
-  disable_user_activity: undefined,
-} satisfies Partial<Record<Name, undefined>>;
 const LIMITS = [
   "compute_units",
   "storage_units",
@@ -48,7 +41,7 @@ const HEALTH = [
   "health_check_auto_restart",
 ] satisfies Name[];
 
-/** What a new template's form begins with: one that works, and shows how it is written. */
+/** Initial values for a new template: a working example. */
 export const SUGGESTED: Input = {
   platform: "container",
   job: STARTER_TEMPLATES[0].job,
@@ -61,7 +54,7 @@ export const SUGGESTED: Input = {
   health_check_max_failures: 3,
 };
 
-/** A template as its form gives it back: `09:00am` is `9:00am`. */
+/** Converts a template to form values, normalizing `09:00am` to `9:00am`. */
 export function templateInput(template: Template): Input {
   const sameTime = (text: string) => storedTime(fieldTime(text) ?? text);
   const schedule = template.schedule.map((day) => ({ ...day, from: sameTime(day.from), to: sameTime(day.to) }));
@@ -69,14 +62,13 @@ export function templateInput(template: Template): Input {
   const with_run_command = template.with_run_command || template.run_command_enforced
     ? template.with_run_command
     : undefined;
-  const input = { ...inputOf(KINDS.templates, template), ...WITHOUT_CONTROL, schedule, with_run_command };
+  const input = { ...inputOf(KINDS.templates, template), schedule, with_run_command };
   return Object.fromEntries(Object.entries(input).filter(([, value]) => value !== undefined));
 }
 
-/** What of a sent form is read in its own way: rows. Scripts have no control here, and stay. */
+/** Reads the form's row fields. */
 export function readTemplate(form: FormBody): Input {
   return {
-    ...WITHOUT_CONTROL,
     schedule: readSchedule(form),
     custom_fields: readCustomFields(form),
     ports: readPorts(form),
@@ -143,7 +135,7 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
   );
 };
 
-/** A part of the form that follows from the definition of its fields. */
+/** A form section generated from field definitions. */
 const FieldsPart: FC<{ title: string; names: readonly Name[]; holds: string; open?: boolean; view: View }> = (
   { title, names, holds, open = false, view },
 ) => (
@@ -152,12 +144,12 @@ const FieldsPart: FC<{ title: string; names: readonly Name[]; holds: string; ope
   </Part>
 );
 
-/** Whether one of the fields is to be corrected; rows go by the name of their list. */
+/** Checks whether any of the fields, or their rows, has an error. */
 function hasError(errors: Errors, names: readonly string[]): boolean {
   return Object.keys(errors).some((field) => names.some((name) => field === name || field.startsWith(`${name}_`)));
 }
 
-/** What has rows: ports, hours, and questions to the developer. */
+/** The ports, schedule and custom field sections. */
 const Rows: FC<{ view: View }> = ({ view }) => {
   const { values, errors } = view;
   const [ports, days, questions] = [values.ports, values.schedule, values.custom_fields].map(itemsOf);
@@ -194,7 +186,7 @@ const Rows: FC<{ view: View }> = ({ view }) => {
 function audienceText({ values, choices: { group } }: View): string {
   const chosen = wordsOf(values.groups);
   const names = choicesOf(group, chosen).filter(({ value }) => chosen.includes(value)).map(({ label }) => label);
-  return `${orNone(names, "everybody")}; ${orNone(wordsOf(values.zones), "all zones")}`;
+  return `${orNone(names, "all users")}; ${orNone(wordsOf(values.zones), "all zones")}`;
 }
 
 function limitsText(values: Input): string {

@@ -14,12 +14,12 @@ type Item = Readonly<Record<string, unknown>>;
 /** Empty rows below the filled ones, for browsers without scripts; the others add rows by a button. */
 const SPARE_ROWS = 3;
 
-/** Offered in one click each: name, port and protocol. */
+/** Port presets: name, port and protocol. */
 const USUAL_PORTS = ["Web 8080 http", "SSH 22 tcp", "JupyterLab 8888 http", "PostgreSQL 5432 tcp"] as const;
 
 const DAYS = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"] as const;
 
-/** Cells that a list of the input has, by the input's name: the form's name, and what people call it. */
+/** Form names and labels of row cells, by input name. */
 const CELLS: Readonly<
   Record<string, { readonly row: string; readonly cells: Readonly<Record<string, readonly [string, string]>> }>
 > = {
@@ -33,7 +33,7 @@ const CELLS: Readonly<
   },
 };
 
-/** One row more of a kind than a template may have: enough to be refused for it. */
+/** One more than the limit, so that validation reports it. */
 const ROWS_MAX = 101;
 
 /** Names of all cells, for the summary of errors: "Sunday: From", "Port 1: Port". */
@@ -93,12 +93,12 @@ export function readPorts(form: FormBody): Item[] {
     .filter((row, at) => row.name !== "" || (ports[at] ?? "").trim() !== "").slice(0, ROWS_MAX);
 }
 
-/** The order in which people see the days. */
+/** Display order of the days. */
 const WEEK = [1, 2, 3, 4, 5, 6, 0] as const;
 
 const DAY_MINUTES = 24 * 60;
 
-/** From when to when, for each day. */
+/** Start and end times for each day. */
 export const ScheduleRows: FC<{ days: readonly Item[]; errors: Errors }> = ({ days, errors }) => (
   <Rows name="schedule" errors={errors}>
     {WEEK.map((day) => (
@@ -126,7 +126,7 @@ export const ScheduleRows: FC<{ days: readonly Item[]; errors: Errors }> = ({ da
   </Rows>
 );
 
-/** What is no time is shown as text: a time field would drop it. */
+/** A time input. Invalid values use a text input, because a time input would discard them. */
 const TimeCell: FC<{ id: string; label: string; value: string; errors: Errors }> = ({ id, label, value, errors }) => {
   const time = fieldTime(value);
   return (
@@ -141,7 +141,7 @@ const TimeCell: FC<{ id: string; label: string; value: string; errors: Errors }>
   );
 };
 
-/** The hours of a day as a part of it; those that end before they begin go on in the next morning. */
+/** A bar showing a day's scheduled hours, which may wrap past midnight. */
 const Hours: FC<{ day: Item | undefined }> = ({ day }) => {
   const from = minutesOf(textOf(day?.from));
   const to = minutesOf(textOf(day?.to));
@@ -166,7 +166,7 @@ export function shortDays(days: readonly Item[]): string {
   return WEEK.filter((day) => days[day]?.enabled === true).map((day) => DAYS[day].slice(0, 3)).join(", ");
 }
 
-/** What a space's maker is asked for. */
+/** The editor for custom fields. */
 export const CustomFieldRows: FC<{ items: readonly Item[]; errors: Errors }> = ({ items, errors }) => (
   <Rows
     name="custom_fields"
@@ -269,7 +269,7 @@ const Rows: FC<{ name: string; hint?: string; errors: Errors; children?: Child }
   </div>
 );
 
-/** A text that came by the API may have lines, which a browser would take out of a smaller control. */
+/** A row cell. Multi-line values set through the API need a control that preserves line breaks. */
 const Cell: FC<
   { id: string; name: string; label: string; value: string; type?: "text" | "number" | "time"; errors: Errors }
 > = (
@@ -292,7 +292,7 @@ const Cell: FC<
   </div>
 );
 
-/** What is wrong in a row, below it: beside the cells it would push them out of line. */
+/** A row's errors, shown below it to keep the cells aligned. */
 const RowErrors: FC<{ ids: readonly string[]; errors: Errors }> = ({ ids, errors }) => (
   <>
     {ids.filter((id) => errors[id] !== undefined).map((id) => (

@@ -18,7 +18,7 @@ import { StarterTemplates } from "./starter_templates.tsx";
 import { readTemplate, SUGGESTED, TemplateForm, templateInput } from "./template_form.tsx";
 import { cellOf, ROW_LABELS } from "./template_rows.tsx";
 
-/** What is special about the pages under `/templates`. */
+/** Overrides for `/templates`. */
 export function templatePages(site: Site): OwnPages<Template> {
   const { templateFiles } = site.resources;
   return {
@@ -42,7 +42,7 @@ export function templatePages(site: Site): OwnPages<Template> {
   };
 }
 
-/** A long text that nobody touched was stored before there was a limit, and may stay: it is not held against this edit. */
+/** Excludes unchanged values that predate the size limit from validation. */
 function withoutOldTexts(input: Input, changed: Input): Input {
   const isOld = (name: string) => !(name in changed) && isOldLongText(textOf(input[name]));
   return Object.fromEntries(Object.entries(input).filter(([name]) => !isOld(name)));
@@ -106,7 +106,7 @@ function usageText({ usage, deployed }: TemplateUsage = { usage: 0, deployed: 0 
   return deployed === 0 ? String(usage) : usage === deployed ? `${usage} running` : `${usage}, ${deployed} running`;
 }
 
-/** Whom a change of the template reaches, and when. */
+/** Explains which spaces a template change affects, and when. */
 const Reach: FC<{ usage: TemplateUsage | undefined }> = ({ usage }) =>
   usage === undefined ? null : (
     <p class="quiet">

@@ -6,11 +6,11 @@ import type { FormView } from "../own_pages.ts";
 import { CheckField, Section, TextField } from "../parts/fields.tsx";
 import { textOf } from "../values.ts";
 
-/** Names of a user's fields as people know them: in the form and in its summary of errors alike. */
+/** Field labels for the form and its error summary. */
 export const USER_LABELS = labelsOf(KINDS.users);
 
 const { fields: FIELDS } = KINDS.users;
-const LIMITS = ["max_spaces", "compute_units", "storage_units", "max_tunnels"] as const;
+const LIMITS = ["max_spaces", "compute_units", "storage_units"] as const;
 /** The fields that users edit in their own profile. */
 export const PREFERENCES = [
   "preferred_shell",
@@ -22,17 +22,17 @@ export const PREFERENCES = [
   "ssh_public_key",
 ] as const;
 
-/** A user as the form gives them back. */
+/** Converts a user to form values. */
 export function userInput(user: User): Input {
   return inputOf(KINDS.users, user);
 }
 
-/** What of a sent form is read in its own way. */
+/** Reads the fields that need custom parsing. */
 export function readUser(form: FormBody, user: User | undefined): Input {
   const password = form.text("password");
   return {
     ...(user === undefined || password !== "" ? { password } : {}),
-    // Not on the form of one's own user; a form that does not offer them must not change them either.
+    // These fields are absent when users edit themselves, and must then stay unchanged.
     ...(form.flag("sign_in_offered") ? {} : { email: undefined, active: undefined }),
     oidc_subject: form.flag("sso_offered") ? form.text("oidc_subject") : undefined,
   };
@@ -107,7 +107,7 @@ export const UserForm: FC<{ view: FormView<User>; usesSso: boolean }> = ({ view,
   );
 };
 
-/** What users set for themselves, too. */
+/** Preference fields, shared with the account page. */
 export const Preferences: FC<{ values: Input; errors: FormView<User>["errors"] }> = ({ values, errors }) => (
   <Section title="Preferences">
     <Controls fields={FIELDS} names={PREFERENCES} view={{ values, errors, choices: { role: [], group: [] } }} />

@@ -16,7 +16,7 @@ import { endSession, SessionsCard } from "./account_sessions.tsx";
 import { deleteToken, TokenTable } from "./account_tokens.tsx";
 import { readUser, UserForm, userInput } from "./user_form.tsx";
 
-/** What is special about the pages under `/users`. */
+/** Overrides for `/users`. */
 export function userPages(site: Site): OwnPages<User> {
   return {
     columns: () => columnsOf(site),
@@ -43,7 +43,7 @@ export function userPages(site: Site): OwnPages<User> {
   };
 }
 
-/** Who uses one-time codes, on a server that asks for them. */
+/** Two-factor enrollment status, shown if TOTP is enabled. */
 const SECOND_FACTOR: Column<User> = {
   key: "second_factor",
   label: "Two-factor",
@@ -51,7 +51,7 @@ const SECOND_FACTOR: Column<User> = {
   cell: (user) => user.has_totp ? <span class="state good">On</span> : <span class="state off">Not enrolled</span>,
 };
 
-/** Who is at a limit; nobody, as long as there are no spaces. */
+/** Returns the space quota column, if any spaces exist. */
 function spacesColumn({ node, spaces }: Site): Column<User>[] {
   if (node.count("space") === 0) return [];
   const countOf = ({ id }: User) => spaces.service.countOf(id);
@@ -136,7 +136,7 @@ function stateOf(user: User): string {
   return user.active ? "Active" : "Inactive";
 }
 
-/** What lets this user in, besides the password; one's own is on the account page. */
+/** Another user's sessions, tokens and two-factor status. */
 function Access({ site, user, principal }: { site: Site; user: User; principal: Principal }) {
   const { sessions, access } = site.accounts;
   if (user.id === principal.userId || !access.mayChange(principal, user.id)) return null;
@@ -163,7 +163,7 @@ function Access({ site, user, principal }: { site: Site; user: User; principal: 
   );
 }
 
-/** Ending a session, and deleting a token, of another user. */
+/** Routes that revoke another user's sessions and tokens. */
 export function accessRoutes(site: Site): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   const formOf = (c: Context) => `/users/${encodeURIComponent(c.req.param("id") ?? "")}/edit`;

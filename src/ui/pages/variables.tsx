@@ -3,9 +3,9 @@ import type { OwnPages } from "../own_pages.ts";
 import type { Site } from "../site.ts";
 import { Tags } from "../parts/table.tsx";
 
-const MARKS = ["protected", "restricted", "local"] as const;
+const MARKS = ["protected", "local"] as const;
 
-/** What is special about the pages under `/variables`. */
+/** Overrides for `/variables`. */
 export const variablePages = ({ node }: Site): OwnPages<Variable> => ({
   columns: (_site, _principal, general) => [
     ...general.filter(({ key }) => key === "name" || key === "zones"),
@@ -20,7 +20,8 @@ export const variablePages = ({ node }: Site): OwnPages<Variable> => ({
   hints: (variable): Readonly<Record<string, string>> =>
     variable.protected ? { value: "Protected values are never displayed. Leave empty to keep the current value." } : {},
   deletion({ name }) {
-    const use = new RegExp(`\\.var\\.${RegExp.escape(name)}\\b`); // Another version may know other names.
+    // Other versions may allow special characters in names.
+    const use = new RegExp(`\\.var\\.${RegExp.escape(name)}\\b`);
     const count = node.list("template").filter(({ fields }) => use.test(`${fields.job} ${fields.volumes}`)).length;
     if (count === 0) return undefined;
     return count === 1

@@ -1,6 +1,7 @@
 import type { FC } from "hono/jsx";
+import { bytesText } from "../../base/mod.ts";
 import { isGone, memberPath, type MemberStatus } from "../../node/mod.ts";
-import { serverName } from "../cluster_summary.ts";
+import { serverName, syncStateOf } from "../cluster_summary.ts";
 import { capitalised } from "../values.ts";
 import { Moment } from "./moment.tsx";
 import { State } from "./state.tsx";
@@ -13,13 +14,29 @@ const STATES = {
   left: { kind: "off", label: "Left" },
 } as const;
 
+const SYNC_STATES = {
+  in_sync: { kind: "good", label: "In sync" },
+  catching_up: { kind: "warn", label: "Catching up" },
+  unknown: { kind: "off", label: "Unknown" },
+} as const;
+
+interface RowContext {
+  /** This server's record count. */
+  readonly recordCount: number;
+  /** Space counts by server ID. */
+  readonly spaces: ReadonlyMap<unknown, number>;
+  readonly nowMs: number;
+}
+
 const COLUMNS = [
   { label: "Server" },
   { label: "Zone" },
   { label: "State" },
   { label: "Address" },
   { label: "Version" },
-  { label: "Started" },
+  { label: "Drivers" },
+  { label: "Spaces", numeric: true },
+  { label: "Free memory", numeric: true },
   { label: "Last contact" },
   { label: "Round trip", numeric: true },
   { label: "Records", numeric: true },
@@ -27,9 +44,7 @@ const COLUMNS = [
 ] as const;
 
 /** All servers as this one sees them. Rows carry ids, so that the live script replaces only what changed. */
-export const ClusterTable: FC<{ members: readonly MemberStatus[]; recordCount: number; nowMs: number }> = (
-  { members, recordCount, nowMs },
-) => (
+export const ClusterTable: FC<RowContext & { members: readonly MemberStatus[] }> = ({ members, ...context }) => (
   <div class="sheet" role="region" aria-label="Servers" tabindex={0}>
     <div class="card-head">
       <h2>Servers</h2>
@@ -43,17 +58,16 @@ export const ClusterTable: FC<{ members: readonly MemberStatus[]; recordCount: n
         </tr>
       </thead>
       <tbody role="rowgroup" id="servers">
-        {members.map((member) => <ServerRow member={member} recordCount={recordCount} nowMs={nowMs} />)}
+        {members.map((member) => <ServerRow member={member} {...context} />)}
       </tbody>
     </table>
   </div>
 );
 
-/** One server. `recordCount` is this server's own, which its row does not know otherwise. */
-export const ServerRow: FC<{ member: MemberStatus; recordCount: number; nowMs: number }> = (
-  { member, recordCount, nowMs },
-) => {
-  const { metadata } = member;
+/** A member's table row. */
+export const ServerRow: FC<RowContext & { member: MemberStatus }> = ({ member, recordCount, spaces, nowMs }) => {
+  const { metadata, freeMemoryMib } = member;
+  const drivers = metadata?.services?.drivers ?? metadata?.runtimes; // knot 0.2 reports only its engines.
   const state = STATES[member.state];
   const records = member.self ? recordCount : member.records;
   return (
@@ -64,7 +78,14 @@ export const ServerRow: FC<{ member: MemberStatus; recordCount: number; nowMs: n
       </th>
       <td role="cell" data-label="Zone">{metadata?.zone ?? "–"}</td>
       <td role="cell" data-label="State">
-        <State kind={state.kind} label={state.label} />
+        <div>
+          <State {...state} />
+          {metadata === undefined || isGone(member) ? null : (
+            <div class="small quiet">
+              started <Moment atMs={metadata.startedAtMs} nowMs={nowMs} isPast />
+            </div>
+          )}
+        </div>
       </td>
       <td role="cell" class="breakable" data-label="Address">
         <div>
@@ -73,8 +94,10 @@ export const ServerRow: FC<{ member: MemberStatus; recordCount: number; nowMs: n
         </div>
       </td>
       <td role="cell" data-label="Version">{metadata?.version ?? "–"}</td>
-      <td role="cell" data-label="Started">
-        <Moment atMs={isGone(member) ? undefined : metadata?.startedAtMs} nowMs={nowMs} isPast />
+      <td role="cell" data-label="Drivers">{drivers?.join(", ") || "–"}</td>
+      <td role="cell" class="number" data-label="Spaces">{spaces.get(member.id) ?? 0}</td>
+      <td role="cell" class="number" data-label="Free memory">
+        {freeMemoryMib === undefined ? "–" : bytesText(freeMemoryMib * 2 ** 20)}
       </td>
       <td role="cell" data-label="Last contact">
         {member.self
@@ -92,18 +115,18 @@ export const ServerRow: FC<{ member: MemberStatus; recordCount: number; nowMs: n
   );
 };
 
-/** Below the address, so that the table is no wider: how the server is reached there. */
+/** The network path, shown below the address to save width. */
 const Reach: FC<{ member: MemberStatus }> = ({ member }) => {
   const text = memberPath(member);
   return text === undefined ? null : <div class="small quiet">{text}</div>;
 };
 
-/** The element that shows this member. */
+/** Returns the DOM ID of a member's row. */
 export function rowId(member: MemberStatus): string {
   return `server-${member.id}`;
 }
 
-/** Round-trip time in words: "0.4 ms", "120 ms"; a dash for this server itself, for those never measured, and for the gone. */
+/** Formats a round-trip time, or a dash for this server and unknown values. */
 export function roundTripText(
   { self, roundTripMs }: Pick<MemberStatus, "self" | "roundTripMs">,
 ): string {
@@ -115,14 +138,8 @@ const DataState: FC<{ member: MemberStatus }> = ({ member }) => {
   if (member.isForeign) return <State kind="bad" label={capitalised(member.problem!)} />;
   return (
     <>
-      <SyncState member={member} />
+      <State {...SYNC_STATES[syncStateOf(member)]} />
       {member.problem === undefined ? null : <div class="small problem">{capitalised(member.problem)}</div>}
     </>
   );
-};
-
-const SyncState: FC<{ member: MemberStatus }> = ({ member: { self, inSync } }) => {
-  if (self) return <span class="quiet">–</span>;
-  if (inSync === undefined) return <State kind="off" label="Unknown" />;
-  return inSync ? <State kind="good" label="In sync" /> : <State kind="warn" label="Catching up" />;
 };

@@ -4,10 +4,10 @@ import { serverName } from "../cluster_summary.ts";
 import type { PeerViews } from "../peer_view_watch.ts";
 import { roundTripText } from "./cluster_table.tsx";
 
-/** More zones than this stand in rows, and no arcs lead to them. */
+/** With more zones, they are shown as a grid without arcs. */
 const ARCS_MAX = 8;
 
-/** With more zones than this, arcs lead from this server's zone alone: there would be no room for the others. */
+/** With more zones, only arcs from the local zone fit. */
 const ALL_ARCS_MAX = 5;
 
 /** Height of the highest arc, in pixels: room for a line of text on each that is lower. */
@@ -23,7 +23,7 @@ interface Zone {
   readonly members: readonly MemberStatus[];
 }
 
-/** How one zone is reached from another: a tone and the words on its arc. */
+/** The color and label of an arc between zones. */
 interface Reach {
   readonly tone: "own" | "warn" | "bad" | "";
   readonly text: string;
@@ -31,13 +31,13 @@ interface Reach {
 
 interface ClusterZonesProps {
   readonly members: readonly MemberStatus[];
-  /** What servers say of each other. */
+  /** Each server's view of its peers. */
   readonly views: PeerViews;
-  /** How many there are, by the id of their server. */
+  /** Space counts by server ID. */
   readonly spaces: ReadonlyMap<unknown, number>;
 }
 
-/** The zones side by side, this server's first, with arcs that tell the round trips between them. */
+/** A diagram of the zones and the round-trip times between them. */
 export const ClusterZones: FC<ClusterZonesProps> = ({ members, views, spaces }) => {
   const zones = zonesOf(members);
   const hasArcs = zones.length > 1 && zones.length <= ARCS_MAX;
@@ -76,7 +76,7 @@ function titleOf(member: MemberStatus, spaces: ClusterZonesProps["spaces"]): str
   return [`${serverName(member)}: ${member.state}`, spacesText([member], spaces)].filter(Boolean).join(", ");
 }
 
-/** Half an ellipse from zone to zone: a drawing has no styles of its own, so measures are attributes. */
+/** Arcs between zones. Uses SVG attributes, because the CSP forbids inline styles. */
 const Arcs: FC<{ zones: readonly Zone[]; views: PeerViews }> = ({ zones, views }) => {
   const highest = Math.min(ARC_HEIGHT_MAX, Math.max(ARC_HEIGHT_MIN, ARC_STEP * (zones.length - 1)));
   const height = highest + TEXT_HEIGHT;
@@ -110,7 +110,7 @@ function reachFromHere({ members }: Zone): Reach {
   return { tone, text: nearest.roundTripMs === undefined ? "alive" : roundTripText(nearest) };
 }
 
-/** How the servers of two other zones say that they reach each other; undefined where none of them has said anything. */
+/** Summarizes connectivity between two remote zones, if either has reported it. */
 function reachOf(one: Zone, other: Zone, views: PeerViews): Reach | undefined {
   const said = [[one, other], [other, one]].flatMap(([from, to]) => {
     const alive = new Set(to.members.filter(({ state }) => state === "alive").map(({ id }) => id));

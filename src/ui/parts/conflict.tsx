@@ -1,6 +1,6 @@
 import type { FC } from "hono/jsx";
 
-/** In a list, below the name of a record that lost it in a partition: the way to another one, where the visitor may. */
+/** A name conflict badge, with a rename link if the user has permission. */
 export const ConflictMark: FC<{ inConflict: boolean; renamePath: string | undefined }> = (
   { inConflict, renamePath },
 ) => {

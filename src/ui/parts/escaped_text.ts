@@ -10,8 +10,8 @@ const ESCAPES: ReadonlyArray<Uint8Array | undefined> = Array.from({ length: 256 
 });
 
 /**
- * A long text as the content of an element, where only these two characters mean anything (HTML §13.1.2.4). Written byte by byte: the
- * renderer's own escaping makes a string for each, which takes a tenth of a second for a mebibyte of them, and more to clear away.
+ * Escapes a long string for element content (HTML §13.1.2.4). Works on bytes, because the renderer allocates a string
+ * per escape, which takes 100 ms per MiB.
  */
 export function escapedText(text: string): ReturnType<typeof raw> {
   const bytes = encoder.encode(text);

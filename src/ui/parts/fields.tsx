@@ -8,7 +8,7 @@ export type Errors = Readonly<Record<string, string>>;
 
 interface FieldProps {
   readonly name: string;
-  /** Where the name stands more than once on a page. */
+  /** Needed if the name appears more than once on a page. */
   readonly id?: string;
   readonly label: string;
   readonly hint?: string;
@@ -30,23 +30,25 @@ const Notes: FC<FieldProps> = ({ name, id = name, label, hint, errors }) => (
   </>
 );
 
-/** One line of text, a number or a password. A password's value is never sent back. A longest length is for the server to tell: browsers cut what is pasted, without a word. */
+/**
+ * A single-line input. Never echoes passwords, and omits `maxlength` because browsers silently truncate pasted text.
+ */
 export const TextField: FC<
   FieldProps & {
     value?: string | number;
-    /** A number is text for the browser: in a field for numbers the wheel changes it, and what is none gets lost. */
+    /** Numbers use a text input, because number inputs react to scrolling and discard invalid values. */
     type?: "text" | "date" | "number" | "password";
     required?: boolean;
-    /** "off" keeps a browser from filling in what belongs to its user, and from bringing back after Back what was typed. */
+    /** "off" disables autofill and restoring the value on Back. */
     autocomplete?: string;
-    /** Addresses are text: a browser takes fewer of them than the server does, and sends others than were typed. */
+    /** Emails use a text input, because email inputs reject or rewrite some valid addresses. */
     inputmode?: "numeric" | "email";
     minlength?: number;
     autofocus?: boolean;
   }
 > = (props) => {
   const { name, id = name, label, errors, value, type = "text", required = false, autofocus = false } = props;
-  // It came by the API: a browser would take its line breaks out.
+  // An input element would strip line breaks set through the API.
   if (type === "text" && /[\r\n]/.test(String(value))) return <TextArea {...props} value={String(value)} />;
   return (
     <div class="field">
@@ -74,7 +76,7 @@ export const TextField: FC<
   );
 };
 
-/** A password that nobody has typed here before, twice. */
+/** A new password and its confirmation. */
 export const NewPasswordFields: FC<
   { labels: { readonly password: string; readonly password_again: string }; errors: Errors }
 > = ({ labels, errors }) => {
@@ -115,13 +117,13 @@ export const TextArea: FC<FieldProps & { value: string; rows?: number; code?: bo
   );
 };
 
-/** More line numbers than this help nobody. */
+/** Maximum number of line numbers rendered. */
 const NUMBERED_LINES_MAX = 1_000;
 
-/** Lines that can be typed before the page is loaded again, and have numbers. */
+/** Extra line numbers for lines added while editing. */
 const SPARE_LINES = 100;
 
-/** A text with numbered lines, and beside it what is wrong with it, or `children`. */
+/** A code editor with line numbers, and its errors or `children` alongside. */
 export const CodeArea: FC<FieldProps & { value: string; rows: number; children?: Child }> = (props) => {
   const { name, label, errors, value, rows, children } = props;
   const wrong = new Set([...(errors[name] ?? "").matchAll(/line (\d+)/g)].map(([, line]) => Number(line)));
@@ -156,7 +158,7 @@ export const CodeArea: FC<FieldProps & { value: string; rows: number; children?:
   );
 };
 
-/** One of a few. */
+/** A select box. */
 export const SelectField: FC<FieldProps & { value: string; options: ReadonlyArray<{ value: string; label: string }> }> =
   (
     props,
@@ -177,7 +179,7 @@ export const SelectField: FC<FieldProps & { value: string; options: ReadonlyArra
     </div>
   );
 
-/** Yes or no. */
+/** A checkbox. */
 export const CheckField: FC<FieldProps & { checked: boolean }> = (props) => (
   <div class="field">
     <div class="check">
@@ -195,7 +197,7 @@ export const CheckField: FC<FieldProps & { checked: boolean }> = (props) => (
   </div>
 );
 
-/** Any number out of many; each choice is sent as its own value of `name`. */
+/** A group of checkboxes that share `name`. */
 export const CheckGroup: FC<
   FieldProps & {
     choices: ReadonlyArray<{ value: string; label: string; hint?: string }>;
@@ -238,10 +240,10 @@ export const Section: FC<{ title: string; children?: Child }> = ({ title, childr
   </fieldset>
 );
 
-/** A part of a long form that folds. Its head says what it holds; it is open where something is wrong in it. */
+/** A collapsible form section with a summary in its header. */
 export const Part: FC<{
   title: string;
-  /** What is chosen in it, in a few words. */
+  /** A short summary of the section's values. */
   holds: string;
   open: boolean;
   children?: Child;
@@ -256,10 +258,10 @@ export const Part: FC<{
   </details>
 );
 
-/** Tells a form that is sent twice from two forms: the first request makes the record, and the others find it. */
+/** A hidden idempotency key, so that a duplicate submission creates only one record. */
 export const RequestKey: FC = () => <input type="hidden" name="request" value={crypto.randomUUID()} />;
 
-/** What went wrong, with links to the fields; the browser begins there, wherever it stands on the page. `message` is for what no field is to blame for. */
+/** A focused error summary with links to the fields. `message` is a form-level error. */
 export const ErrorSummary: FC<
   {
     message?: string;

@@ -1,7 +1,7 @@
 import type { FC } from "hono/jsx";
 import { raw } from "hono/html";
 
-/** Drawings of Lucide, 24 units wide; `static/vendor/icons-license.txt` has their licence. */
+/** Lucide icons, 24 units wide. See `static/vendor/icons-license.txt`. */
 const DRAWINGS = {
   "layout-dashboard":
     '<rect width="7" height="9" x="3" y="3" rx="1"/><rect width="7" height="5" x="14" y="3" rx="1"/><rect width="7" height="9" x="14" y="12" rx="1"/><rect width="7" height="5" x="3" y="16" rx="1"/>',
@@ -49,10 +49,10 @@ const DRAWINGS = {
   "rotate-cw": '<path d="M21 12a9 9 0 1 1-9-9c2.52 0 4.93 1 6.74 2.74L21 8"/><path d="M21 3v5h-5"/>',
 } as const;
 
-/** Names of the drawings. */
+/** The name of an icon. */
 export type IconName = keyof typeof DRAWINGS;
 
-/** A drawing beside a word that says the same. In the page itself: not every browser takes it from a file under our policy. */
+/** A decorative icon. Inlined, because some browsers block external sprites under the CSP. */
 export const Icon: FC<{ name: IconName }> = ({ name }) => (
   <svg class="icon" viewBox="0 0 24 24" aria-hidden="true">{raw(DRAWINGS[name])}</svg>
 );

@@ -3,7 +3,7 @@ import { isTyped, type SentForm } from "../sent_form.ts";
 import { escapedText } from "./escaped_text.ts";
 import { labelOf } from "./fields.tsx";
 
-/** What somebody typed before a refusal, to be sent again, or to be copied. Nothing where nothing was typed. */
+/** The input of a rejected form, to resubmit or copy. */
 export const KeptForm: FC<{ sent: SentForm | undefined }> = ({ sent }) =>
   sent === undefined ? null : (
     <form
@@ -19,7 +19,7 @@ export const KeptForm: FC<{ sent: SentForm | undefined }> = ({ sent }) =>
     </form>
   );
 
-/** The same of a form that another site's page may have made up: a button would send it in the name of whoever presses it. */
+/** The input of a possibly forged cross-site form. Has no submit button, which would enable CSRF. */
 export const KeptTexts: FC<{ sent: SentForm | undefined }> = ({ sent }) =>
   sent === undefined ? null : (
     <div class="card">

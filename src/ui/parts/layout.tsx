@@ -7,13 +7,13 @@ import type { SignedIn, Site } from "../site.ts";
 import { Icon } from "./icon.tsx";
 import { clusterNeeds } from "./needs.tsx";
 
-/** What the frame around a page needs to know. */
+/** Page layout options. */
 export interface PageHead {
-  /** Title of the window, and nothing else: the page brings its own `h1`. */
+  /** The document title. Pages render their own `h1`. */
   readonly title: string;
   /** Path of the menu item to mark as current. */
   readonly active?: string;
-  /** HTTP status; 200 unless told. */
+  /** HTTP status. Defaults to 200. */
   readonly status?: 200 | 401 | 403 | 404 | 409 | 413 | 422 | 429 | 500 | 503 | 507;
   /** Names of style sheets in `static/`, besides the one for all pages. */
   readonly styles?: readonly string[];
@@ -21,7 +21,7 @@ export interface PageHead {
   readonly scripts?: readonly string[];
 }
 
-/** Answers with a page in the frame of a signed-in visitor. */
+/** Renders a page with the signed-in layout. */
 export function page(
   c: Context<SignedIn>,
   site: Site,
@@ -69,7 +69,7 @@ export function page(
   );
 }
 
-/** Answers with a small centred page for visitors who are not signed in. */
+/** Renders a centered page for unauthenticated users. */
 export function gatePage(c: Context, site: Site, head: PageHead, content: Child): Response | Promise<Response> {
   const flash = takeFlash(c);
   return answer(
@@ -88,7 +88,7 @@ export function gatePage(c: Context, site: Site, head: PageHead, content: Child)
   );
 }
 
-/** Answers with a page that fills the window, and brings its own frame. */
+/** Renders a full-window page without navigation. */
 export function barePage(c: Context, site: Site, head: PageHead, content: Child): Response | Promise<Response> {
   return answer(c, head, <Document site={site} head={head}>{content}</Document>);
 }
@@ -112,7 +112,7 @@ const Document: FC<{ site: Site; head: PageHead; children?: Child }> = ({ site, 
   </html>
 );
 
-/** On every page, so that nobody fills in a form for nothing. */
+/** The read-only warning, shown on every page. */
 const DiskNotice: FC = () => (
   <div class="notice bad" role="alert">
     <p>This server is read-only because its disk is not writable. Use another server or contact your administrator.</p>
@@ -136,7 +136,7 @@ const Brand: FC<{ site: Site }> = ({ site }) => (
   </a>
 );
 
-/** The strands of the mark, behind a page that has little else. */
+/** A decorative background based on the logo. */
 const Strands: FC = () => (
   <svg
     class="art"
@@ -155,7 +155,7 @@ const Strands: FC = () => (
   </svg>
 );
 
-/** Swings about the middle, `sway` units up and down. */
+/** Returns a wave path with amplitude `sway`. */
 function strand(sway: number): string {
   const swing = `s220 ${-2 * sway} 400 ${-2 * sway}s220 ${2 * sway} 400 ${2 * sway}`;
   return `M-60 ${450 - sway}c180 0 220 ${2 * sway} 400 ${2 * sway}${swing}${swing}`;
@@ -178,7 +178,7 @@ const Menu: FC<{ site: Site; principal: Principal; active?: string }> = ({ site,
   </>
 );
 
-/** How many servers need a look; Cluster Info itself says it live. */
+/** The menu badge with the number of cluster alerts. */
 const Problems: FC<{ site: Site }> = ({ site }) => {
   const { length } = clusterNeeds(site.node.status(), site.clock.wallMs());
   return length === 0 ? null : (
@@ -213,12 +213,12 @@ export const Initials: FC<{ name: string }> = ({ name }) => (
   <span class="person" aria-hidden="true">{[...name].slice(0, 2).join("").toUpperCase()}</span>
 );
 
-/** Heading of a page, with what can be done there on the right. */
+/** A page heading with actions on the right. */
 export const PageTitle: FC<{
   title: string;
-  /** Where the page hangs: shown above the title as a way back. */
+  /** Breadcrumb link to the parent page. */
   up?: { label: string; path: string };
-  /** The answer to the page's question, below the title. */
+  /** Summary text below the title. */
   lead?: Child;
   children?: Child;
 }> = ({ title, up, lead, children }) => (

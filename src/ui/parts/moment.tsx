@@ -1,7 +1,7 @@
 import type { FC } from "hono/jsx";
 import { relativeTime } from "../../../static/relative_time.js";
 
-/** A point in time, relative, with the exact one as title; `isPast`: has happened, whatever another server's clock says. The small script `moments.js` keeps it ticking. */
+/** A relative time that `moments.js` keeps current. `isPast` clamps future values caused by clock skew. */
 export const Moment: FC<{ atMs: number | undefined; nowMs: number; never?: string; isPast?: boolean }> = (
   { atMs, nowMs, never = "–", isPast = false },
 ) => {

@@ -4,7 +4,7 @@ import { clusterSummary, serverName } from "../cluster_summary.ts";
 import { asSentence } from "../refusal.ts";
 import { Moment } from "./moment.tsx";
 
-/** Something that a person has to look at, and the next step. */
+/** A problem that needs attention, with an optional action. */
 export interface Need {
   readonly tone: "warn" | "bad";
   readonly title: string;
@@ -12,10 +12,16 @@ export interface Need {
   readonly step?: { readonly label: string; readonly path: string };
 }
 
-/** More than this is one trouble and not many. */
+/** A condition that resolves without operator action if it does not hold yet. */
+export interface HealthCheck {
+  readonly isOk: boolean;
+  readonly text: string;
+}
+
+/** Further alerts probably share a cause and are only counted. */
 const NEEDS_SHOWN_MAX = 20;
 
-/** What is wrong with the servers, the worst first. A server that is catching up needs nobody. */
+/** Returns cluster alerts, most severe first. Catching up is not an alert. */
 export function clusterNeeds({ store, members, damagedRows }: NodeStatus, nowMs: number): Need[] {
   const needs = members.flatMap((member) => needOf(member, nowMs) ?? []);
   needs.push(...members.flatMap((member) => certificateWarning(member, nowMs) ?? []));
@@ -80,14 +86,24 @@ function needOf(member: MemberStatus, nowMs: number): Need | undefined {
     : { tone: "warn", title: `${name} has a problem`, detail };
 }
 
-/** What needs somebody, or `wellness`: what was looked at and is well. */
-export const Needs: FC<{ needs: readonly Need[]; wellness: readonly string[] }> = ({ needs, wellness }) => (
+/** A card with the alerts or, if there are none, the results of the health checks. */
+export const Needs: FC<{ needs: readonly Need[]; wellness: readonly HealthCheck[] }> = ({ needs, wellness }) => (
   <section class="sheet" aria-labelledby="needs">
     <div class="card-head">
-      <h2 id="needs">{needs.length === 0 ? "Healthy" : "Needs attention"}</h2>
+      <h2 id="needs">
+        {needs.length > 0 ? "Needs attention" : wellness.every(({ isOk }) =>
+            isOk
+          )
+          ? "Healthy"
+          : "Converging"}
+      </h2>
     </div>
     {needs.length === 0
-      ? <ul class="choices body">{wellness.map((text) => <li class="state good">{text}</li>)}</ul>
+      ? (
+        <ul class="choices body">
+          {wellness.map(({ text, isOk }) => <li class={`state ${isOk ? "good" : "warn"}`}>{text}</li>)}
+        </ul>
+      )
       : (
         <ul class="list">
           {needs.slice(0, NEEDS_SHOWN_MAX).map(({ tone, title, detail, step }) => (
@@ -106,17 +122,18 @@ export const Needs: FC<{ needs: readonly Need[]; wellness: readonly string[] }> 
   </section>
 );
 
-/** What is well with a cluster of which nothing needs anybody. */
-export function clusterWellness(status: NodeStatus): string[] {
+/** Summarizes liveness, replication and versions for a cluster without alerts. */
+export function clusterWellness(status: NodeStatus): HealthCheck[] {
   const { alive, total, inSync } = clusterSummary(status);
-  const versions = new Set(
-    status.members.flatMap(({ state, metadata }) => state === "alive" ? metadata ?? [] : [])
-      .map(({ version }) => version),
-  );
-  const answering = total === 1 ? "This server is alive" : `All ${total} servers are alive`;
+  const check = (count: number, condition: string): HealthCheck => {
+    if (count < total) return { isOk: false, text: `${count} of ${total} servers ${condition}` };
+    return { isOk: true, text: `${total === 1 ? "This server is" : `All ${total} servers are`} ${condition}` };
+  };
+  const members = status.members.filter(({ state }) => state !== "left");
+  const versions = [...new Set(members.map(({ metadata }) => metadata?.version ?? "unknown"))].sort();
   return [
-    ...(alive === total ? [answering] : []),
-    ...(inSync === total ? [`All ${status.recordCount.toLocaleString("en")} records are in sync`] : []),
-    ...(versions.size === 1 ? [`All servers run version ${[...versions][0]}`] : []),
+    check(alive, "alive"),
+    check(inSync, "in sync"),
+    { isOk: true, text: `Running ${versions.length === 1 ? "version" : "versions"} ${versions.join(", ")}` },
   ];
 }

@@ -5,10 +5,10 @@ import { roundTripText } from "./cluster_table.tsx";
 
 type PeerView = NonNullable<ReturnType<PeerViews["get"]>>[number];
 
-/** A wider matrix fits no screen; then the API and the command line tell. */
+/** A wider matrix would not fit on screen. The API and CLI have no limit. */
 export const MATRIX_SERVERS_MAX = 60;
 
-/** More sentences than this say no more than the matrix. */
+/** Maximum number of one-way links listed. */
 const DISAGREEMENTS_MAX = 10;
 
 interface Cell {
@@ -19,10 +19,7 @@ interface Cell {
 const NO_ANSWER: Cell = { kind: "off", label: "no response" };
 const UNKNOWN: Cell = { kind: "off", label: "unknown" };
 
-/**
- * Who sees whom, as a table: a mark and a word in each cell, so that neither colour nor sight is needed. A link that works in one
- * direction only is a cell that differs from the one across the diagonal.
- */
+/** The connectivity matrix. Cells have both a symbol and text for accessibility. */
 export const PeerViewMatrix: FC<{ members: readonly MemberStatus[]; views: PeerViews }> = ({ members, views }) => {
   const shown = members.slice(0, MATRIX_SERVERS_MAX);
   return (
@@ -93,7 +90,7 @@ function aliveCell({ path, roundTripMs }: PeerView, target: MemberStatus): Cell 
   return { kind: "good", label: time };
 }
 
-/** Pairs of which one hears the other and not the other way round, as sentences: what a firewall or a route does, not a crash. */
+/** Describes one-way links, which indicate a firewall or routing problem. */
 export function disagreements(members: readonly MemberStatus[], views: PeerViews): string[] {
   const hears = (observer: MemberStatus, target: MemberStatus): boolean | undefined => {
     const view = views.get(observer.id)?.find(({ id }) => id === target.id);

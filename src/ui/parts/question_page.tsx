@@ -5,23 +5,23 @@ import type { SignedIn, Site } from "../site.ts";
 import { ErrorSummary } from "./fields.tsx";
 import { page, PageTitle } from "./layout.tsx";
 
-/** What somebody is asked before something is lost. */
+/** A confirmation prompt for a destructive action. */
 export interface Question {
   readonly title: string;
-  /** Where the page hangs. */
+  /** Breadcrumb link to the parent page. */
   readonly up: { readonly label: string; readonly path: string };
   /** Path of the menu item; that of `up` unless given. */
   readonly active?: string;
   readonly text: Child;
-  /** The button that does it; undefined where it cannot be done. */
+  /** The confirm button's label, or undefined if the action is unavailable. */
   readonly yes: string | undefined;
-  /** The way back. */
+  /** The cancel link. */
   readonly no: { readonly label: string; readonly path: string };
-  /** Of the button; `bad`, for deletions, unless given. */
+  /** Button style. Defaults to `bad`. */
   readonly tone?: "primary" | "bad";
 }
 
-/** Asks before something is done. The answer is sent to the page's own address. */
+/** Renders a confirmation page that posts to its own URL. */
 export function questionPage(
   c: Context<SignedIn>,
   site: Site,

@@ -12,18 +12,18 @@ import { ErrorSummary, RequestKey } from "./fields.tsx";
 import { page, PageTitle } from "./layout.tsx";
 import { questionPage } from "./question_page.tsx";
 
-/** What the pages of one kind are made of. */
+/** Dependencies of a kind's pages. */
 export interface Pages<Item extends Common> {
   readonly site: Site;
   readonly collection: Collection<Item>;
   readonly own: OwnPages<Item>;
 }
 
-/** How a form is shown: what is in it, and what was wrong with the last attempt. */
+/** A form's values and the errors from its last submission. */
 export interface FormState {
   readonly values: Input;
   readonly complaint?: Complaint;
-  /** What the hidden field of an edit holds: the record as first read. */
+  /** The encoded merge base of an edit. */
   readonly base?: string;
 }
 
@@ -190,13 +190,13 @@ function CheckButton<Item extends Common>({ pages: { own } }: { pages: Pages<Ite
   return <button class="button" type="submit" name="intent" value="check">Check</button>;
 }
 
-/** How many fields are not saved. `static/form.js` counts on from those that a refused form came back with. */
+/** The unsaved changes counter, which `static/form.js` updates. */
 function Changes({ values, base }: { values: Input; base: string }) {
   const { changes } = applyBase(values, base);
   return <span class="quiet" role="status" data-changes={Object.keys(changes).join(" ")}></span>;
 }
 
-/** Long texts travel better unescaped. */
+/** Uses multipart encoding for kinds with long values, to avoid percent-encoding overhead. */
 function enctypeOf<Item extends Common>({ collection: { kind } }: Pages<Item>): "multipart/form-data" | undefined {
   return kind.bodyBytesMax === LONG_BODY_BYTES_MAX ? "multipart/form-data" : undefined;
 }

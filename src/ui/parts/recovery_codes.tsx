@@ -1,6 +1,6 @@
 import type { FC } from "hono/jsx";
 
-/** Codes to write down, for the day on which the authenticator is lost. */
+/** The list of recovery codes. */
 export const RecoveryCodes: FC<{ codes: readonly string[] }> = ({ codes }) => (
   <>
     <p>

@@ -1,6 +1,6 @@
 import type { FC } from "hono/jsx";
 
-/** How something stands, in a word and a mark whose shape says it as well as its colour. */
+/** A status label, with an icon that does not rely on color alone. */
 export const State: FC<{ kind: "good" | "busy" | "warn" | "bad" | "off"; label: string }> = ({ kind, label }) => (
   <span class={`state ${kind}`}>{label}</span>
 );

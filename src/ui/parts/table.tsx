@@ -4,7 +4,7 @@ import { type Column, listAddress, type Listing, type ListQuery } from "../listi
 /** A column as a table shows it. {@link Column} has all of this. */
 interface ShownColumn<Row> extends Pick<Column<Row>, "label" | "cell" | "numeric" | "breakable"> {
   value?(row: Row): string | number;
-  /** What stands in it says enough: the label is for screen readers alone. */
+  /** Shows the label only to screen readers. */
   readonly isUntitled?: boolean;
 }
 
@@ -158,7 +158,7 @@ function Cell<Row>({ column, row, head }: { column: ShownColumn<Row>; row: Row; 
   return <td role="cell" class={look} data-label={column.isUntitled ? undefined : column.label}>{content}</td>;
 }
 
-/** Leads from page to page of a list. `back` and `on`: what the two ways are called. */
+/** Pagination links, labeled `back` and `on`. */
 export const Pager: FC<
   { page: number; pages: number; addressOf: (page: number) => string; back?: string; on?: string }
 > = ({ page, pages, addressOf, back = "Previous", on = "Next" }) =>

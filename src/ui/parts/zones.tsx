@@ -6,7 +6,7 @@ export const ZoneTags: FC<{ zones: readonly string[] }> = ({ zones }) => (
   <Tags words={inOrder(zones)} none="everywhere" />
 );
 
-/** Where it is before where it is not, which is how people say it; the record knows no order. */
+/** Sorts included zones before exclusions. */
 export function inOrder(zones: readonly string[]): string[] {
   return [...zones.filter((zone) => !zone.startsWith("!")), ...zones.filter((zone) => zone.startsWith("!"))];
 }
