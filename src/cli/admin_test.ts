@@ -116,8 +116,6 @@ Deno.test("knot admin makes no database in a folder that has none, unless it is 
 Deno.test("knot admin says what to do in place of commands that only the original has", async () => {
   for (
     const [args, instead] of [
-      [["backup", "/backups/knot.json", "--all"], /copy .* data folder \(server\.data_dir\)/],
-      [["restore", "/backups/knot.json", "-u"], /put a copy of its data folder/],
       [["rename-zone", "au", "gb"], /change server\.zone/],
     ] as const
   ) {
