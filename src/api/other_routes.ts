@@ -134,7 +134,7 @@ export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
   "GET /api/auth/using-totp": {
     isOpen: true,
     about: "Check whether two-factor authentication is required",
-    answer: z.object({ using_totp: yesNo }),
+    answer: z.object({ using_totp: yesNo, using_sso: yesNo.optional() }),
   },
   "POST /api/setup": {
     isOpen: true,
