@@ -3,11 +3,11 @@
 import { Links } from "../links/mod.ts";
 import { MoveController, type MoveControllerDeps } from "./controller.ts";
 import type { MoveLinks } from "./protocol.ts";
-import { serveIncomingMoves } from "./receiver.ts";
+import { type ReceiverDeps, serveIncomingMoves } from "./receiver.ts";
 import { MoveService, type MoveServiceDeps } from "./service.ts";
 
 /** The dependencies of {@link createMoves}. Without `links`, no other server is reachable. */
-export type MovesDeps = Omit<MoveControllerDeps & MoveServiceDeps, "controller" | "links"> & {
+export type MovesDeps = Omit<MoveControllerDeps & MoveServiceDeps & ReceiverDeps, "controller" | "links"> & {
   readonly links?: MoveLinks;
 };
 

@@ -4,7 +4,7 @@ import { type Clock, pause } from "../base/mod.ts";
 import { type ByteStream, type IncomingChannel, messagesOf, sendJson, StreamError } from "../channels/mod.ts";
 import { type Driver, DRIVER_TITLES, type DriverRegistry, type VolumeAccess, type Workload } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
-import { bindingOf, isClaimed, parseBinding, type Workloads } from "../reconciler/mod.ts";
+import { bindingOf, type Claims, isClaimed, parseBinding, type Workloads } from "../reconciler/mod.ts";
 import { findSpace, shortHash, type Space } from "../spaces/mod.ts";
 import { ArchiveDigest, type ArchiveSummary, describeDifference } from "./archive_digest.ts";
 import type { VolumeCopies } from "./copies.ts";
@@ -20,6 +20,7 @@ export interface ReceiverDeps {
   readonly node: Node;
   readonly drivers: DriverRegistry;
   readonly workloads: Workloads;
+  readonly claims: Claims;
   readonly copies: VolumeCopies;
   readonly clock: Clock;
 }
@@ -52,7 +53,7 @@ class IncomingMove {
     const { spaceId, moveId, sequence, bindings } = this.#offer;
     const { signal } = this.#abort;
     const { driver, workload, volumes } = await this.#plan(await this.#awaitRecord(sourceId));
-    await this.#removeStaleInstances();
+    await this.#clearRuntimes(sourceId);
     await driver.prepare?.(workload, {
       signal,
       onProgress: ({ doneBytes, totalBytes }) =>
@@ -119,13 +120,19 @@ class IncomingMove {
     return { driver, volumes, workload: workloads.toWorkload(space, rendered, names) };
   }
 
-  /** An instance left from an earlier stay would be started again, with its outdated volumes. */
-  async #removeStaleInstances(): Promise<void> {
+  /** Removes instances left from an earlier stay, which would be started again with their outdated volumes. */
+  async #clearRuntimes(sourceId: string): Promise<void> {
     for (const driver of this.#deps.drivers.available) {
+      const held = (await this.#deps.claims.refresh(driver)).find(({ spaceId }) => spaceId === this.#offer.spaceId)
+        ?.claim;
+      if (held?.server === sourceId && !held.is_moved) {
+        throw new Error(
+          `it uses the same ${
+            DRIVER_TITLES[driver.name]
+          } cluster, so there is nothing to copy. Select it as the server on the space's edit page`,
+        );
+      }
       for (const instance of await driver.instances(this.#offer.spaceId)) {
-        if (driver.capabilities.shared) {
-          throw new Error(`the space already runs in the same ${DRIVER_TITLES[driver.name]} cluster`);
-        }
         await driver.remove(instance);
       }
     }

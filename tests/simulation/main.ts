@@ -3,12 +3,13 @@
  * see it fail again.
  */
 import { parseArgs } from "node:util";
+import { runMovesSeed } from "./moves/run_seed.ts";
 import type { RunReport } from "./run_seed.ts";
 import { runSeeds, type SeedRuns } from "./seed_pool.ts";
 import type { TraceLevel } from "./simulation_log.ts";
 import { simulateSpaces } from "./spaces/main.ts";
 
-const USAGE = `Usage: deno task simulate spaces [--seeds N] [--seed S]
+const USAGE = `Usage: deno task simulate spaces|moves [--seeds N] [--seed S]
        deno task simulate [options]
   --seeds N      how many seeds to run (default 100)
   --seed S       the first of them (default: a random one)
@@ -24,7 +25,8 @@ const PROGRESS_SEEDS = 100;
 
 if (import.meta.main) {
   const [first, ...rest] = Deno.args;
-  Deno.exitCode = await (first === "spaces" ? simulateSpaces(rest) : main(Deno.args)) ?? usage();
+  if (first === "moves") Deno.exitCode = await simulateSpaces(rest, [runMovesSeed]) ?? usage();
+  else Deno.exitCode = await (first === "spaces" ? simulateSpaces(rest) : main(Deno.args)) ?? usage();
 }
 
 function usage(): number {

@@ -6,7 +6,10 @@ import { runSchedulerSeed } from "./scheduler_seed.ts";
 const PROGRESS_SEEDS = 100;
 
 /** Random runs of the keeper of spaces, until one fails. Exit code: 0 all passed, 1 one failed; undefined for arguments without sense. */
-export async function simulateSpaces(args: string[]): Promise<number | undefined> {
+export async function simulateSpaces(
+  args: string[],
+  scenarios: readonly ((seed: number) => Promise<unknown>)[] = [runSpacesSeed, runSchedulerSeed],
+): Promise<number | undefined> {
   const options = { seeds: { type: "string", default: "1000" }, seed: { type: "string", default: "1" } } as const;
   let values;
   try {
@@ -19,8 +22,7 @@ export async function simulateSpaces(args: string[]): Promise<number | undefined
   const startedMs = performance.now();
   for (let seed = first; seed < first + seeds; seed++) {
     try {
-      await runSpacesSeed(seed);
-      await runSchedulerSeed(seed);
+      for (const run of scenarios) await run(seed);
     } catch (error) {
       console.error(error instanceof Error ? error.message : error);
       return 1;
