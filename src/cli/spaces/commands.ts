@@ -9,6 +9,7 @@ import { type Fields, type Remote, remoteOf, rowsOf } from "../records/remote.ts
 import { tableOf, timeCell } from "../table.ts";
 import { copyCommand } from "./copy.ts";
 import { exportCommand, importCommand } from "./volume_files.ts";
+import { extendCommand } from "./extend.ts";
 import { execCommand } from "./exec.ts";
 import { logsCommand } from "./logs.ts";
 import { undeleteCommand, volumesCommand } from "./left_behind.ts";
@@ -74,6 +75,7 @@ export function spacesCommand(io: Io): Command {
     .addCommand(unshareCommand(io))
     .addCommand(transferCommand(io))
     .addCommand(logsCommand(io))
+    .addCommand(extendCommand(io))
     .addCommand(execCommand(io))
     .addCommand(shellCommand(io))
     .addCommand(copyCommand(io))
