@@ -6,6 +6,8 @@ import { encodeFrames, type Frame, frameBytes, PAYLOAD_BYTES_MAX } from "./frame
 
 /** Frames are batched up to about this size, to save system calls and encryption overhead. */
 const BATCH_BYTES = 128 * 1024;
+/** From this many channels on, the writes that batching saves outweigh the delay of one event loop turn. */
+const MANY_CHANNELS = 16;
 /** Bounds on queued control frames. A peer reaches them only by sending requests without reading the responses. */
 const CONTROL_FRAMES_MAX = 32 * 1024;
 const CONTROL_BYTES_MAX = 16 * PAYLOAD_BYTES_MAX;
@@ -16,11 +18,17 @@ export class FrameWriter {
   readonly #onError: (error: unknown) => void;
   readonly #ready = new Set<Channel>();
   readonly #scratch: Uint8Array | undefined;
+  readonly #channelCount: () => number;
   #control: Frame[] = [];
   #controlBytes = 0;
   #flushing: Promise<void> | undefined;
 
-  constructor(stream: ByteStream, onError: (error: unknown) => void, { reuseWriteBuffer = false }) {
+  constructor(
+    stream: ByteStream,
+    onError: (error: unknown) => void,
+    { reuseWriteBuffer = false, channelCount }: { reuseWriteBuffer?: boolean; channelCount: () => number },
+  ) {
+    this.#channelCount = channelCount;
     this.#scratch = reuseWriteBuffer ? new Uint8Array(2 * BATCH_BYTES) : undefined;
     this.#stream = stream;
     this.#onError = onError;
@@ -48,8 +56,8 @@ export class FrameWriter {
   }
 
   async #flush(): Promise<void> {
-    // Lets the frames of the current task join the first batch.
-    await Promise.resolve();
+    // Lets the frames of the current task join the first batch, or with many channels those of this event loop turn.
+    await (this.#channelCount() < MANY_CHANNELS ? undefined : new Promise((resolve) => setImmediate(resolve)));
     try {
       for (let batch = this.#nextBatch(); batch.length > 0; batch = this.#nextBatch()) {
         await this.#stream.write(encodeFrames(batch, this.#scratch));

@@ -74,7 +74,10 @@ export class Multiplexer {
     this.#stream = stream;
     this.#options = options;
     this.#nextId = options.role === "client" ? 1 : 2;
-    this.#writer = new FrameWriter(stream, (error) => this.close(error), options);
+    this.#writer = new FrameWriter(stream, (error) => this.close(error), {
+      ...options,
+      channelCount: () => this.#channels.size,
+    });
     this.#host = {
       windows: { availableBytes: WINDOW_POOL_BYTES, roundTripMs: undefined },
       send: (frame) => this.#writer.send(frame),

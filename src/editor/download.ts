@@ -56,9 +56,8 @@ async function fetchVerified(
   { mirror, signal }: DownloadOptions,
   onChunk: (bytes: number) => void,
 ): Promise<Uint8Array> {
-  const response = await fetch(`${mirror.replace(/\/+$/, "")}/${path}`, {
-    signal: AbortSignal.any([signal, AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS)]),
-  });
+  const limit = { signal: AbortSignal.any([signal, AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS)]) };
+  const response = await fetch(`${mirror.replace(/\/+$/, "")}/${path}`, limit);
   if (!response.ok || response.body === null) {
     await response.body?.cancel();
     throw new Error(`the mirror responded with status ${response.status} for ${path}`);
@@ -66,7 +65,8 @@ async function fetchVerified(
   const archive = new Uint8Array(bytes);
   const hash = createHash("sha256");
   let offset = 0;
-  for await (const chunk of response.body) {
+  // After a garbage collection, the signal of `fetch` no longer aborts a pending read.
+  for await (const chunk of response.body.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), limit)) {
     if (offset + chunk.length > bytes) throw new Error(`${path} is larger than its pinned size of ${bytes} bytes`);
     archive.set(chunk, offset);
     hash.update(chunk);

@@ -77,7 +77,7 @@ Deno.test("people use their spaces in a real browser", { ignore: !browserIsInsta
     await page.getByRole("link", { name: "New space" }).click();
     await page.getByLabel("Description").fill("a trial");
     await page.getByRole("radio", { name: /Node\.js/ }).check();
-    await page.getByLabel("Branch").fill("main");
+    await page.locator("#field_branch").fill("main");
     assert.equal(await page.getByLabel("Name").inputValue(), "node-js");
     assert.equal(await page.getByLabel("Description").inputValue(), "a trial");
     await page.getByLabel("Name").fill("mine");

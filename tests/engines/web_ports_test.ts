@@ -147,6 +147,14 @@ async function editInBrowser({ api, page, knot }: Scene): Promise<void> {
   );
 }
 
+async function imageEditorFails({ api, page, knot }: Scene): Promise<void> {
+  const broken = "#!/bin/sh\necho '<b>out of memory</b>'; exit 1";
+  await shell(api, "other", 'echo "$1" >/bin/code-server && chmod +x /bin/code-server', broken);
+  await page.goto(`${knot}/proxy/spaces/other/code-server/`);
+  await page.getByText("<b>out of memory</b>").waitFor();
+  await page.getByRole("link", { name: "Try again" }).waitFor();
+}
+
 async function isolation({ api, page, knot, appUrl, spaceId }: Scene): Promise<void> {
   const other = await portUrl(api, "other", 3000);
   const editor = (await api.get("/api/spaces/shop")).code_server_url;
@@ -218,6 +226,7 @@ Deno.test("web ports through a second server", async (test) => {
   const scene = await setUp(stack);
   await test.step("Vite hot-reloads after an edit over SSH", () => hotReload(scene));
   await test.step("code-server edits and saves a file", () => editInBrowser(scene));
+  await test.step("the image's own code-server is preferred, and its failure is shown", () => imageEditorFails(scene));
   await test.step("a space's page gets no credential and reaches only its own ports", () => isolation(scene));
   await test.step("a public page cannot plant a knot session", () => plantedSession(scene));
   await test.step("removing a share or user on another server closes WebSockets", () => revocation(scene));
