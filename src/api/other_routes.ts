@@ -72,6 +72,8 @@ const space = z.looseObject({
   state: text,
   reason: text,
   update_failed: text,
+  published_ports: z.array(z.object({ host_ip: text, host_port: number, container_port: number, protocol: text })),
+  quota_warning: text,
 });
 const customField = z.object({ name: text, value: text });
 const deletedSpace = z.object({

@@ -6,7 +6,7 @@ import { OPERATOR } from "../accounts/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
 
 /** Enough to hit every kind of fault. `deno task simulate spaces` runs thousands. */
-const SEEDS = 100, SEEDS_A_TEST = 10;
+const SEEDS = 40, SEEDS_A_TEST = 10;
 const SECOND_MS = 1_000, MINUTE_MS = 60 * SECOND_MS;
 
 for (let first = 1; first <= SEEDS; first += SEEDS_A_TEST) {

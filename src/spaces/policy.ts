@@ -4,7 +4,7 @@ import { isGone } from "../node/mod.ts";
 import { isFrozenByMove } from "./move.ts";
 import type { Template } from "../resources/mod.ts";
 import { fitsComputeQuota, type QuotaDeps, quotaOf } from "./quota.ts";
-import { ALWAYS_OPEN, scheduleAt, type ScheduleWindow } from "./schedule.ts";
+import { ALWAYS_OPEN, type DaySchedule, scheduleAt, type ScheduleWindow } from "./schedule.ts";
 import { detailsOf, type Space } from "./space.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = { minute: 60_000, hour: 3_600_000, day: 86_400_000 };
@@ -36,6 +36,8 @@ export interface RunPoliciesDeps extends QuotaDeps {
 export class RunPolicies {
   readonly #deps: RunPoliciesDeps;
   readonly #startedMs: number;
+  /** The windows of the current minute, by schedule. A resync evaluates the same few for every space. */
+  #windows = { minute: 0, bySchedule: new Map<string, ScheduleWindow>() };
 
   constructor(deps: RunPoliciesDeps) {
     this.#deps = deps;
@@ -45,7 +47,7 @@ export class RunPolicies {
   /** Returns the current policy. Time limits are suspended while this server's clock is in doubt. */
   of(space: Space): RunPolicy {
     const { template_id, user_id } = space;
-    const { resources, clock, timezone } = this.#deps;
+    const { resources } = this.#deps;
     const template = resources.templates.get(OPERATOR, template_id);
     const blocked = isFrozenByMove(space)
       ? "The space is being moved to another server."
@@ -62,7 +64,7 @@ export class RunPolicies {
     if ((!schedule_enabled && max_uptime === 0) || !this.isClockTrusted()) return unlimited;
     return {
       ...unlimited,
-      schedule: schedule_enabled ? scheduleAt(schedule, { nowMs: clock.wallMs(), timezone }) : ALWAYS_OPEN,
+      schedule: schedule_enabled ? this.#windowOf(schedule) : ALWAYS_OPEN,
       canAutoStart: () =>
         schedule_enabled && auto_start && blocked === undefined &&
         fitsComputeQuota(quotaOf(this.#deps, user_id), compute_units),
@@ -76,6 +78,16 @@ export class RunPolicies {
     if (node.isClockConfirmed()) return Math.abs(node.agreedWallMs() - clock.wallMs()) < CLOCK_TOLERANCE_MS;
     return clock.monotonicMs() - this.#startedMs >= PEER_WAIT_MS &&
       node.status().members.every((member) => member.self || isGone(member));
+  }
+
+  #windowOf(schedule: readonly DaySchedule[]): ScheduleWindow {
+    const { clock, timezone } = this.#deps;
+    const nowMs = clock.wallMs(), minute = Math.floor(nowMs / UNIT_MS.minute);
+    if (this.#windows.minute !== minute) this.#windows = { minute, bySchedule: new Map() };
+    const key = JSON.stringify(schedule);
+    const window = this.#windows.bySchedule.get(key) ?? scheduleAt(schedule, { nowMs, timezone });
+    this.#windows.bySchedule.set(key, window);
+    return window;
   }
 
   /** An owner whose record has not been replicated here yet blocks nothing. */

@@ -157,6 +157,7 @@ export class VolumeLedger implements DeletedSpaces {
 
   /** Records what a space's record and instances show, before any step can change them. */
   async track(space: Space, instances: readonly DriverInstance[]): Promise<void> {
+    if (isTracked(this.get(space.space_id), space, instances)) return;
     for (const instance of instances) {
       const { name: engine } = instance.driver;
       if ((this.get(space.space_id)?.engine ?? engine) !== engine) continue;
@@ -237,6 +238,7 @@ export class VolumeLedger implements DeletedSpaces {
 
   /** Sets the job hash of an instance that has none. */
   async recordBaseline({ spaceId, requestId }: Instance, jobHash: string): Promise<void> {
+    if (this.get(spaceId)?.origins[requestId]?.job_hash) return;
     await this.update(spaceId, ({ origins: { [requestId]: origin } }) => {
       if (origin !== undefined) origin.job_hash ||= jobHash;
     });
@@ -293,6 +295,18 @@ export class VolumeLedger implements DeletedSpaces {
     this.#parsed.set(record, entry);
     return entry;
   }
+}
+
+/** Checks whether an entry already reflects a space and its instances, as it does before most steps. */
+function isTracked(entry: LedgerEntry | undefined, space: Space, instances: readonly Instance[]): boolean {
+  if (entry === undefined) return instances.length === 0;
+  return Object.entries(entry.space).every(([name, value]) => isDeepStrictEqual(value, space[name as keyof Space])) &&
+    instances.every(({ requestId, volumes = [] }) =>
+      requestId in entry.origins &&
+      volumes.every(({ name, target, fromImage }) =>
+        holds(entry, name) && (!fromImage || bindingOf({ owner: "image", key: target }) in entry.bindings)
+      )
+    );
 }
 
 /** Adds a volume without displacing another one, and returns whether it is new. */
