@@ -8,7 +8,8 @@ import { PLANS } from "../../tests/simulation/spaces/plans.ts";
 import { SchedulerZone } from "../../tests/simulation/spaces/scheduler_zone.ts";
 
 const SPACES = 5_000;
-const MINUTE_MS = 60_000, MINUTES = 20;
+const ORIGINAL = "original-space";
+const MINUTE_MS = 60_000, MINUTES = 10;
 /** Of one core. */
 const PERCENT_MAX = 2;
 /** A real pod, with defaults, status and managed fields, is about this many times the size of its manifest. */
@@ -24,9 +25,10 @@ export async function benchIdleSpaces(): Promise<boolean> {
     id: "shared",
     fields: { job: JSON.stringify(PLANS.home) },
   }]);
-  const wanted = { run: true, request: "start", restart: false, renew: false };
-  for (let count = 0; count < SPACES; count++) await zone.create(host, `s${count}`, { wanted });
-  await zone.clock.run(MINUTES * MINUTE_MS);
+  await zone.create(host, ORIGINAL);
+  await zone.act(host, ORIGINAL, "start");
+  for (let count = 1; count < SPACES; count++) await copySpace(zone, `s${count}`);
+  await zone.clock.run(5 * MINUTE_MS);
   const running = host.disk.list("space").filter(({ id }) => zone.view(host, id)?.state?.phase === "running").length;
   const pod = await samplePod();
   zone.requests.length = 0;
@@ -47,6 +49,22 @@ export async function benchIdleSpaces(): Promise<boolean> {
       `${Math.round(zone.requests.length / MINUTES)} requests per minute, ${perSpace} for single spaces`,
   );
   return running === SPACES && percent < PERCENT_MAX && perSpace === 0;
+}
+
+/** Copies the running space, which is much faster than starting another one. The host then claims the copy. */
+async function copySpace({ hosts: [{ disk }], scheduler }: SchedulerZone, id: string): Promise<void> {
+  const instance = scheduler.instances.get(ORIGINAL)!;
+  const copy = <T>(data: T): T =>
+    JSON.parse(JSON.stringify(data).replaceAll(ORIGINAL, id).replaceAll(instance.id, `pod-${id}`));
+  scheduler.instances.set(id, copy(instance));
+  await disk.write(
+    ["space", "kept_volume"].map((kind) => ({
+      op: "create",
+      kind,
+      id,
+      fields: copy(disk.get(kind, ORIGINAL)!.fields),
+    })),
+  );
 }
 
 async function samplePod(): Promise<string> {

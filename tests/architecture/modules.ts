@@ -18,7 +18,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   audit: ["base", "channels", "node", "links", "accounts"],
   templates: ["base"],
   resources: ["base", "records", "accounts", "templates", "node"],
-  drivers: ["base", "templates"],
+  drivers: ["base", "channels", "templates"],
   spaces: ["base", "records", "node", "accounts", "templates", "resources"],
   reconciler: ["base", "records", "node", "accounts", "templates", "resources", "drivers", "spaces"],
   ssh: ["base", "node", "accounts", "channels", "drivers", "spaces", "connect"],

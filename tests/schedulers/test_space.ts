@@ -36,6 +36,7 @@ export class TestSpace implements AsyncDisposable {
   async run(script: string): Promise<string> {
     return await collectStdout(
       await this.driver.exec(await this.reaches("running"), { command: ["sh", "-c", script] }),
+      120_000,
     );
   }
 

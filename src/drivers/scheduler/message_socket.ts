@@ -1,6 +1,9 @@
 import { on } from "node:events";
+import type { Socket } from "node:net";
+import { finished } from "node:stream";
 // @ts-types="@types/ws"
 import WebSocket from "ws";
+import { fromConn, toDuplex } from "../../channels/mod.ts";
 
 const HANDSHAKE_TIMEOUT_MS = 30_000;
 /** Load balancers commonly close a connection after 60 s without traffic. */
@@ -37,20 +40,44 @@ export interface SocketOptions {
 }
 
 /** Connects to `url`. @throws {Error} if the server is unreachable */
-export function openSocket(url: URL, { protocol, ...options }: SocketOptions): Promise<Handshake> {
-  const socket = new WebSocket(url, protocol ?? [], {
-    ...options,
-    handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
-    maxPayload: MESSAGE_BYTES_MAX,
-    perMessageDeflate: false,
-  });
+export async function openSocket(url: URL, { protocol, headers, ...tls }: SocketOptions): Promise<Handshake> {
+  const connection = await connect(url, tls);
+  const transport = toDuplex(fromConn(connection));
+  const timer = setTimeout(() => transport.destroy(new Error("the handshake timed out")), HANDSHAKE_TIMEOUT_MS);
+  try {
+    return await handshake(
+      new WebSocket(`ws://${url.host}${url.pathname}${url.search}`, protocol ?? [], {
+        headers,
+        createConnection: () => transport as Socket,
+        maxPayload: MESSAGE_BYTES_MAX,
+        perMessageDeflate: false,
+      }),
+    );
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Uses Deno's own TLS, because its `node:tls` keeps reading while a socket is paused. */
+async function connect(url: URL, { ca, cert, key }: Pick<SocketOptions, "ca" | "cert" | "key">): Promise<Deno.Conn> {
+  const isSecure = url.protocol === "https:";
+  const hostname = url.hostname.replace(/^\[|\]$/g, ""), port = Number(url.port) || (isSecure ? 443 : 80);
+  const caCerts = ca ? [ca] : [];
+  // startTls() takes no client certificate, and connectTls() cannot disable Nagle's algorithm.
+  if (isSecure && cert && key) return await Deno.connectTls({ hostname, port, caCerts, cert, key });
+  const connection = await Deno.connect({ hostname, port, signal: AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS) });
+  connection.setNoDelay(true);
+  return isSecure ? await Deno.startTls(connection, { hostname, caCerts }) : connection;
+}
+
+function handshake(socket: WebSocket): Promise<Handshake> {
   return new Promise((resolve, reject) => {
     socket.on("error", reject);
     socket.once("open", () => resolve({ kind: "open", socket: adapt(socket) }));
     socket.once("unexpected-response", (_request, response) => {
       let body = "";
       response.on("data", (chunk) => body = (body + chunk).slice(0, ERROR_LENGTH_MAX));
-      response.once("close", () => {
+      finished(response, () => {
         resolve({ kind: "rejected", status: response.statusCode ?? 0, body });
         socket.terminate();
       });

@@ -69,8 +69,8 @@ export class SchedulerZone implements Disposable {
   }
 
   /** Creates a stopped space on a host. Its name is its ID. */
-  async create(host: Host, id: string, more: object = {}): Promise<void> {
-    const fields = { name: id, template_id: "shared", user_id: "ana", node_id: host.nodeId, ...more };
+  async create(host: Host, id: string): Promise<void> {
+    const fields = { name: id, template_id: "shared", user_id: "ana", node_id: host.nodeId };
     await host.disk.write([{ op: "create", kind: "space", id, fields }]);
   }
 
