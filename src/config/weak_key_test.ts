@@ -34,7 +34,7 @@ Deno.test("loadConfig() warns of weak keys, wherever they come from, and never s
 });
 
 Deno.test("the documentation has no key that somebody could copy unnoticed", () => {
-  for (const file of ["README.md", "knot.toml.example"]) {
+  for (const file of ["README.md", "docs/cluster.md", "docs/configuration.md", "knot.toml.example"]) {
     const text = Deno.readTextFileSync(new URL(`../../${file}`, import.meta.url));
     for (const [, key] of text.matchAll(/\b(?:key|encrypt) = "([^"]{32})"/g)) assert.notEqual(weakness(key), undefined);
   }

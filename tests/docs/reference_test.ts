@@ -1,0 +1,28 @@
+/** Keeps the reference tables of the documentation in step with the code. */
+import assert from "node:assert/strict";
+import { PERMISSIONS } from "../../src/accounts/permission.ts";
+import { SCOPES } from "../../src/accounts/scopes.ts";
+import { listFiles, readText } from "./markdown.ts";
+
+function matches(text: string, pattern: RegExp): string[] {
+  return [...new Set(text.match(pattern))].sort();
+}
+
+Deno.test("the monitoring page lists exactly the exported metrics and the shipped alerts", () => {
+  const page = readText("docs/monitoring.md");
+  const source = listFiles(/^src\/.*metrics\.ts$/).map(readText).join("\n");
+  assert.deepEqual(matches(page, /(?<=`)knot_\w+/g), matches(source, /(?<=")knot_\w+/g));
+  assert.deepEqual(
+    matches(page, /(?<=`)Knot\w+/g),
+    matches(readText("deploy/prometheus-alerts.yml"), /(?<=alert: )\w+/g),
+  );
+});
+
+Deno.test("the authentication page lists every permission and token scope", () => {
+  const page = readText("docs/authentication.md").replace(/ +/g, " ");
+  const expected = [
+    ...PERMISSIONS.map(({ id, name }) => `| ${name} | ${id} |`),
+    ...SCOPES.map((name) => `\`${name}\``),
+  ];
+  assert.deepEqual(expected.filter((text) => !page.includes(text)), []);
+});
