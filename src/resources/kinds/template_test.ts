@@ -355,7 +355,7 @@ Deno.test("create(), update() and import() refuse what validate() finds, on ever
     assert.deepEqual(await templateFiles.import(OPERATOR, file.replace('"a"', `"${platform}"`)), refused);
   }
   assert.equal(templates.get(OPERATOR, "a"), undefined);
-  assert.equal((await templates.create(OPERATOR, { name: "n", platform: "nomad", job, volumes })).kind, "created");
+  assert.equal((await templates.create(OPERATOR, { name: "n", platform: "nomad", job })).kind, "created");
 });
 
 Deno.test("a stored job that would not pass stays until it is changed, or is for another platform", async () => {
