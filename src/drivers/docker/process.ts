@@ -1,10 +1,12 @@
 import { z } from "zod";
+import { systemClock } from "../../base/mod.ts";
 import { Mutex } from "../../base/mod.ts";
 import { DriverError } from "../driver.ts";
 import type { OutputChunk, Process, TerminalSize } from "../process.ts";
 import { type Call, type EngineClient, unless } from "./client.ts";
 import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
+import { readAheadOnExit } from "./read_ahead.ts";
 import { frames } from "./stream.ts";
 import { closeQuietly, type RawConnection, writeAll } from "./upgrade.ts";
 
@@ -67,7 +69,8 @@ class EngineProcess implements Process {
     this.#path = `/exec/${id}`;
     this.#connection = connection;
     this.#isTerminal = isTerminal;
-    const chunks = this.#chunks(first);
+    const isRunning = async () => !this.#hasEnded && await this.exitCode().catch(() => undefined) === undefined;
+    const chunks = readAheadOnExit(this.#chunks(first), { clock: systemClock, isRunning });
     this.output = isTerminal ? asOutput(chunks) : frames(chunks, client, call, { merge: true });
   }
 
