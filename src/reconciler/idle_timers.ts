@@ -21,6 +21,7 @@ export interface IdleTimersDeps {
 /** Times are monotonic, so a jump of the wall clock stops nothing. */
 interface Timer {
   activeAtMs: number;
+  wasSettingUp?: boolean;
   /** Set once the warning is out. */
   stopAtMs?: number;
   cancel?: CancelTimer;
@@ -55,6 +56,10 @@ export class IdleTimers {
     this.forget(id);
     if (idle === undefined) return undefined;
     this.#timers.set(id, timer);
+    // Setup counts as activity until it ends.
+    const isSettingUp = space.setup.status === "running";
+    if (isSettingUp || timer.wasSettingUp) timer.activeAtMs = nowMs;
+    timer.wasSettingUp = isSettingUp;
 
     const timeoutMs = idle.timeoutMinutes * 60_000;
     const warningMs = Math.min(WARNING_MS, timeoutMs / 2);

@@ -54,7 +54,8 @@ export async function downloadRuntime(
 
 /** Saves a response body and returns its SHA-512. */
 async function saveDownload(url: string, path: string): Promise<string> {
-  const { ok, status, body } = await fetch(url, { signal: AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS) });
+  const signal = AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS);
+  const { ok, status, body } = await fetch(url, { signal });
   if (!ok || !body) {
     await body?.cancel();
     throw new Error(`HTTP status ${status}`);
@@ -69,6 +70,6 @@ async function saveDownload(url: string, path: string): Promise<string> {
       controller.enqueue(chunk);
     },
   });
-  await Deno.writeFile(path, body.pipeThrough(hashing));
+  await Deno.writeFile(path, body.pipeThrough(hashing, { signal }));
   return hash.digest("base64");
 }
