@@ -52,7 +52,7 @@ import {
   websocketTransport,
 } from "./transport/mod.ts";
 import { uiRoutes } from "./ui/mod.ts";
-import { askedPath, serveWeb, type WebServer } from "./web/mod.ts";
+import { normalizedPath, serveWeb, type WebServer } from "./web/mod.ts";
 import {
   ClusterAdmission,
   deriveKeys,
@@ -229,7 +229,7 @@ export async function startServer(
   options.signal?.throwIfAborted();
   Promise.all(resources.all.map((collection) => collection.prepare()))
     .catch((error) => log.error("Cannot build the record list indexes", { error }));
-  const finished = stopWhenAsked(exit.promise, parts.move());
+  const finished = stopOnExit(exit.promise, parts.move());
   log.info("Server started", { version: VERSION, url, port: web.port, zone, cluster: clusterMode(config), dataDir });
   return {
     url,
@@ -251,7 +251,7 @@ async function setAside({ server: { dataDir, cluster } }: KnotConfig, how: Fresh
 }
 
 /** Waits for the exit code, then stops all components in reverse start order. */
-async function stopWhenAsked(exit: Promise<number>, parts: AsyncDisposableStack): Promise<number> {
+async function stopOnExit(exit: Promise<number>, parts: AsyncDisposableStack): Promise<number> {
   const log = logger("server");
   try {
     const exitCode = await exit;
@@ -444,7 +444,7 @@ function authorities({ server: { tls } }: KnotConfig): string[] {
 
 /** Creates the endpoint for WebSocket peers, which also reports a transport mismatch. */
 function clusterRoute(transport: Transport | WebsocketTransport | undefined): Hono {
-  const app = new Hono({ getPath: askedPath });
+  const app = new Hono({ getPath: normalizedPath });
   if (transport !== undefined && "clusterRoute" in transport) return app.get("/cluster", transport.clusterRoute);
   return app.get("/cluster", (c) => c.json(noWebsocketClusterBody(transport ? "host_port" : "none"), 404));
 }

@@ -3,10 +3,10 @@ import type { Node } from "../node/mod.ts";
 import { AttemptLimiter } from "./attempt_limiter.ts";
 import { AuditLog, type AuditService } from "./audit_log.ts";
 import { type AuditStore, memoryAuditStore } from "./audit_store.ts";
-import { OwnedIds } from "./owned_ids.ts";
-import { OwnPassword } from "./own_password.ts";
+import { OwnerIndex } from "./owner_index.ts";
+import { CurrentPasswordCheck } from "./current_password.ts";
 import { PasswordHasher, type Passwords } from "./password.ts";
-import { warnOfForeignSeals } from "./sealed_check.ts";
+import { warnOfUndecryptableSecrets } from "./sealed_check.ts";
 import { createSealer, type Sealer } from "./sealer.ts";
 import { createSessionService } from "./session_service.ts";
 import { SessionStore } from "./session_store.ts";
@@ -32,7 +32,7 @@ export interface Accounts {
   readonly tokens: TokenStore;
   readonly sshKeys: SshKeys;
   /** Index of users by role ID and group ID. */
-  readonly members: OwnedIds;
+  readonly members: OwnerIndex;
   /** Encrypts stored secrets. */
   readonly sealer: Sealer;
   /** Stops timers, removes an unused setup token and flushes the audit log. */
@@ -57,7 +57,7 @@ export interface AccountsConfig {
 }
 
 /** Dependencies of {@link createAccounts}. */
-export interface AccountsParts {
+export interface AccountsDeps {
   readonly node: Node;
   readonly clock: Clock;
   readonly entropy: Entropy;
@@ -72,7 +72,7 @@ export interface AccountsParts {
 const MEMORY_AUDIT = () => ({ store: memoryAuditStore(), zone: "", retentionDays: 90 });
 
 /** Returns a clock that follows the cluster majority, so credentials expire at the same time on every server. */
-function agreedClock(node: Node, own: Clock): Clock {
+function clusterClock(node: Node, own: Clock): Clock {
   return {
     wallMs: () => node.agreedWallMs(),
     monotonicMs: () => own.monotonicMs(),
@@ -81,15 +81,15 @@ function agreedClock(node: Node, own: Clock): Clock {
 }
 
 /** Creates the account services and starts watching node status to manage the setup token. */
-export function createAccounts(parts: AccountsParts): Accounts {
-  const { node, entropy, log, config, audit: kept, passwords } = parts;
-  const clock = agreedClock(node, parts.clock);
+export function createAccounts(deps: AccountsDeps): Accounts {
+  const { node, entropy, log, config, audit: kept, passwords } = deps;
+  const clock = clusterClock(node, deps.clock);
   const { timezone, url } = config;
   const hasher = passwords ?? new PasswordHasher(entropy);
   const sealer = createSealer(config.encrypt, entropy);
   const store = new SessionStore({ node, clock, entropy });
   const tokens = new TokenStore({ node, clock, entropy });
-  const members = new OwnedIds(node, "user", ({ sets: { roles = [], groups = [] } }) => [...roles, ...groups]);
+  const members = new OwnerIndex(node, "user", ({ sets: { roles = [], groups = [] } }) => [...roles, ...groups]);
   const addresses = new AttemptLimiter(ADDRESS_LIMITS, () => clock.monotonicMs());
   const file = setupTokenFile(config.dataDir);
   const audit = new AuditLog({
@@ -100,7 +100,7 @@ export function createAccounts(parts: AccountsParts): Accounts {
     ...(kept ?? MEMORY_AUDIT()),
   });
   const setup = new Setup({ node, clock, entropy, log, hasher, file, addresses, url, timezone, audit });
-  const ownPassword = new OwnPassword({ hasher, clock });
+  const ownPassword = new CurrentPasswordCheck({ hasher, clock });
   const access = new UserAccess({ node, entropy, hasher, sealer, sessions: store, tokens, ownPassword, audit });
   const signIn = new SignIn({
     node,
@@ -116,7 +116,7 @@ export function createAccounts(parts: AccountsParts): Accounts {
     totp: config.totp,
     ssoOnly: config.oidc?.ssoOnly,
   });
-  if (config.totp.enabled) warnOfForeignSeals({ node, sealer, log });
+  if (config.totp.enabled) warnOfUndecryptableSecrets({ node, sealer, log });
   return {
     sessions: createSessionService({ store, access, audit }),
     signIn,

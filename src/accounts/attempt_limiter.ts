@@ -34,7 +34,7 @@ export class AttemptLimiter {
   }
 
   /** Refunds a token. */
-  giveBack(key: string): void {
+  refund(key: string): void {
     const bucket = this.#buckets.get(key);
     bucket?.refund(this.#monotonicMs());
     if (bucket?.isFull) this.#buckets.delete(key);

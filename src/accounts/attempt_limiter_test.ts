@@ -17,11 +17,11 @@ Deno.test("take() gives a burst, then one try each refill, and tells how long to
   assert.notEqual(limiter.take("a"), 0);
 });
 
-Deno.test("giveBack() returns a try, never more than the burst", () => {
+Deno.test("refund() returns a try, never more than the burst", () => {
   const limiter = new AttemptLimiter({ burst: 1, refillMs: 10_000 }, () => 0);
-  limiter.giveBack("a");
+  limiter.refund("a");
   assert.equal(limiter.take("a"), 0);
-  limiter.giveBack("a");
+  limiter.refund("a");
   assert.equal(limiter.take("a"), 0);
   assert.notEqual(limiter.take("a"), 0);
 });

@@ -2,11 +2,11 @@ import {
   type CancelTimer,
   type Clock,
   type Entropy,
+  formatRfc3339,
   type Logger,
   Mutex,
   rateLimited,
   searchKey,
-  timeText,
 } from "../base/mod.ts";
 import { recordId } from "../records/mod.ts";
 import type { AuditRow, AuditStore } from "./audit_store.ts";
@@ -25,7 +25,7 @@ export interface AuditEvent {
 }
 
 /** Builds an audit event attributed to a principal and its credential. */
-export function eventOf(
+export function auditEventOf(
   principal: Principal,
   { event, details, properties = {} }: Pick<AuditEvent, "event" | "details" | "properties">,
 ): AuditEvent {
@@ -80,7 +80,7 @@ export interface AuditService {
 }
 
 /** Dependencies of {@link AuditLog}. */
-export interface AuditLogParts {
+export interface AuditLogDeps {
   readonly store: AuditStore;
   readonly clock: Clock;
   readonly entropy: Entropy;
@@ -105,31 +105,31 @@ const FLUSH_AFTER_MS = 250;
 /** Retry delay after a failed commit. */
 const FLUSH_AGAIN_MS = 5_000;
 /** Delay before the first pruning, so that short-lived processes also prune. */
-const SWEEP_FIRST_MS = 60_000;
-const SWEEP_INTERVAL_MS = 3_600_000;
+const PRUNE_FIRST_MS = 60_000;
+const PRUNE_INTERVAL_MS = 3_600_000;
 const DAY_MS = 86_400_000;
 
 /** An {@link AuditService} with batched writes and retention. */
 export class AuditLog implements AuditService {
-  readonly #parts: AuditLogParts;
+  readonly #deps: AuditLogDeps;
   readonly #warnings: ReturnType<typeof rateLimited>;
-  readonly #turn = new Mutex();
+  readonly #mutex = new Mutex();
   readonly #waiting: AuditRow[] = [];
   #lastIdMs = 0;
-  #addedSinceSweep = 0;
+  #addedSincePrune = 0;
   /** Number of stored rows, once counted. */
   #kept: number | undefined;
   #cancelFlush: CancelTimer | undefined;
-  #cancelSweep: CancelTimer;
+  #cancelPrune: CancelTimer;
 
-  constructor(parts: AuditLogParts) {
-    this.#parts = parts;
-    this.#warnings = rateLimited(parts.log, { perKeyMs: 60_000, clock: parts.clock, keysMax: 8 });
-    this.#cancelSweep = parts.clock.after(SWEEP_FIRST_MS, () => this.#sweepAgain());
+  constructor(deps: AuditLogDeps) {
+    this.#deps = deps;
+    this.#warnings = rateLimited(deps.log, { perKeyMs: 60_000, clock: deps.clock, keysMax: 8 });
+    this.#cancelPrune = deps.clock.after(PRUNE_FIRST_MS, () => this.#schedulePrune());
   }
 
   record({ actor, actorType, event, details, properties = {} }: AuditEvent): void {
-    const { clock, entropy, zone } = this.#parts;
+    const { clock, entropy, zone } = this.#deps;
     const nowMs = clock.wallMs();
     this.#lastIdMs = Math.max(Math.floor(nowMs), this.#lastIdMs + 1); // Preserves arrival order within a millisecond.
     const id = recordId(this.#lastIdMs, entropy(16));
@@ -140,7 +140,7 @@ export class AuditLog implements AuditService {
       actor: cut(actor),
       actor_type: actorType,
       event,
-      when: timeText(nowMs),
+      when: formatRfc3339(nowMs),
       details: cut(details),
       properties: Object.fromEntries(Object.entries(properties).map(([name, text]) => [name, cut(text)])),
     };
@@ -158,10 +158,10 @@ export class AuditLog implements AuditService {
     signal?: AbortSignal,
   ) {
     await this.#flush();
-    return await this.#turn.run(async () => {
+    return await this.#mutex.run(async () => {
       let count = 0;
       const newest: AuditItem[] = []; // Holds only as many matches as the requested page needs.
-      for await (const row of this.#parts.store.list()) {
+      for await (const row of this.#deps.store.list()) {
         if (signal?.aborted) break;
         const item = itemOf(row);
         if (item === undefined || !matches(item, query)) continue;
@@ -175,7 +175,7 @@ export class AuditLog implements AuditService {
 
   /** Flushes queued entries and stops accepting new ones. */
   async close(): Promise<void> {
-    this.#cancelSweep();
+    this.#cancelPrune();
     await this.#flush();
     this.#cancelFlush?.();
   }
@@ -183,8 +183,8 @@ export class AuditLog implements AuditService {
   async #flush(): Promise<void> {
     this.#cancelFlush?.();
     this.#cancelFlush = undefined;
-    await this.#turn.run(() => this.#writeWaiting());
-    if (this.#addedSinceSweep > AUDIT_ROWS_MAX / 10) await this.#sweep();
+    await this.#mutex.run(() => this.#writeWaiting());
+    if (this.#addedSincePrune > AUDIT_ROWS_MAX / 10) await this.#prune();
   }
 
   /** Flushes the queue. Never rejects: failed entries stay queued. */
@@ -192,28 +192,28 @@ export class AuditLog implements AuditService {
     while (this.#waiting.length > 0) {
       const rows = this.#waiting.slice(0, COMMIT_ROWS_MAX);
       try {
-        await this.#parts.store.add(rows);
+        await this.#deps.store.add(rows);
       } catch (error) {
         this.#warnings.warn("Cannot write to the audit log", { error: String(error) });
-        this.#cancelFlush ??= this.#parts.clock.after(FLUSH_AGAIN_MS, () => void this.#flush());
+        this.#cancelFlush ??= this.#deps.clock.after(FLUSH_AGAIN_MS, () => void this.#flush());
         return;
       }
       this.#waiting.splice(0, rows.length);
-      this.#addedSinceSweep += rows.length;
+      this.#addedSincePrune += rows.length;
       if (this.#kept !== undefined) this.#kept += rows.length;
     }
   }
 
-  #sweepAgain(): void {
-    this.#cancelSweep = this.#parts.clock.after(SWEEP_INTERVAL_MS, () => this.#sweepAgain());
-    void this.#sweep();
+  #schedulePrune(): void {
+    this.#cancelPrune = this.#deps.clock.after(PRUNE_INTERVAL_MS, () => this.#schedulePrune());
+    void this.#prune();
   }
 
   /** Prunes expired and excess entries. Never rejects: the next run retries. */
-  async #sweep(): Promise<void> {
-    this.#addedSinceSweep = 0;
+  async #prune(): Promise<void> {
+    this.#addedSincePrune = 0;
     try {
-      await this.#turn.run(() => this.#removeOld());
+      await this.#mutex.run(() => this.#removeOld());
     } catch (error) {
       this.#kept = undefined; // The failed operation may have been applied.
       this.#warnings.warn("Cannot prune the audit log", { error: String(error) });
@@ -221,7 +221,7 @@ export class AuditLog implements AuditService {
   }
 
   async #removeOld(): Promise<void> {
-    const { store, clock, isClockConfirmed, retentionDays } = this.#parts;
+    const { store, clock, isClockConfirmed, retentionDays } = this.#deps;
     this.#kept ??= await countOf(store);
     const untilMs = isClockConfirmed() ? clock.wallMs() - retentionDays * DAY_MS : -Infinity;
     const old: string[] = [];
@@ -236,7 +236,7 @@ export class AuditLog implements AuditService {
   async #remove(ids: readonly string[]): Promise<void> {
     for (let at = 0; at < ids.length; at += COMMIT_ROWS_MAX) {
       const part = ids.slice(at, at + COMMIT_ROWS_MAX);
-      await this.#parts.store.remove(part);
+      await this.#deps.store.remove(part);
       this.#kept! -= part.length;
     }
   }

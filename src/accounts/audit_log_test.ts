@@ -9,7 +9,7 @@ const DAY_MS = 86_400_000;
 const HOUR_MS = 3_600_000;
 const ALL = { start: 0, itemsMax: 100 };
 
-function bench(store: AuditStore = memoryAuditStore()) {
+function fixture(store: AuditStore = memoryAuditStore()) {
   const clock = new VirtualClock();
   const log = silentLog();
   const sure = { clock: true };
@@ -30,14 +30,14 @@ function bench(store: AuditStore = memoryAuditStore()) {
 }
 
 Deno.test("nothing more is looked through for somebody who waits no longer", async () => {
-  const { audit, note, found } = bench();
+  const { audit, note, found } = fixture();
   note("n");
   assert.deepEqual(await found({}, ALL), ["n"]);
   assert.equal((await audit.find({}, ALL, AbortSignal.abort())).count, 0);
 });
 
 Deno.test("entries are found newest first, by page, with the count of all", async () => {
-  const { clock, audit, note } = bench();
+  const { clock, audit, note } = fixture();
   for (let at = 0; at < 25; at++) {
     note(`n${at}`);
     clock.advance(1);
@@ -58,7 +58,7 @@ Deno.test("entries are found newest first, by page, with the count of all", asyn
 });
 
 Deno.test("entries are found by text anywhere, actor, type, event and time", async () => {
-  const { clock, note, found } = bench();
+  const { clock, note, found } = fixture();
   note("first", { properties: { ip: "192.0.2.7" } });
   clock.advance(HOUR_MS);
   const laterMs = clock.wallMs();
@@ -74,7 +74,7 @@ Deno.test("entries are found by text anywhere, actor, type, event and time", asy
 });
 
 Deno.test("a clock that no other server confirms removes nothing", async () => {
-  const { clock, sure, note, found } = bench();
+  const { clock, sure, note, found } = fixture();
   note("kept");
   await found({}, ALL);
   sure.clock = false;
@@ -86,7 +86,7 @@ Deno.test("a clock that no other server confirms removes nothing", async () => {
 });
 
 Deno.test("entries older than the retention go, the others stay", async () => {
-  const { clock, note, found, store } = bench();
+  const { clock, note, found, store } = fixture();
   note("old");
   clock.advance(2 * DAY_MS);
   note("young");
@@ -102,7 +102,7 @@ Deno.test("no more than the bound is kept, the newest of all", async () => {
     text: "{}",
   }));
   await store.add(rows);
-  const { clock, audit } = bench(store);
+  const { clock, audit } = fixture(store);
   clock.advance(HOUR_MS);
   await audit.close();
   const kept = await Array.fromAsync(store.list());
@@ -122,7 +122,7 @@ Deno.test("tidying reads the whole log once, and afterwards no more than what go
       }
     },
   };
-  const { clock, note, audit } = bench(store);
+  const { clock, note, audit } = fixture(store);
   for (let count = 0; count < 1_000; count++) note("early");
   for (let hour = 0; hour < 6; hour++) clock.advance(HOUR_MS);
   await audit.close(); // After all that was begun.
@@ -132,7 +132,7 @@ Deno.test("tidying reads the whole log once, and afterwards no more than what go
 Deno.test("a disk that takes nothing fails nobody, and what waited is written when it takes something again", async () => {
   const store = memoryAuditStore();
   let full = true;
-  const { audit, note, found, log, clock } = bench({
+  const { audit, note, found, log, clock } = fixture({
     ...store,
     add: (rows) => full ? Promise.reject(new Error("no space left")) : store.add(rows),
   });
@@ -150,7 +150,7 @@ Deno.test("a disk that takes nothing fails nobody, and what waited is written wh
 Deno.test("rows that cannot be read are passed over, and long texts are cut", async () => {
   const store = memoryAuditStore();
   await store.add([{ id: "0", text: "{" }, { id: "1", text: "null" }, { id: "2", text: '{"audit_log_id":7}' }]);
-  const { audit, note } = bench(store);
+  const { audit, note } = fixture(store);
   note("x".repeat(10_000), { properties: { user_agent: "y".repeat(10_000) } });
   const { count, items } = await audit.find({}, ALL);
   assert.equal(count, 1);
@@ -166,7 +166,7 @@ Deno.test("who does one thing without end pushes out neither what others did, no
   };
   const flood = Array.from({ length: AUDIT_ROWS_MAX + 500 }, (_, at) => row(at + 20, "mallory", "Token Update"));
   await store.add([row(1, "ann", "User Delete"), row(2, "mallory", "Login Success"), ...flood]);
-  const { clock, audit } = bench(store);
+  const { clock, audit } = fixture(store);
   clock.advance(HOUR_MS);
   await audit.close();
   const kept = await Array.fromAsync(store.list());

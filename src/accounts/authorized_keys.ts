@@ -106,15 +106,15 @@ function optionProblem(options: string): string | undefined {
 
 /** Splits a key into the length-prefixed fields after its type (RFC 4253 §6.6). Returns undefined if it is malformed. */
 function keyFields(type: string, bytes: Buffer): Buffer[] | undefined {
-  const parts: Buffer[] = [];
+  const deps: Buffer[] = [];
   for (let offset = 0; offset < bytes.length;) {
     if (offset + 4 > bytes.length) return undefined;
     const end = offset + 4 + bytes.readUInt32BE(offset);
     if (end > bytes.length) return undefined;
-    parts.push(bytes.subarray(offset + 4, end));
+    deps.push(bytes.subarray(offset + 4, end));
     offset = end;
   }
-  const [name, ...fields] = parts;
+  const [name, ...fields] = deps;
   const isValid = fields.length === TYPES.get(type) && name.toString("latin1") === type &&
     (!type.includes("ed25519") || fields[0].length === ED25519_BYTES);
   return isValid ? fields : undefined;

@@ -8,7 +8,7 @@ import type { Sealer } from "./sealer.ts";
 export const CLUSTER_KEY_RECORD = { kind: "cluster", id: "key" } as const;
 
 /** Dependencies of {@link ClusterKey}. */
-export interface ClusterKeyParts {
+export interface ClusterKeyDeps {
   readonly node: Node;
   readonly sealer: Sealer;
   readonly entropy: Entropy;
@@ -21,20 +21,20 @@ export interface ClusterKeyParts {
 
 /** The key that admits new servers. After the first rotation, the replicated key overrides the configured one. */
 export class ClusterKey {
-  readonly #parts: ClusterKeyParts;
-  #present: string;
+  readonly #deps: ClusterKeyDeps;
+  #current: string;
 
-  constructor(parts: ClusterKeyParts) {
-    this.#parts = parts;
-    this.#present = parts.configured;
-    this.#look();
-    parts.node.onChange(({ kind, id }) => {
-      if (kind === CLUSTER_KEY_RECORD.kind && id === CLUSTER_KEY_RECORD.id) this.#look();
+  constructor(deps: ClusterKeyDeps) {
+    this.#deps = deps;
+    this.#current = deps.configured;
+    this.#refresh();
+    deps.node.onChange(({ kind, id }) => {
+      if (kind === CLUSTER_KEY_RECORD.kind && id === CLUSTER_KEY_RECORD.id) this.#refresh();
     });
   }
 
   get present(): string {
-    return this.#present;
+    return this.#current;
   }
 
   /**
@@ -43,10 +43,10 @@ export class ClusterKey {
    * @param newSecret also rotates the cluster secret in the same write, because a stolen disk exposes both
    */
   change(key: string, { newSecret = false } = {}): Promise<WriteOutcome> {
-    const { node, sealer, entropy } = this.#parts;
+    const { node, sealer, entropy } = this.#deps;
     const before = this.#record;
     const fields = { key: sealer.seal(key) };
-    const sets = { members: this.#insiders(before) };
+    const sets = { members: this.#trustedMembers(before) };
     return node.write([
       { op: before === undefined ? "create" : "update", ...CLUSTER_KEY_RECORD, fields, sets },
       ...(newSecret ? [new ClusterSecret({ node, entropy }).renewal()] : []),
@@ -54,17 +54,17 @@ export class ClusterKey {
   }
 
   /** Returns the legitimate members, excluding any that only claim membership under an old key. */
-  #insiders(record: RecordView | undefined): string[] {
+  #trustedMembers(record: RecordView | undefined): string[] {
     const known = record && new Set(record.sets.members);
-    return this.#parts.node.status().members
+    return this.#deps.node.status().members
       .filter(({ id, lastContactMs }) => known === undefined || known.has(id) || lastContactMs !== undefined)
       .map(({ id }) => id);
   }
 
-  #look(): void {
+  #refresh(): void {
     const record = this.#record;
     if (record === undefined) return;
-    const { sealer, log, configured, use } = this.#parts;
+    const { sealer, log, configured, use } = this.#deps;
     const key = sealer.open(readFields(record, { key: "" }).key) ?? "";
     if (key === "") {
       return log.error(
@@ -72,8 +72,8 @@ export class ClusterKey {
         {},
       );
     }
-    const isNews = key !== this.#present;
-    this.#present = key;
+    const isNews = key !== this.#current;
+    this.#current = key;
     use(key, new Set(record.sets.members));
     if (!isNews || key === configured) return;
     log.warn("The cluster key was rotated and server.cluster.key is outdated; using the current key", {
@@ -82,6 +82,6 @@ export class ClusterKey {
   }
 
   get #record(): RecordView | undefined {
-    return this.#parts.node.get(CLUSTER_KEY_RECORD.kind, CLUSTER_KEY_RECORD.id);
+    return this.#deps.node.get(CLUSTER_KEY_RECORD.kind, CLUSTER_KEY_RECORD.id);
   }
 }

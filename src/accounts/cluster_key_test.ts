@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Logger, silentLogger, systemClock, systemEntropy } from "../base/mod.ts";
 import { MemoryNode } from "../../tests/fakes/memory_node.ts";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { ClusterKey } from "./cluster_key.ts";
 import { ClusterSecret } from "./cluster_secret.ts";
 import { createSealer } from "./sealer.ts";

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { hashSync } from "bcryptjs";
-import { accountsBench, CALLER } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture, CALLER } from "../../tests/fakes/accounts_fixture.ts";
 import { passwordHashOf } from "./imported_password.ts";
 
 Deno.test("an imported password is verified as typed and rehashed, and the rehash cannot override a reset", async () => {
-  await using fixture = await accountsBench({ scrypt: true });
+  await using fixture = await accountsFixture({ scrypt: true });
   const { node, accounts } = fixture;
   const [email, password] = ["ann@example.com", "pa\u0308ss \ufb01ve"];
   const fields = { email, active: true, password_hash: "", imported_password_hash: hashSync(password, 4) };

@@ -1,5 +1,5 @@
 import { Secret, TOTP } from "otpauth";
-import { type Entropy, lookOfLine } from "../base/mod.ts";
+import { confusableKey, type Entropy } from "../base/mod.ts";
 
 /** RFC 4226 §4: at least 128 bits, 160 recommended. */
 const SECRET_BYTES = 20;
@@ -24,7 +24,7 @@ export function totpUri({ secret, issuer, label }: { secret: string; issuer: str
 export function totpStep(
   { secret, code, window, wallMs }: { secret: string; code: string; window: number; wallMs: number },
 ): number | undefined {
-  const digits = lookOfLine(code).replaceAll(" ", "");
+  const digits = confusableKey(code).replaceAll(" ", "");
   if (!/^\d{6}$/.test(digits)) return undefined;
   try {
     const delta = totp(secret).validate({ token: digits, window, timestamp: wallMs });

@@ -2,7 +2,7 @@ import type { FieldErrors } from "../base/mod.ts";
 import type { WriteOutcome } from "../node/mod.ts";
 
 /** The reason a request was rejected. Each `reason` is a user-facing message. */
-export type Refusal =
+export type Rejection =
   /** Validation failed for the listed fields. */
   | { readonly kind: "invalid"; readonly fields: FieldErrors }
   /** Another record has this unique name. */
@@ -43,33 +43,33 @@ export type CreateOutcome =
     /** Set for a retried request. The secret returned earlier is no longer valid. */
     readonly isSecretRenewed?: true;
   } & Replicated)
-  | Refusal;
+  | Rejection;
 
 /** The result of an update, which is `updated` even for a no-op. `version` is the one this update produced. */
-export type UpdateOutcome = ({ readonly kind: "updated"; readonly version?: string } & Replicated) | Refusal;
+export type UpdateOutcome = ({ readonly kind: "updated"; readonly version?: string } & Replicated) | Rejection;
 
 /** The result of deleting a record. */
-export type DeleteOutcome = ({ readonly kind: "deleted" } & Replicated) | Refusal;
+export type DeleteOutcome = ({ readonly kind: "deleted" } & Replicated) | Rejection;
 
 /** Maps a write result to a create result. */
 export function created(id: string, outcome: WriteOutcome): CreateOutcome {
-  if (outcome.kind !== "committed") return refusalOf(outcome);
+  if (outcome.kind !== "committed") return rejectionOf(outcome);
   return { kind: "created", id, copies: outcome.copies, members: outcome.members };
 }
 
 /** Maps a write result to an update result. */
 export function updated(outcome: WriteOutcome): UpdateOutcome {
-  if (outcome.kind !== "committed") return refusalOf(outcome);
+  if (outcome.kind !== "committed") return rejectionOf(outcome);
   return { ...outcome, kind: "updated" };
 }
 
 /** Maps a write result to a delete result. */
 export function deleted(outcome: WriteOutcome): DeleteOutcome {
-  if (outcome.kind !== "committed") return refusalOf(outcome);
+  if (outcome.kind !== "committed") return rejectionOf(outcome);
   return { kind: "deleted", copies: outcome.copies, members: outcome.members };
 }
 
-function refusalOf(outcome: Exclude<WriteOutcome, { kind: "committed" }>): Refusal {
+function rejectionOf(outcome: Exclude<WriteOutcome, { kind: "committed" }>): Rejection {
   switch (outcome.kind) {
     case "name_taken":
       return { kind: "name_taken", fields: { [outcome.field]: "is taken" } };

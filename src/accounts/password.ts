@@ -39,7 +39,7 @@ export interface Passwords {
 export class PasswordHasher implements Passwords {
   readonly #entropy: Entropy;
   readonly #known = new WorkQueue(QUEUES.known);
-  readonly #strangers = new WorkQueue(QUEUES.strangers);
+  readonly #unknownClients = new WorkQueue(QUEUES.strangers);
 
   constructor(entropy: Entropy) {
     this.#entropy = entropy;
@@ -62,7 +62,7 @@ export class PasswordHasher implements Passwords {
     { stranger = false }: { readonly stranger?: boolean } = {},
   ): Promise<boolean | "busy"> {
     const parsed = parseHash(stored);
-    const queue = stranger ? this.#strangers : this.#known;
+    const queue = stranger ? this.#unknownClients : this.#known;
     if (stored !== undefined && isBcryptHash(stored)) {
       // The concurrent scrypt hides from the response time that the user exists.
       const verify = () =>

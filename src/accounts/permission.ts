@@ -32,7 +32,7 @@ export interface PermissionInfo {
   /** The token scope that covers this permission's routes. */
   readonly scope?: string;
   /** Only affects the holder's own resources, so a token with another scope may still grant it. */
-  readonly isForOwn?: boolean;
+  readonly isSelfService?: boolean;
 }
 
 /** All permissions that this server enforces, in numeric order. */
@@ -85,7 +85,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Create, start, stop and delete your own spaces.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.ViewAuditLogs,
@@ -99,7 +99,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Transfer your spaces to another user.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.ShareSpaces,
@@ -107,7 +107,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Share your spaces with users and groups.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.ViewClusterInfo,
@@ -122,7 +122,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Open a terminal in your spaces from the browser or the CLI.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.UseSSH,
@@ -130,7 +130,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Connect to your spaces with SSH and desktop editors.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.UseCodeServer,
@@ -138,7 +138,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Open your spaces in the browser editor.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.ViewLogs,
@@ -146,7 +146,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Read the logs of your spaces.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.RunCommands,
@@ -154,7 +154,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Run commands in your spaces through the API or the CLI.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.CopyFiles,
@@ -162,7 +162,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Copy files to and from your spaces.",
     scope: "spaces",
-    isForOwn: true,
+    isSelfService: true,
   },
   {
     id: Permission.DownloadAuditLogs,

@@ -1,5 +1,5 @@
 import { createHmac } from "node:crypto";
-import { lookOfLine } from "../base/mod.ts";
+import { confusableKey } from "../base/mod.ts";
 import { secretHash } from "./secret.ts";
 
 const CODES = 8;
@@ -23,7 +23,7 @@ export function useOfCode(
   codes: ReadonlyMap<string, string>,
   typed: string,
 ): { readonly field: string; readonly use: string } | undefined {
-  const digits = digitsOf(lookOfLine(typed));
+  const digits = digitsOf(confusableKey(typed));
   const [field, code] = [...codes].find(([, code]) => digitsOf(code) === digits) ?? [];
   return field === undefined ? undefined : { field, use: secretHash(code!)! };
 }

@@ -4,7 +4,7 @@ import type { Node } from "../node/mod.ts";
 import type { Sealer } from "./sealer.ts";
 
 /** Warns at startup about TOTP secrets that cannot be decrypted, before their users fail to sign in. */
-export function warnOfForeignSeals({ node, sealer, log }: { node: Node; sealer: Sealer; log: Logger }): void {
+export function warnOfUndecryptableSecrets({ node, sealer, log }: { node: Node; sealer: Sealer; log: Logger }): void {
   const users = node.list("user").filter((user) => {
     const { totp_secret } = readFields(user, { totp_secret: "" });
     return totp_secret !== "" && sealer.open(totp_secret) === undefined;

@@ -1,5 +1,5 @@
-import { timeText } from "../base/mod.ts";
-import { type AuditService, eventOf } from "./audit_log.ts";
+import { formatRfc3339 } from "../base/mod.ts";
+import { auditEventOf, type AuditService } from "./audit_log.ts";
 import type { Session } from "./contract.ts";
 import type { DeleteOutcome } from "./outcome.ts";
 import type { Principal } from "./principal.ts";
@@ -18,7 +18,7 @@ export function createSessionService(
         session_id: session.id,
         ip: session.ip,
         user_agent: session.userAgent,
-        expires_at: timeText(session.expiresAtMs),
+        expires_at: formatRfc3339(session.expiresAtMs),
         current: isCurrent(principal, session.id),
       }));
     },
@@ -31,7 +31,7 @@ export function createSessionService(
       if (outcome.kind !== "deleted") return outcome;
       const event = isOwn ? "Logout" : "Session End";
       const details = isOwn ? `${principal.username} signed out` : "Revoked a session";
-      audit.record(eventOf(principal, { event, details, properties: { id } }));
+      audit.record(auditEventOf(principal, { event, details, properties: { id } }));
       return outcome;
     },
   };

@@ -1,10 +1,10 @@
 import { BoundedMap, type Clock, type Entropy } from "../base/mod.ts";
-import { accessEpochOf } from "./rights.ts";
+import { accessEpochOf } from "./permission_set.ts";
 import type { Node, Write } from "../node/mod.ts";
 import { idTimeMs, readFields, recordId, type RecordView } from "../records/mod.ts";
 import type { Caller } from "./contract.ts";
 import { deleted, type DeleteOutcome } from "./outcome.ts";
-import { OwnedIds } from "./owned_ids.ts";
+import { OwnerIndex } from "./owner_index.ts";
 import { newSecret, secretHash } from "./secret.ts";
 
 const DAY_MS = 24 * 3_600_000;
@@ -45,7 +45,7 @@ export class SessionStore {
   readonly #node: Node;
   readonly #clock: Clock;
   readonly #entropy: Entropy;
-  readonly #owned: OwnedIds;
+  readonly #owned: OwnerIndex;
   readonly #local = new BoundedMap<string, StoredSession>(LOCAL_SESSIONS_MAX);
   readonly #ended = new BoundedMap<string, true>(LOCAL_SESSIONS_MAX);
   readonly #renewing = new Set<string>();
@@ -54,7 +54,7 @@ export class SessionStore {
     this.#node = node;
     this.#clock = clock;
     this.#entropy = entropy;
-    this.#owned = new OwnedIds(node, "session");
+    this.#owned = new OwnerIndex(node, "session");
   }
 
   /** Builds an unsaved session. Commit its `writes` or pass it to {@link keepLocal}. */
@@ -166,7 +166,7 @@ export class SessionStore {
 
   #isOpen({ id, expiresAtMs }: StoredSession): boolean {
     const nowMs = this.#clock.wallMs();
-    return isOfAge(id, nowMs) && expiresAtMs > nowMs && !this.#ended.peek(id);
+    return isWithinLifetime(id, nowMs) && expiresAtMs > nowMs && !this.#ended.peek(id);
   }
 
   #endLocal(ends: (session: StoredSession) => boolean): boolean {
@@ -177,7 +177,7 @@ export class SessionStore {
 }
 
 /** Checks the absolute session lifetime, using the creation time in the ID. */
-export function isOfAge(id: string, wallMs: number): boolean {
+export function isWithinLifetime(id: string, wallMs: number): boolean {
   const ageMs = wallMs - (idTimeMs(id) ?? 0);
   return ageMs < SESSION_AGE_MS_MAX && ageMs >= -DAY_MS; // Reject creation times in the future.
 }

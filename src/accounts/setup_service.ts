@@ -27,7 +27,7 @@ const DEVELOPER = {
 };
 
 /** Dependencies of {@link Setup}. */
-export interface SetupParts {
+export interface SetupDeps {
   readonly node: Node;
   readonly clock: Clock;
   readonly entropy: Entropy;
@@ -44,21 +44,21 @@ export interface SetupParts {
 
 /** Initial setup. Creating the first admin requires a token from the log or the data directory. */
 export class Setup {
-  readonly #parts: SetupParts;
+  readonly #deps: SetupDeps;
   readonly #unsubscribe: () => void;
   #token: string | undefined;
   #files: Promise<void> = Promise.resolve();
 
-  constructor(parts: SetupParts) {
-    this.#parts = parts;
-    this.#inTurn(() => parts.file.remove()); // A token from an earlier process is no longer valid.
-    this.#unsubscribe = parts.node.onStatus(() => this.#follow());
+  constructor(deps: SetupDeps) {
+    this.#deps = deps;
+    this.#serialize(() => deps.file.remove()); // A token from an earlier process is no longer valid.
+    this.#unsubscribe = deps.node.onStatus(() => this.#follow());
     this.#follow();
   }
 
   /** Whether the server is waiting for initial setup. */
   get needed(): boolean {
-    return this.#parts.node.status().readiness.kind === "setup_needed";
+    return this.#deps.node.status().readiness.kind === "setup_needed";
   }
 
   /** This process's setup token, or "" if setup is not needed. Only for the operator. */
@@ -81,14 +81,14 @@ export class Setup {
     },
     caller: Caller,
   ): Promise<SetupOutcome> {
-    const { node, clock, entropy, hasher, addresses, log, timezone, audit } = this.#parts;
-    const early = this.#notNow();
+    const { node, clock, entropy, hasher, addresses, log, timezone, audit } = this.#deps;
+    const early = this.#checkReadiness();
     if (early) return early;
     const address = addressKey(caller.ip);
     const retryAfterSeconds = addresses.take(address);
     if (retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds };
     if (!this.checkToken(token)) return { kind: "wrong_token" };
-    addresses.giveBack(address);
+    addresses.refund(address);
     const checked = check(FirstUser, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const { password, ...names } = checked.value;
@@ -109,7 +109,7 @@ export class Setup {
       this.#follow();
       return { kind: "set_up", userId };
     }
-    const late = this.#notNow(); // Another server or request may have completed setup.
+    const late = this.#checkReadiness(); // Another server or request may have completed setup.
     if (late) return late;
     if (outcome.kind === "storage_failed" || outcome.kind === "unavailable") return outcome;
     return { kind: "unavailable", reason: "Cannot create the initial administrator right now; try again" };
@@ -122,8 +122,8 @@ export class Setup {
     await this.#files;
   }
 
-  #notNow(): SetupOutcome | undefined {
-    switch (this.#parts.node.status().readiness.kind) {
+  #checkReadiness(): SetupOutcome | undefined {
+    switch (this.#deps.node.status().readiness.kind) {
       case "ready":
         return { kind: "already_set_up" };
       case "joining":
@@ -135,13 +135,13 @@ export class Setup {
 
   /** Creates or removes the token to match the node's readiness. */
   #follow(): void {
-    const { node, entropy, file, log, url } = this.#parts;
+    const { node, entropy, file, log, url } = this.#deps;
     const { readiness } = node.status();
     if (readiness.kind !== "setup_needed") return this.#drop();
     if (this.#token !== undefined) return;
     const token = newSecret(entropy);
     this.#token = token;
-    this.#inTurn(() => file.write(token));
+    this.#serialize(() => file.write(token));
     const link = `${url.replace(/\/+$/, "")}/setup?token=${token}`;
     log.info("Setup required: open the link to create the initial administrator", {
       link,
@@ -153,13 +153,13 @@ export class Setup {
   #drop(): void {
     if (this.#token === undefined) return;
     this.#token = undefined;
-    this.#inTurn(() => this.#parts.file.remove());
+    this.#serialize(() => this.#deps.file.remove());
   }
 
-  #inTurn(work: () => Promise<void>): void {
+  #serialize(work: () => Promise<void>): void {
     this.#files = this.#files.then(work).catch((error) => {
-      this.#parts.log.warn("Cannot write the setup token file: use the link in the log", {
-        file: this.#parts.file.path,
+      this.#deps.log.warn("Cannot write the setup token file: use the link in the log", {
+        file: this.#deps.file.path,
         error: String(error),
       });
     });

@@ -10,11 +10,11 @@ import { KnownBrowsers } from "./known_browsers.ts";
 import { BUSY, type Passwords } from "./password.ts";
 import type { Principal } from "./principal.ts";
 import { recoveryCodes, useOfCode } from "./recovery_codes.ts";
-import { accessEpochOf, isActive, principalOf } from "./rights.ts";
+import { accessEpochOf, isActive, principalOf } from "./permission_set.ts";
 import { isPrincipalStale } from "./stale_access.ts";
 import type { Sealer } from "./sealer.ts";
 import { secretHash } from "./secret.ts";
-import { SentSignIns } from "./sent_sign_ins.ts";
+import { SignInDeduplicator } from "./sign_in_deduplicator.ts";
 import { SESSION_MS, type SessionStore, type StoredSession } from "./session_store.ts";
 import type { TokenStore } from "./token_store.ts";
 import { isBcryptHash, passwordHashOf } from "./imported_password.ts";
@@ -27,10 +27,10 @@ const ACCOUNT_LIMITS = { burst: 10, refillMs: 30_000 };
 /** Rate limit for failures per address. Higher, because an office may share one address. */
 export const ADDRESS_LIMITS = { burst: 30, refillMs: 10_000 };
 /** Rate limit for new sessions per user, because each is a replicated record. */
-const OPENED_LIMITS = { burst: 500, refillMs: 180_000 };
+const NEW_SESSION_LIMITS = { burst: 500, refillMs: 180_000 };
 
 /** Dependencies of {@link SignIn}. */
-export interface SignInParts {
+export interface SignInDeps {
   readonly node: Node;
   readonly clock: Clock;
   readonly entropy: Entropy;
@@ -58,48 +58,48 @@ export class SignIn {
   readonly usesTotp: boolean;
   /** Password sign-in is disabled on this server. */
   readonly ssoOnly: boolean;
-  readonly #parts: SignInParts;
+  readonly #deps: SignInDeps;
   readonly #accounts: AttemptLimiter;
   readonly #opened: AttemptLimiter;
   readonly #browsers: KnownBrowsers;
-  readonly #sent: SentSignIns;
+  readonly #sent: SignInDeduplicator;
   /** Last used TOTP step by user ID. Set before the write, so concurrent requests cannot reuse a code. */
   readonly #usedSteps = new Map<string, number>();
   /** Used recovery codes, also set before the write. */
   readonly #usedCodes = new Set<string>();
 
-  constructor(parts: SignInParts) {
-    this.#parts = parts;
-    this.usesTotp = parts.totp.enabled;
-    this.ssoOnly = parts.ssoOnly ?? false;
-    this.#accounts = new AttemptLimiter(ACCOUNT_LIMITS, () => parts.clock.monotonicMs());
-    this.#opened = new AttemptLimiter(OPENED_LIMITS, () => parts.clock.monotonicMs());
-    this.#sent = new SentSignIns(parts.clock);
-    this.#browsers = new KnownBrowsers({ secret: new ClusterSecret(parts), entropy: parts.entropy });
+  constructor(deps: SignInDeps) {
+    this.#deps = deps;
+    this.usesTotp = deps.totp.enabled;
+    this.ssoOnly = deps.ssoOnly ?? false;
+    this.#accounts = new AttemptLimiter(ACCOUNT_LIMITS, () => deps.clock.monotonicMs());
+    this.#opened = new AttemptLimiter(NEW_SESSION_LIMITS, () => deps.clock.monotonicMs());
+    this.#sent = new SignInDeduplicator(deps.clock);
+    this.#browsers = new KnownBrowsers({ secret: new ClusterSecret(deps), entropy: deps.entropy });
   }
 
   async signIn(input: SignInInput, caller: Caller): Promise<SignInOutcome> {
     if (this.ssoOnly) return { kind: "sso_required" };
-    if (!input.request) return await this.#judge(input, caller);
-    const outcome = await this.#sent.once(input, () => this.#judge(input, caller));
+    if (!input.request) return await this.#verify(input, caller);
+    const outcome = await this.#sent.once(input, () => this.#verify(input, caller));
     if (outcome.kind !== "signed_in") return outcome;
     const { sessionToken } = outcome;
     // The form may be resubmitted from browser history after sign-out.
-    return this.authenticate({ sessionToken, ...caller }) ? outcome : await this.#judge(input, caller);
+    return this.authenticate({ sessionToken, ...caller }) ? outcome : await this.#verify(input, caller);
   }
 
   /** Opens a session for a user whom the caller has authenticated by `method`, which the audit log records. */
   async signInVerified(userId: string, caller: Caller, method: string): Promise<SignInOutcome> {
-    const user = this.#parts.node.get("user", userId);
+    const user = this.#deps.node.get("user", userId);
     if (!user || !isActive(user)) return { kind: "rejected" };
     const retryAfterSeconds = this.#opened.take(user.id);
     if (retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds };
-    this.#parts.log.info("Signed in", { userId, ip: caller.ip, method });
+    this.#deps.log.info("Signed in", { userId, ip: caller.ip, method });
     return await this.#open(user, caller, { kind: "right", fields: {}, method });
   }
 
-  async #judge({ email, password, totpCode = "" }: SignInInput, caller: Caller): Promise<SignInOutcome> {
-    const { node, hasher, log } = this.#parts;
+  async #verify({ email, password, totpCode = "" }: SignInInput, caller: Caller): Promise<SignInOutcome> {
+    const { node, hasher, log } = this.#deps;
     if (node.status().readiness.kind !== "ready") {
       return {
         kind: "unavailable",
@@ -108,14 +108,14 @@ export class SignIn {
     }
     const account = normaliseName("user", "email", email).slice(0, 320);
     const asked = node.findByName("user", "email", account); // In a name conflict, this finds only the winner.
-    const place = asked && this.#knownPlace(asked.id, caller);
-    const tries = this.#takeTry({ account, place, address: addressKey(caller.ip) });
+    const place = asked && this.#knownClient(asked.id, caller);
+    const tries = this.#takeAttempt({ account, place, address: addressKey(caller.ip) });
     if (tries.retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds: tries.retryAfterSeconds };
 
     const stored = asked && passwordHashOf(asked);
     const right = await hasher.verify(password, stored, { stranger: place === undefined });
     if (right === "busy") {
-      tries.giveBack();
+      tries.refund();
       return BUSY;
     }
     const user = asked && node.get("user", asked.id); // Re-read: the user may have changed during hashing.
@@ -127,15 +127,15 @@ export class SignIn {
     if (!isActive(user)) return this.#reject(caller, { userId, reason: "the user is not active" });
     const retryAfterSeconds = this.#opened.take(user.id);
     if (retryAfterSeconds > 0) {
-      tries.giveBack();
+      tries.refund();
       return { kind: "rate_limited", retryAfterSeconds };
     }
     const code = this.#checkCode(user, totpCode);
     if (code.kind === "wrong") {
-      this.#opened.giveBack(user.id);
+      this.#opened.refund(user.id);
       return this.#reject(caller, { userId, reason: "wrong one-time code" });
     }
-    tries.giveBack();
+    tries.refund();
     log.info("Signed in", { userId: user.id, ip: caller.ip });
     const rehashed = isBcryptHash(passwordHashOf(user)) ? await hasher.hash(password) : undefined;
     if (rehashed === undefined || rehashed === "busy") return await this.#open(user, caller, code);
@@ -152,14 +152,14 @@ export class SignIn {
 
   /** Checks whether {@link authenticate} rejects the secret because of a disk failure, which calls for 503 instead of 401. */
   isUnverifiable(secrets: Secrets): boolean {
-    const { node } = this.#parts;
+    const { node } = this.#deps;
     if (!secrets.bearer && !secrets.sessionToken) return false;
     const principal = this.#find(secrets);
     return principal ? isPrincipalStale(node, principal) : node.isStale("session") || node.isStale("api_token");
   }
 
   #unlessStale(principal: Principal | undefined): Principal | undefined {
-    return principal && isPrincipalStale(this.#parts.node, principal) ? undefined : principal;
+    return principal && isPrincipalStale(this.#deps.node, principal) ? undefined : principal;
   }
 
   #find({ bearer, sessionToken }: Secrets): Principal | undefined {
@@ -170,13 +170,13 @@ export class SignIn {
 
   /** Returns the current principal of a session or token by its record ID; undefined once it has ended. */
   resume({ kind, id }: Principal["credential"]): Principal | undefined {
-    const { node, sessions } = this.#parts;
+    const { node, sessions } = this.#deps;
     if (kind === "token") return this.#unlessStale(this.#byToken(String(node.get("api_token", id)?.fields.token_hash)));
     return kind === "session" ? this.#unlessStale(this.#bySession(sessions.hashOf(id) ?? "")) : undefined;
   }
 
   #byToken(hash: string): Principal | undefined {
-    const { node, tokens } = this.#parts;
+    const { node, tokens } = this.#deps;
     const token = tokens.findHashed(hash);
     const user = token && node.get("user", token.userId);
     if (!user || !isActive(user) || token.epoch !== accessEpochOf(user)) return undefined;
@@ -185,17 +185,17 @@ export class SignIn {
   }
 
   #bySession(hash: string): Principal | undefined {
-    const { node, sessions } = this.#parts;
+    const { node, sessions } = this.#deps;
     const session = sessions.findHashed(hash);
     const user = session && node.get("user", session.userId);
-    if (!user || !isActive(user) || !isGoodFor(session, user)) return undefined;
+    if (!user || !isActive(user) || !isSessionValid(session, user)) return undefined;
     sessions.renew(session);
     return principalOf(node, user, { kind: "session", id: session.id });
   }
 
   /** Logs the cause and returns a generic rejection. Omits the submitted email, which may be a mistyped password. */
   #reject({ ip, userAgent }: Caller, why: { readonly userId?: string; readonly reason: string }): SignInOutcome {
-    const { node, audit } = this.#parts;
+    const { node, audit } = this.#deps;
     const user = why.userId === undefined ? undefined : node.get("user", why.userId);
     audit.record({
       actor: user ? readFields(user, { username: "" }).username : "",
@@ -204,31 +204,31 @@ export class SignIn {
       details: why.reason,
       properties: { ip, user_agent: userAgent },
     });
-    this.#parts.log.info("Sign-in was rejected", { ip, ...why });
+    this.#deps.log.info("Sign-in was rejected", { ip, ...why });
     return { kind: "rejected" };
   }
 
   /** Identifies a known client by its device cookie or the address of an existing session. */
-  #knownPlace(userId: string, { browser, ip }: Caller): string | undefined {
+  #knownClient(userId: string, { browser, ip }: Caller): string | undefined {
     const id = this.#browsers.idIn(userId, browser ?? "");
     if (id !== undefined) return `browser ${id}`;
     const address = addressKey(ip);
-    const isHome = this.#parts.sessions.of(userId).some((session) => addressKey(session.ip) === address);
+    const isHome = this.#deps.sessions.of(userId).some((session) => addressKey(session.ip) === address);
     return isHome ? `address ${address}` : undefined;
   }
 
   /** Takes rate limit tokens before verification. A known client has its own bucket, which attackers cannot exhaust. */
-  #takeTry({ account, place, address }: { account: string; place: string | undefined; address: string }) {
+  #takeAttempt({ account, place, address }: { account: string; place: string | undefined; address: string }) {
     const limited: Array<[AttemptLimiter | undefined, string]> = place === undefined
-      ? [[this.#parts.addresses, address], [this.#accounts, account]]
+      ? [[this.#deps.addresses, address], [this.#accounts, account]]
       : [[this.#accounts, `${account} ${place}`]];
     let retryAfterSeconds = 0;
     for (const [limiter, key] of limited) retryAfterSeconds ||= limiter?.take(key) ?? 0;
-    return { retryAfterSeconds, giveBack: () => limited.forEach(([limiter, key]) => limiter?.giveBack(key)) };
+    return { retryAfterSeconds, refund: () => limited.forEach(([limiter, key]) => limiter?.refund(key)) };
   }
 
   #checkCode(user: RecordView, code: string): CodeCheck {
-    const { totp, sealer, entropy, clock } = this.#parts;
+    const { totp, sealer, entropy, clock } = this.#deps;
     if (!totp.enabled) return { kind: "right", fields: {} };
     const stored = readFields(user, { totp_secret: "", totp_step: 0 });
     if (stored.totp_secret === "") {
@@ -237,7 +237,7 @@ export class SignIn {
     }
     const secret = sealer.open(stored.totp_secret);
     if (secret === undefined) {
-      this.#parts.log.warn("Cannot decrypt a TOTP secret: it was encrypted with a different server.encrypt key", {
+      this.#deps.log.warn("Cannot decrypt a TOTP secret: it was encrypted with a different server.encrypt key", {
         userId: user.id,
       });
       return { kind: "wrong" };
@@ -263,7 +263,7 @@ export class SignIn {
   }
 
   async #open(user: RecordView, caller: Caller, code: CodeCheck & { kind: "right" }): Promise<SignInOutcome> {
-    const { node, clock, sessions, totp, audit } = this.#parts;
+    const { node, clock, sessions, totp, audit } = this.#deps;
     const prepared = sessions.prepare(user, caller);
     const outcome = await node.write([...prepared.writes, {
       op: "update",
@@ -309,7 +309,7 @@ type CodeCheck =
   };
 
 /** Checks that the session matches the user's current password and credential epoch. */
-function isGoodFor(session: StoredSession, user: RecordView): boolean {
+function isSessionValid(session: StoredSession, user: RecordView): boolean {
   const { passwordTimestamp } = session;
   return passwordTimestamp !== "" && user.timestampOf("password_hash").startsWith(passwordTimestamp) &&
     session.epoch === accessEpochOf(user);

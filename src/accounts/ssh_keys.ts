@@ -8,7 +8,7 @@ import type { Node } from "../node/mod.ts";
 import { readFields, type RecordView, type Value } from "../records/mod.ts";
 import { parseAuthorizedKeys, type SshKey } from "./authorized_keys.ts";
 import type { Principal } from "./principal.ts";
-import { isActive, principalOf } from "./rights.ts";
+import { isActive, principalOf } from "./permission_set.ts";
 
 const DISABLED = "Disabled by a password reset. If you still trust this key, remove it, save, and add it again.";
 const DEFAULTS = { ssh_public_key: "", ssh_key_epoch: "", ssh_keys_enabled: "" };

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { accountsBench, PASSWORD } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture, PASSWORD } from "../../tests/fakes/accounts_fixture.ts";
 import { sshEncode } from "../ssh/wire.ts";
 import { OPERATOR, parseAuthorizedKeys } from "./mod.ts";
 
@@ -18,17 +18,17 @@ Deno.test("keys with options, unsupported types or short moduli are marked", () 
 });
 
 Deno.test("an admin's password reset disables existing keys until they are added again", async () => {
-  await using bench = await accountsBench();
-  const { accounts: { sshKeys }, resources: { users }, node } = bench;
+  await using fixture = await accountsFixture();
+  const { accounts: { sshKeys }, resources: { users }, node } = fixture;
   const [old, added, concurrent] = ["old", "added", "concurrent"].map((name) =>
     `${publicKey("ssh-ed25519", 32)} ${name}`
   );
-  const id = await bench.user("ann", { ssh_public_key: old });
+  const id = await fixture.user("ann", { ssh_public_key: old });
   const usable = () =>
     sshKeys.list(id).filter((key) => sshKeys.authenticate(id, key.fingerprint)).map((key) => key.comment);
   const save = (...keys: string[]) => users.update(OPERATOR, id, { ssh_public_key: keys.join("\n") });
 
-  await users.update((await bench.signIn("ann")).principal, id, {
+  await users.update((await fixture.signIn("ann")).principal, id, {
     password: "her own choice",
     current_password: PASSWORD,
   });

@@ -3,7 +3,7 @@ import { readFields, type RecordKind } from "../records/mod.ts";
 import { passwordHashOf } from "./imported_password.ts";
 
 /** Deletion batch size, within the store's commit limit. */
-const DELETED_AT_ONCE = 500;
+const DELETE_BATCH_SIZE = 500;
 
 /** The secrets exposed by a stolen disk and configuration file. */
 export interface Exposure {
@@ -30,13 +30,13 @@ export function exposureOf(node: Node): Exposure {
 }
 
 /** Revokes all sessions and API tokens. Returns the number successfully revoked. */
-export async function endAllSessions(node: Node): Promise<number> {
+export async function revokeAllCredentials(node: Node): Promise<number> {
   const all = ["session", "api_token"].flatMap((kind: RecordKind) =>
     node.list(kind).map(({ id }): Write => ({ op: "delete", kind, id }))
   );
   let ended = 0;
-  for (let from = 0; from < all.length; from += DELETED_AT_ONCE) {
-    const writes = all.slice(from, from + DELETED_AT_ONCE);
+  for (let from = 0; from < all.length; from += DELETE_BATCH_SIZE) {
+    const writes = all.slice(from, from + DELETE_BATCH_SIZE);
     if ((await node.write(writes)).kind === "committed") ended += writes.length;
   }
   return ended;

@@ -1,8 +1,8 @@
 import type { Clock, Entropy } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { readFields, type RecordView } from "../records/mod.ts";
-import { OwnedIds } from "./owned_ids.ts";
-import { accessEpochOf } from "./rights.ts";
+import { OwnerIndex } from "./owner_index.ts";
+import { accessEpochOf } from "./permission_set.ts";
 import { newSecret, secretHash } from "./secret.ts";
 import { updated, type UpdateOutcome } from "./outcome.ts";
 
@@ -34,14 +34,14 @@ export class TokenStore {
   readonly #node: Node;
   readonly #clock: Clock;
   readonly #entropy: Entropy;
-  readonly #owned: OwnedIds;
+  readonly #owned: OwnerIndex;
   readonly #renewing = new Set<string>();
 
   constructor({ node, clock, entropy }: { node: Node; clock: Clock; entropy: Entropy }) {
     this.#node = node;
     this.#clock = clock;
     this.#entropy = entropy;
-    this.#owned = new OwnedIds(node, "api_token");
+    this.#owned = new OwnerIndex(node, "api_token");
   }
 
   /** Generates a bearer value and the hash to store for it. */
@@ -51,7 +51,7 @@ export class TokenStore {
   }
 
   /** Returns a new token's lifetime fields. Without `endsAtMs`, the expiry is sliding. */
-  lifeOf(user: RecordView, endsAtMs: number | undefined) {
+  lifetimeFields(user: RecordView, endsAtMs: number | undefined) {
     const expires_at = endsAtMs ?? this.#clock.wallMs() + TOKEN_MS;
     return { user_id: user.id, expires_at, end_is_fixed: endsAtMs !== undefined, epoch: accessEpochOf(user) };
   }

@@ -1,15 +1,15 @@
 import type { Entropy } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { readFields, type RecordView } from "../records/mod.ts";
-import { type AuditService, eventOf } from "./audit_log.ts";
-import { type Refusal, updated, type UpdateOutcome } from "./outcome.ts";
-import type { OwnPassword } from "./own_password.ts";
+import { auditEventOf, type AuditService } from "./audit_log.ts";
+import { type Rejection, updated, type UpdateOutcome } from "./outcome.ts";
+import type { CurrentPasswordCheck } from "./current_password.ts";
 import { BUSY, type Passwords } from "./password.ts";
 import { Permission, type PermissionNumber } from "./permission.ts";
 import type { Principal } from "./principal.ts";
 import { recoveryCodes } from "./recovery_codes.ts";
-import { covers, listedPermissions, rightsOf } from "./rights.ts";
-import { isNarrowed } from "./scopes.ts";
+import { holdsAll, listedPermissions, permissionsOfUser } from "./permission_set.ts";
+import { hasScopedToken } from "./scopes.ts";
 import { newSecret } from "./secret.ts";
 import type { Sealer } from "./sealer.ts";
 import type { SessionStore } from "./session_store.ts";
@@ -32,52 +32,52 @@ export interface NewPassword {
 }
 
 /** Dependencies of {@link UserAccess}. */
-export interface UserAccessParts {
+export interface UserAccessDeps {
   readonly node: Node;
   readonly entropy: Entropy;
   readonly hasher: Passwords;
   readonly sealer: Sealer;
   readonly sessions: SessionStore;
   readonly tokens: TokenStore;
-  readonly ownPassword: OwnPassword;
+  readonly ownPassword: CurrentPasswordCheck;
   readonly audit: AuditService;
 }
 
 /** Manages passwords, TOTP secrets, sessions and tokens. A caller must hold every permission of the target user. */
 export class UserAccess {
-  readonly #parts: UserAccessParts;
+  readonly #deps: UserAccessDeps;
 
-  constructor(parts: UserAccessParts) {
-    this.#parts = parts;
+  constructor(deps: UserAccessDeps) {
+    this.#deps = deps;
   }
 
   /** Returns the user's effective permissions in ascending order. */
   permissions(userId: string): readonly PermissionNumber[] {
-    const user = this.#parts.node.get("user", userId);
-    return user ? listedPermissions(rightsOf(this.#parts.node, user)) : [];
+    const user = this.#deps.node.get("user", userId);
+    return user ? listedPermissions(permissionsOfUser(this.#deps.node, user)) : [];
   }
 
   /** Returns a rejection if the principal may not manage the user. */
-  refusal(principal: Principal, user: RecordView | undefined): Refusal | undefined {
+  refusal(principal: Principal, user: RecordView | undefined): Rejection | undefined {
     // Checked first to avoid revealing whether the user exists.
     if (!principal.can(Permission.ManageUsers)) return NO_PERMISSION;
-    return user === undefined || covers(principal, rightsOf(this.#parts.node, user)) ? undefined : OUTRANKED;
+    return user === undefined || holdsAll(principal, permissionsOfUser(this.#deps.node, user)) ? undefined : OUTRANKED;
   }
 
   /** Checks whether the principal may list and revoke the user's sessions and tokens. */
   mayChange(principal: Principal, userId: string): boolean {
     if (principal.userId === userId) return true;
-    const user = this.#parts.node.get("user", userId);
+    const user = this.#deps.node.get("user", userId);
     return user !== undefined && this.refusal(principal, user) === undefined;
   }
 
   /** Returns the caller's decrypted secrets, or undefined for the operator. */
   secrets(principal: Principal): UserSecrets | undefined {
-    const { node, sealer } = this.#parts;
+    const { node, sealer } = this.#deps;
     const user = node.get("user", principal.userId);
     if (!user) return undefined;
     const sealed = readFields(user, { service_password: "", ssh_private_key: "" });
-    const opened = (text: string) => isNarrowed(principal) ? "" : sealer.open(text) ?? "";
+    const opened = (text: string) => hasScopedToken(principal) ? "" : sealer.open(text) ?? "";
     return { service_password: opened(sealed.service_password), ssh_private_key: opened(sealed.ssh_private_key) };
   }
 
@@ -85,15 +85,15 @@ export class UserAccess {
   async recoveryCodes(
     principal: Principal,
     currentPassword: string,
-  ): Promise<Refusal | { readonly kind: "codes"; readonly codes: readonly string[] }> {
-    const { node, sealer, audit } = this.#parts;
+  ): Promise<Rejection | { readonly kind: "codes"; readonly codes: readonly string[] }> {
+    const { node, sealer, audit } = this.#deps;
     const user = node.get("user", principal.userId);
     if (!user) return { kind: "not_found" };
-    const unproved = await this.proofRefusal(user, currentPassword);
+    const unproved = await this.checkCurrentPassword(user, currentPassword);
     if (unproved) return unproved;
     const { username } = readFields(user, { username: "" });
     const details = `Viewed the recovery codes of ${username}`;
-    audit.record(eventOf(principal, { event: "User Recovery Codes", details, properties: { id: user.id } }));
+    audit.record(auditEventOf(principal, { event: "User Recovery Codes", details, properties: { id: user.id } }));
     const secret = sealer.open(readFields(user, { totp_secret: "" }).totp_secret) ?? "";
     return { kind: "codes", codes: secret === "" ? [] : [...recoveryCodes(secret, user).values()] };
   }
@@ -102,28 +102,32 @@ export class UserAccess {
   async newPassword(
     password: string,
     { isOwn }: { isOwn: boolean },
-  ): Promise<NewPassword | Refusal> {
-    const hash = await this.#parts.hasher.hash(password);
+  ): Promise<NewPassword | Rejection> {
+    const hash = await this.#deps.hasher.hash(password);
     if (hash === "busy") return BUSY;
     const fields = { password_hash: hash };
     if (isOwn) return { kind: "hashed", fields };
-    const epoch = newSecret(this.#parts.entropy);
+    const epoch = newSecret(this.#deps.entropy);
     return { kind: "hashed", fields: { ...fields, access_epoch: epoch, ssh_key_epoch: epoch } };
   }
 
   /** Compares a password with the user's. Returns true if the hasher is busy, so never use it to authenticate. */
   async hasPassword(user: RecordView, password: string): Promise<boolean> {
-    return await this.#parts.hasher.verify(password, passwordHashOf(user)) !== false;
+    return await this.#deps.hasher.verify(password, passwordHashOf(user)) !== false;
   }
 
   /** Returns a rejection unless `password` is the user's current password. */
-  async proofRefusal(user: RecordView, password: string): Promise<Refusal | undefined> {
-    return await this.#parts.ownPassword.refusal(user, password);
+  async checkCurrentPassword(user: RecordView, password: string): Promise<Rejection | undefined> {
+    return await this.#deps.ownPassword.refusal(user, password);
   }
 
   /** Revokes the user's other sessions and, with `withTokens`, their tokens if another user made the change. */
-  async endAfterChange(principal: Principal, userId: string, { withTokens }: { withTokens: boolean }): Promise<void> {
-    const { node, sessions, tokens } = this.#parts;
+  async revokeAfterChange(
+    principal: Principal,
+    userId: string,
+    { withTokens }: { withTokens: boolean },
+  ): Promise<void> {
+    const { node, sessions, tokens } = this.#deps;
     const user = node.get("user", userId);
     const stays = principal.userId === userId && principal.credential.kind === "session" && user !== undefined;
     if (stays) await sessions.rebind(principal.credential.id, user);
@@ -133,7 +137,7 @@ export class UserAccess {
 
   /** Revokes all of a user's sessions and tokens. */
   async endAll(userId: string): Promise<void> {
-    const { sessions, tokens } = this.#parts;
+    const { sessions, tokens } = this.#deps;
     await Promise.all([sessions.endAllOf(userId), tokens.deleteAllOf(userId)]);
   }
 
@@ -142,13 +146,13 @@ export class UserAccess {
    * another user revokes their sessions and tokens.
    */
   async resetTotp(principal: Principal, userId: string, currentPassword = ""): Promise<UpdateOutcome> {
-    const { node, entropy, audit } = this.#parts;
+    const { node, entropy, audit } = this.#deps;
     const user = node.get("user", userId);
     const isOwn = principal.userId !== "" && principal.userId === userId;
-    const refused = isOwn && !isNarrowed(principal) ? undefined : this.refusal(principal, user);
-    if (refused) return refused;
+    const rejected = isOwn && !hasScopedToken(principal) ? undefined : this.refusal(principal, user);
+    if (rejected) return rejected;
     if (!user) return { kind: "not_found" };
-    const unproved = isOwn ? await this.proofRefusal(user, currentPassword) : undefined;
+    const unproved = isOwn ? await this.checkCurrentPassword(user, currentPassword) : undefined;
     if (unproved) return unproved;
     const fields = { totp_secret: "", ...(isOwn ? {} : { access_epoch: newSecret(entropy) }) };
     const outcome = updated(await node.write([{ op: "update", kind: "user", id: userId, fields }]));
@@ -157,7 +161,7 @@ export class UserAccess {
     const { username } = readFields(user, { username: "" });
     const details = `Reset two-factor authentication for ${username}`;
     audit.record(
-      eventOf(principal, { event: "User Update", details, properties: { id: userId, changed: "totp_secret" } }),
+      auditEventOf(principal, { event: "User Update", details, properties: { id: userId, changed: "totp_secret" } }),
     );
     return outcome;
   }

@@ -8,18 +8,18 @@ const text = z.string(), number = z.number(), yesNo = z.boolean(), texts = z.arr
 const fields = z.record(text, text);
 const nothing = z.undefined();
 
-function ending<const Kind extends string, Told extends z.ZodRawShape>(kind: Kind, told: Told) {
-  return z.object({ kind: z.literal(kind), ...told });
+function resultSchema<const Kind extends string, Told extends z.ZodRawShape>(kind: Kind, logged: Told) {
+  return z.object({ kind: z.literal(kind), ...logged });
 }
 
 /** Nothing changed. `reason` is shown to the operator. */
-const failed = ending("failed", { reason: text });
+const failed = resultSchema("failed", { reason: text });
 /** Validation errors by field. */
-const invalid = ending("invalid", { fields });
-const notFound = ending("not_found", {});
+const invalid = resultSchema("invalid", { fields });
+const notFound = resultSchema("not_found", {});
 /** Several members match the name equally well. */
-const ambiguous = ending("ambiguous", { nodeIds: texts });
-const updatedUser = ending("updated", { username: text });
+const ambiguous = resultSchema("ambiguous", { nodeIds: texts });
+const updatedUser = resultSchema("updated", { username: text });
 /** A key from `knot genkey`. */
 const clusterKey = text.min(32);
 
@@ -31,11 +31,11 @@ export const CALLS = {
     input: z.strictObject({ username: text, email: text, password: text, roles: texts.default([]) }),
     outcome: z.discriminatedUnion("kind", [
       /** `admin`: the user has the admin role; `setUp`: this was the first-run setup. */
-      ending("created", { userId: text, admin: yesNo, setUp: yesNo }),
+      resultSchema("created", { userId: text, admin: yesNo, setUp: yesNo }),
       invalid,
-      ending("name_taken", { fields }),
+      resultSchema("name_taken", { fields }),
       /** The server has no data and is still joining its cluster. */
-      ending("joining", {}),
+      resultSchema("joining", {}),
       failed,
     ]),
   },
@@ -47,7 +47,10 @@ export const CALLS = {
   /** Clears a user's TOTP secret, by ID, username or email. */
   resetTotp: { input: text, outcome: z.discriminatedUnion("kind", [updatedUser, notFound, failed]) },
   /** Creates a single-use sign-in link for the user with this ID, username or email. */
-  createSignInLink: { input: text, outcome: z.discriminatedUnion("kind", [ending("created", { url: text }), failed]) },
+  createSignInLink: {
+    input: text,
+    outcome: z.discriminatedUnion("kind", [resultSchema("created", { url: text }), failed]),
+  },
   /** Lists cluster members. Validated loosely, because a newer server may add fields. */
   members: {
     input: nothing,
@@ -65,11 +68,11 @@ export const CALLS = {
     input: text,
     outcome: z.discriminatedUnion("kind", [
       /** `spared` counts the live members with the same name. */
-      ending("forgotten", { nodeId: text, address: text, spared: number }),
+      resultSchema("forgotten", { nodeId: text, address: text, spared: number }),
       notFound,
       ambiguous,
       /** The member is alive and must leave or be stopped first. */
-      ending("alive", {}),
+      resultSchema("alive", {}),
       failed,
     ]),
   },
@@ -78,7 +81,7 @@ export const CALLS = {
     input: z.strictObject({ member: text, key: clusterKey, endSessions: yesNo }),
     outcome: z.discriminatedUnion("kind", [
       /** `endedSessions` counts revoked sessions and API tokens, if requested. */
-      ending("removed", {
+      resultSchema("removed", {
         nodeId: text,
         address: text,
         exposure: z.object({ passwords: number, oneTimeCodes: number, servicePasswords: number, variables: texts }),
@@ -96,23 +99,23 @@ export const CALLS = {
     input: nothing,
     outcome: z.discriminatedUnion("kind", [
       /** `reached` of the `others` known peers responded just before the departure. */
-      ending("leaving", { nodeId: text, reached: number, others: number }),
+      resultSchema("leaving", { nodeId: text, reached: number, others: number }),
       failed,
     ]),
   },
   /** Rotates the cluster key. Members confirm it through their `clusterKeyId` metadata. */
   changeClusterKey: {
     input: clusterKey,
-    outcome: z.discriminatedUnion("kind", [ending("changed", { clusterKeyId: text }), failed]),
+    outcome: z.discriminatedUnion("kind", [resultSchema("changed", { clusterKeyId: text }), failed]),
   },
   /** Returns the current cluster key. */
-  clusterKey: { input: nothing, outcome: z.discriminatedUnion("kind", [ending("key", { key: text }), failed]) },
+  clusterKey: { input: nothing, outcome: z.discriminatedUnion("kind", [resultSchema("key", { key: text }), failed]) },
   /** Verifies every database row, read-only. Takes about ten seconds per million rows. */
   checkDatabase: {
     input: nothing,
     withinMs: 600_000,
     outcome: z.discriminatedUnion("kind", [
-      ending("checked", {
+      resultSchema("checked", {
         check: z.object({
           rows: number,
           counts: z.record(text, number),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import type { MemberStatus } from "../node/mod.ts";
 import { localAdmin, type Outcome } from "./mod.ts";
 
@@ -10,8 +10,8 @@ async function withAdmin<T>(
   task: (admin: ReturnType<typeof localAdmin>, done: string[]) => Promise<T>,
   answering: readonly MemberStatus[] = [],
 ): Promise<T> {
-  await using bench = await accountsBench();
-  const { node, accounts, resources, check } = bench;
+  await using fixture = await accountsFixture();
+  const { node, accounts, resources, check } = fixture;
   node.setStatus({ clustered: true, members, nodeId: members[0].id });
   node.peerViews = () => Promise.resolve(new Map([members[0], ...answering].map(({ id }) => [id, []])));
   const done: string[] = [];
@@ -64,8 +64,8 @@ Deno.test("leaveCluster() tells how many of the others were reached before it le
 });
 
 Deno.test("forgetMember() and leaveCluster() are in the audit log, a name that fits nobody is not", async () => {
-  await using bench = await accountsBench();
-  const { node, accounts, resources, check } = bench;
+  await using fixture = await accountsFixture();
+  const { node, accounts, resources, check } = fixture;
   node.setStatus({ clustered: true, members: [self, dead], nodeId: self.id });
   node.peerViews = () => Promise.resolve(new Map());
   const cluster = { ...KEY, forget: () => "forgotten" as const, leave: () => {} };

@@ -2,9 +2,9 @@ import {
   type Accounts,
   activeAdmins,
   type CreateOutcome,
-  endAllSessions,
   exposureOf,
   OPERATOR,
+  revokeAllCredentials,
   type SetupOutcome,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
@@ -26,7 +26,7 @@ type Failed = Extract<Outcome<"clusterKey">, { kind: "failed" }>;
 type NewUser = Parameters<Admin["createUser"]>[0];
 
 /** Dependencies of {@link localAdmin}. */
-export interface LocalAdminParts {
+export interface LocalAdminDeps {
   readonly node: Node;
   readonly accounts: Accounts;
   readonly resources: Pick<Resources, "users" | "roles">;
@@ -60,7 +60,7 @@ const ID_END_UNITS_MIN = 6;
 const OPERATOR_CALLER = { ip: "", userAgent: "knot admin" };
 
 /** Implements {@link Admin} for the server in this process. */
-export function localAdmin({ node, accounts, resources, check, cluster }: LocalAdminParts): Admin {
+export function localAdmin({ node, accounts, resources, check, cluster }: LocalAdminDeps): Admin {
   const { setup } = accounts;
   const { users, roles } = resources;
   const note = (event: string, details: string, properties: Record<string, string>) =>
@@ -134,7 +134,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       }
       const address = member.metadata?.address ?? "";
       note("Cluster Forget Stolen", `Removed stolen server ${member.id}`, { node_id: member.id, address });
-      const ended = endSessions && { endedSessions: await endAllSessions(node) };
+      const ended = endSessions && { endedSessions: await revokeAllCredentials(node) };
       const stillTrusting = (await membersOnOldKey(node, systemClock))
         .map(({ id, label, state, metadata }) => ({ nodeId: id, label, state, address: metadata?.address ?? "" }));
       return { kind: "removed", nodeId: member.id, address, exposure: exposureOf(node), stillTrusting, ...ended };

@@ -1,6 +1,6 @@
 import { OPERATOR } from "../accounts/mod.ts";
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
-import { type AccountsBench, accountsBench, CALLER, PASSWORD } from "../../tests/fakes/accounts_bench.ts";
+import { type AccountsFixture, accountsFixture, CALLER, PASSWORD } from "../../tests/fakes/accounts_fixture.ts";
 import { ADMIN_ROLE_ID } from "../records/mod.ts";
 import { type Admin, localAdmin, type Outcome } from "./mod.ts";
 
@@ -8,10 +8,10 @@ const anna = { username: "anna", email: "anna@example.com", password: PASSWORD, 
 const ben = { username: "ben", email: "ben@example.com", password: PASSWORD, roles: ["editor"] };
 
 Deno.test("createUser() gives the admin role where no active admin is left, and only then", async () => {
-  await using bench = await accountsBench();
-  const { users } = bench.resources;
-  const editor = await bench.role("editor", [1]);
-  const admin = adminOf(bench);
+  await using fixture = await accountsFixture();
+  const { users } = fixture.resources;
+  const editor = await fixture.role("editor", [1]);
+  const admin = adminOf(fixture);
   deepStrictEqual(created(await admin.createUser(anna)), { admin: true, setUp: false });
   deepStrictEqual(created(await admin.createUser(ben)), { admin: false, setUp: false });
   deepStrictEqual(users.get(OPERATOR, "anna")!.roles, [ADMIN_ROLE_ID]);
@@ -19,7 +19,7 @@ Deno.test("createUser() gives the admin role where no active admin is left, and 
 
   // Past the accounts, which keep the last admin: so it comes out when two sides of a partition each remove one.
   const { id: user_id } = users.get(OPERATOR, "anna")!;
-  strictEqual((await bench.node.write([{ op: "delete", kind: "user", id: user_id }])).kind, "committed");
+  strictEqual((await fixture.node.write([{ op: "delete", kind: "user", id: user_id }])).kind, "committed");
   deepStrictEqual(created(await admin.createUser({ ...ben, username: "cleo", email: "cleo@example.com" })), {
     admin: true,
     setUp: false,
@@ -28,8 +28,8 @@ Deno.test("createUser() gives the admin role where no active admin is left, and 
 });
 
 Deno.test("createUser() does not count an admin who cannot sign in for a clash of names", async () => {
-  await using here = await accountsBench();
-  await using there = await accountsBench();
+  await using here = await accountsFixture();
+  await using there = await accountsFixture();
   await there.user("anna"); // The earlier one owns the name, and is no admin.
   here.clock.advance(60_000);
   await adminOf(here).createUser(anna);
@@ -42,11 +42,11 @@ Deno.test("createUser() does not count an admin who cannot sign in for a clash o
 });
 
 Deno.test("createUser() takes roles by name or id, once each, and tells which is unknown or which name is taken", async () => {
-  await using bench = await accountsBench();
-  const editor = await bench.role("editor", [1]);
-  const admin = adminOf(bench);
+  await using fixture = await accountsFixture();
+  const editor = await fixture.role("editor", [1]);
+  const admin = adminOf(fixture);
   await admin.createUser({ ...anna, roles: ["editor", ADMIN_ROLE_ID, editor] });
-  deepStrictEqual(new Set(bench.resources.users.get(OPERATOR, "anna")!.roles), new Set([editor, ADMIN_ROLE_ID]));
+  deepStrictEqual(new Set(fixture.resources.users.get(OPERATOR, "anna")!.roles), new Set([editor, ADMIN_ROLE_ID]));
   const unknown = await admin.createUser({ ...ben, roles: ["edtior"] });
   deepStrictEqual(unknown, { kind: "invalid", fields: { roles: 'has the unknown role "edtior"' } });
   const taken = await admin.createUser(anna);
@@ -55,63 +55,63 @@ Deno.test("createUser() takes roles by name or id, once each, and tells which is
 });
 
 Deno.test("createUser() sets an empty server up", async () => {
-  await using bench = await accountsBench({ ready: false });
-  deepStrictEqual(created(await adminOf(bench).createUser(anna)), { admin: true, setUp: true });
-  deepStrictEqual(bench.resources.users.get(OPERATOR, "anna")!.roles, [ADMIN_ROLE_ID]);
-  ok((await bench.signIn("anna")).principal.admin);
+  await using fixture = await accountsFixture({ ready: false });
+  deepStrictEqual(created(await adminOf(fixture).createUser(anna)), { admin: true, setUp: true });
+  deepStrictEqual(fixture.resources.users.get(OPERATOR, "anna")!.roles, [ADMIN_ROLE_ID]);
+  ok((await fixture.signIn("anna")).principal.admin);
 });
 
 Deno.test("createUser() on an empty server refuses roles that cannot exist yet", async () => {
-  await using bench = await accountsBench({ ready: false });
-  const outcome = await adminOf(bench).createUser({ ...anna, roles: ["auditor"] });
+  await using fixture = await accountsFixture({ ready: false });
+  const outcome = await adminOf(fixture).createUser({ ...anna, roles: ["auditor"] });
   deepStrictEqual(outcome, { kind: "invalid", fields: { roles: 'has the unknown role "auditor"' } });
-  strictEqual(bench.node.status().readiness.kind, "setup_needed");
+  strictEqual(fixture.node.status().readiness.kind, "setup_needed");
 });
 
 Deno.test("createUser() makes nobody on a server that still looks for its cluster", async () => {
-  await using bench = await accountsBench({ ready: false });
-  bench.node.setReadiness({ kind: "joining", tried: [] });
-  deepStrictEqual(await adminOf(bench).createUser(anna), { kind: "joining" });
-  deepStrictEqual(await bench.resources.users.list(OPERATOR), []);
+  await using fixture = await accountsFixture({ ready: false });
+  fixture.node.setReadiness({ kind: "joining", tried: [] });
+  deepStrictEqual(await adminOf(fixture).createUser(anna), { kind: "joining" });
+  deepStrictEqual(await fixture.resources.users.list(OPERATOR), []);
 });
 
 Deno.test("createUser() and setPassword() tell why nothing was committed", async () => {
-  await using bench = await accountsBench();
-  const admin = adminOf(bench);
+  await using fixture = await accountsFixture();
+  const admin = adminOf(fixture);
   await admin.createUser(anna);
-  bench.node.failures.push({ kind: "storage_failed", reason: "the disk is full" });
+  fixture.node.failures.push({ kind: "storage_failed", reason: "the disk is full" });
   deepStrictEqual(await admin.createUser({ ...ben, roles: [] }), { kind: "failed", reason: "the disk is full" });
-  bench.node.failures.push({ kind: "unavailable", reason: "the server is stopping" });
+  fixture.node.failures.push({ kind: "unavailable", reason: "the server is stopping" });
   const change = { user: "anna", password: "battery staple" };
   deepStrictEqual(await admin.setPassword(change), { kind: "failed", reason: "the server is stopping" });
 });
 
 Deno.test("setPassword() finds the user by id, username or email, and ends the sessions", async () => {
-  await using bench = await accountsBench();
-  const admin = adminOf(bench);
-  const id = await bench.user("anna");
-  const { sessionToken } = await bench.signIn("anna");
+  await using fixture = await accountsFixture();
+  const admin = adminOf(fixture);
+  const id = await fixture.user("anna");
+  const { sessionToken } = await fixture.signIn("anna");
   for (const user of [id, "anna", "anna@example.com"]) {
-    bench.clock.advance(1_000);
+    fixture.clock.advance(1_000);
     const password = `battery staple ${user}`;
     deepStrictEqual(await admin.setPassword({ user, password }), { kind: "updated", username: "anna" });
-    const signIn = await bench.accounts.signIn.signIn({ email: "anna@example.com", password }, CALLER);
+    const signIn = await fixture.accounts.signIn.signIn({ email: "anna@example.com", password }, CALLER);
     strictEqual(signIn.kind, "signed_in");
   }
-  strictEqual(bench.accounts.signIn.authenticate({ sessionToken, ...CALLER }), undefined);
+  strictEqual(fixture.accounts.signIn.authenticate({ sessionToken, ...CALLER }), undefined);
   deepStrictEqual(await admin.setPassword({ user: "nobody", password: PASSWORD }), { kind: "not_found" });
 });
 
 Deno.test("setPassword() refuses a short password, and the empty one, which elsewhere means no change", async () => {
-  await using bench = await accountsBench();
-  await bench.user("anna");
+  await using fixture = await accountsFixture();
+  await fixture.user("anna");
   for (const password of ["", "short"]) {
-    strictEqual((await adminOf(bench).setPassword({ user: "anna", password })).kind, "invalid");
+    strictEqual((await adminOf(fixture).setPassword({ user: "anna", password })).kind, "invalid");
   }
-  await bench.signIn("anna"); // With the password from before.
+  await fixture.signIn("anna"); // With the password from before.
 });
 
-function adminOf({ node, accounts, resources, check }: AccountsBench): Admin {
+function adminOf({ node, accounts, resources, check }: AccountsFixture): Admin {
   return localAdmin({ node, accounts, resources, check });
 }
 

@@ -4,13 +4,13 @@ import { HTTPException } from "hono/http-exception";
 import { z } from "zod";
 import { type Logger, silentLogger } from "../base/mod.ts";
 import { CALLS } from "./admin.ts";
-import { localAdmin, type LocalAdminParts } from "./local_admin.ts";
+import { localAdmin, type LocalAdminDeps } from "./local_admin.ts";
 
 /** The largest request is a user: names, a password and a hundred roles. */
 const BODY_BYTES_MAX = 64 * 1024;
 
 /** Dependencies of {@link adminRoutes}. */
-export interface AdminRoutesParts extends LocalAdminParts {
+export interface AdminRoutesDeps extends LocalAdminDeps {
   /** Starts a graceful shutdown. Must not block. */
   readonly stop?: () => void;
   /** Streams a backup of the database. */
@@ -22,7 +22,7 @@ export interface AdminRoutesParts extends LocalAdminParts {
  * Creates one unauthenticated route for each of {@link CALLS}. Every operation result has status 200; any other status
  * carries `{error}`.
  */
-export function adminRoutes({ stop, backup, log = silentLogger, ...parts }: AdminRoutesParts): Hono {
+export function adminRoutes({ stop, backup, log = silentLogger, ...parts }: AdminRoutesDeps): Hono {
   const admin = localAdmin(parts);
   const routes = new Hono();
   routes.use(

@@ -8,7 +8,7 @@ import { findSocketPaths, SOCKET_FILE } from "./socket_path.ts";
 /** A running server responds immediately; otherwise it is suspended or hung. */
 const PING_MS_MAX = 3_000;
 /** Allows for password hashing and a slow disk. */
-const ANSWER_MS_MAX = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 
 /** A client for a running server's admin socket. */
 export interface AdminClient extends AsyncDisposable {
@@ -30,7 +30,7 @@ export async function connectAdmin(dataDir: string): Promise<AdminClient | undef
   const path = await findServed(await findSocketPaths(join(dataDir, SOCKET_FILE)));
   if (path === undefined) return undefined;
   const client = directClient({ proxy: { transport: "unix", path } });
-  const call = async <T>(request: Request, answer: z.ZodType<T>, withinMs = ANSWER_MS_MAX) => {
+  const call = async <T>(request: Request, answer: z.ZodType<T>, withinMs = RESPONSE_TIMEOUT_MS) => {
     await checkOwner({ path, dataDir }); // Checked per request, because the client may reconnect.
     return await ask({ client, path, request, answer, withinMs });
   };
@@ -69,14 +69,14 @@ async function findServed(paths: readonly string[]): Promise<string | undefined>
 }
 
 /** Errors from a missing socket, a stale socket, or a path that is not a directory. */
-const NOBODY_THERE = [Deno.errors.NotFound, Deno.errors.ConnectionRefused, Deno.errors.NotADirectory];
+const NOT_LISTENING = [Deno.errors.NotFound, Deno.errors.ConnectionRefused, Deno.errors.NotADirectory];
 
 async function isServed(path: string): Promise<boolean> {
   try {
     (await Deno.connect({ transport: "unix", path })).close();
     return true;
   } catch (cause) {
-    if (NOBODY_THERE.some((type) => cause instanceof type)) return false;
+    if (NOT_LISTENING.some((type) => cause instanceof type)) return false;
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new AdminError(
       `Cannot open admin socket "${path}": ${reason}. Run the command as the user that runs the server`,

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import type { Hono } from "hono";
-import { type Logger, silentLogger, systemClock, within } from "../base/mod.ts";
+import { type Logger, silentLogger, systemClock, withTimeout } from "../base/mod.ts";
 import { AdminError } from "./admin.ts";
 import { chooseSocketPath, findSocketPaths, forgetSocketPath } from "./socket_path.ts";
 
@@ -33,7 +33,7 @@ export async function serveAdminSocket({ path, app, log = silentLogger }: {
     return {
       path: socket,
       async [Symbol.asyncDispose]() {
-        await within(systemClock, DRAIN_MS, server.shutdown());
+        await withTimeout(systemClock, DRAIN_MS, server.shutdown());
         await removeSocket(socket);
         await forgetSocketPath({ path, socket });
       },

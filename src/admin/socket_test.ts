@@ -2,20 +2,20 @@ import { OPERATOR } from "../accounts/mod.ts";
 import { deepStrictEqual, match, ok, rejects, strictEqual } from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { Hono } from "hono";
-import { accountsBench, PASSWORD } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture, PASSWORD } from "../../tests/fakes/accounts_fixture.ts";
 import { AdminError, adminRoutes, connectAdmin, serveAdminSocket, SOCKET_FILE } from "./mod.ts";
 import { findSocketPaths } from "./socket_path.ts";
 
 const anna = { username: "anna", email: "anna@example.com", password: PASSWORD, roles: [] };
 
 Deno.test("a command and the server speak over the socket as if they were one process", async () => {
-  await using bench = await accountsBench();
-  const path = join(bench.dataDir, SOCKET_FILE);
-  await using _socket = await serveAdminSocket({ path, app: adminRoutes(bench) });
-  await using admin = await connected(bench.dataDir);
+  await using fixture = await accountsFixture();
+  const path = join(fixture.dataDir, SOCKET_FILE);
+  await using _socket = await serveAdminSocket({ path, app: adminRoutes(fixture) });
+  await using admin = await connected(fixture.dataDir);
   strictEqual(admin.pid, Deno.pid);
   const made = await admin.admin.createUser(anna);
-  const userId = bench.resources.users.get(OPERATOR, "anna")!.id;
+  const userId = fixture.resources.users.get(OPERATOR, "anna")!.id;
   deepStrictEqual(made, { kind: "created", userId, admin: true, setUp: false });
   strictEqual((await admin.admin.createUser(anna)).kind, "name_taken");
   strictEqual((await admin.admin.createUser({ ...anna, username: "b b", roles: ["x"] })).kind, "invalid");
@@ -26,12 +26,12 @@ Deno.test("a command and the server speak over the socket as if they were one pr
     kind: "invalid",
     fields: { password: "must not be empty" },
   });
-  bench.node.failures.push({ kind: "storage_failed", reason: "the disk is full" });
+  fixture.node.failures.push({ kind: "storage_failed", reason: "the disk is full" });
   deepStrictEqual(await admin.admin.setPassword({ ...change, password: "staple battery" }), {
     kind: "failed",
     reason: "the disk is full",
   });
-  bench.node.setReadiness({ kind: "joining", tried: [] });
+  fixture.node.setReadiness({ kind: "joining", tried: [] });
   deepStrictEqual(await admin.admin.createUser(anna), { kind: "joining" });
   deepStrictEqual((await admin.admin.members()).readiness, { kind: "joining", tried: [] });
 });
@@ -143,18 +143,18 @@ Deno.test("a command gets a readable error from a server that fails, is of anoth
   }));
 
 Deno.test("adminRoutes() begins to stop when asked, and answers before", async () => {
-  await using bench = await accountsBench();
+  await using fixture = await accountsFixture();
   let stopping = false;
-  const app = adminRoutes({ ...bench, stop: () => stopping = true });
-  await using _socket = await serveAdminSocket({ path: join(bench.dataDir, SOCKET_FILE), app });
-  await using admin = await connected(bench.dataDir);
+  const app = adminRoutes({ ...fixture, stop: () => stopping = true });
+  await using _socket = await serveAdminSocket({ path: join(fixture.dataDir, SOCKET_FILE), app });
+  await using admin = await connected(fixture.dataDir);
   await admin.stop();
   ok(stopping);
 });
 
 Deno.test("adminRoutes() refuses malformed requests by field, without showing what was sent", async () => {
-  await using bench = await accountsBench();
-  const app = adminRoutes(bench);
+  await using fixture = await accountsFixture();
+  const app = adminRoutes(fixture);
   const bodies = [
     "{",
     "",
@@ -175,11 +175,11 @@ Deno.test("adminRoutes() refuses malformed requests by field, without showing wh
 });
 
 Deno.test("adminRoutes() survives failures below it", async () => {
-  await using bench = await accountsBench();
-  bench.node.status = () => {
+  await using fixture = await accountsFixture();
+  fixture.node.status = () => {
     throw new Error("planted");
   };
-  const response = await adminRoutes(bench).request("/members", { method: "POST" });
+  const response = await adminRoutes(fixture).request("/members", { method: "POST" });
   strictEqual(response.status, 500);
   ok(!(await response.text()).includes("planted"));
 });

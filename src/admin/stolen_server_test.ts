@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { localAdmin } from "./mod.ts";
 
 const KEY = "k".repeat(32);
@@ -9,8 +9,8 @@ const self = memberStatus("aa", { self: true });
 const [alive, dead] = [memberStatus("bb"), memberStatus("dd", { state: "dead" })];
 
 Deno.test("removeStolen() takes a living server, too, and says what its disk tells", async () => {
-  await using bench = await accountsBench();
-  const { node, accounts, resources, check } = bench;
+  await using fixture = await accountsFixture();
+  const { node, accounts, resources, check } = fixture;
   node.setStatus({ clustered: true, members: [self, alive, dead], nodeId: self.id });
   const changes: unknown[] = [];
   const admin = localAdmin({

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Hono } from "hono";
-import { type ApiBench, apiBench } from "../../tests/fakes/api_bench.ts";
+import { type ApiFixture, apiFixture } from "../../tests/fakes/api_fixture.ts";
 import { OPERATOR, PERMISSIONS } from "../accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../records/mod.ts";
-import { type Access, assertAccessDeclared } from "./gate.ts";
+import { type Access, assertAccessDeclared } from "./auth_middleware.ts";
 import { accessOf } from "./mod.ts";
 
 /** Routes for everybody: a closed list. */
@@ -60,9 +60,9 @@ interface Route {
   readonly access: readonly Access[];
 }
 
-function routesOf(bench: ApiBench): Route[] {
+function routesOf(fixture: ApiFixture): Route[] {
   const routes = new Map<string, Route>();
-  for (const { method, path, handler } of bench.api.app.routes) {
+  for (const { method, path, handler } of fixture.api.app.routes) {
     if (method === "ALL") continue;
     const name = `${method} ${path}`;
     const access = accessOf(handler);
@@ -73,42 +73,42 @@ function routesOf(bench: ApiBench): Route[] {
 }
 
 /** Ids in the paths are those of records that exist, so that no 404 hides an open door. */
-async function pathOf(bench: ApiBench, route: Route): Promise<string> {
+async function pathOf(fixture: ApiFixture, route: Route): Promise<string> {
   if (!route.path.includes(":id")) return route.path;
   const ids: Record<string, () => Promise<string> | string> = {
-    users: () => bench.resources.users.get(OPERATOR, "somebody")!.id,
-    groups: async () => (await bench.resources.groups.list(OPERATOR))[0].id,
-    roles: () => bench.resources.roles.get(OPERATOR, "plain")!.id,
-    templates: async () => (await bench.resources.templates.list(OPERATOR))[0].id,
-    templatevars: async () => (await bench.resources.variables.list(OPERATOR))[0].id,
+    users: () => fixture.resources.users.get(OPERATOR, "somebody")!.id,
+    groups: async () => (await fixture.resources.groups.list(OPERATOR))[0].id,
+    roles: () => fixture.resources.roles.get(OPERATOR, "plain")!.id,
+    templates: async () => (await fixture.resources.templates.list(OPERATOR))[0].id,
+    templatevars: async () => (await fixture.resources.variables.list(OPERATOR))[0].id,
     tokens: () => "any",
     sessions: () => "any",
     spaces: () =>
       route.path.endsWith("-for-user")
-        ? bench.resources.users.idOf("root") ?? "somebody"
-        : bench.node.list("space")[0].id,
+        ? fixture.resources.users.idOf("root") ?? "somebody"
+        : fixture.node.list("space")[0].id,
   };
   return route.path.replace(":id", await ids[route.path.split("/")[2]]()).replace(":name", "branch");
 }
 
-async function populated(): Promise<ApiBench> {
-  const bench = await apiBench();
-  await bench.user("somebody");
-  await bench.group("devs");
-  await bench.role("plain", []);
+async function populated(): Promise<ApiFixture> {
+  const fixture = await apiFixture();
+  await fixture.user("somebody");
+  await fixture.group("devs");
+  await fixture.role("plain", []);
   const custom_fields = [{ name: "branch", description: "" }];
   const template = { name: "debian", platform: "docker", job: "image: a", custom_fields };
-  await bench.resources.templates.create(OPERATOR, template);
-  await bench.resources.variables.create(OPERATOR, { name: "region", value: "b" });
-  const { users, templates } = bench.resources;
+  await fixture.resources.templates.create(OPERATOR, template);
+  await fixture.resources.variables.create(OPERATOR, { name: "region", value: "b" });
+  const { users, templates } = fixture.resources;
   const space = { user_id: users.idOf("somebody")!, name: "web", template_id: templates.idOf("debian")! };
-  await bench.node.write([{ op: "create", kind: "space", id: crypto.randomUUID(), fields: space }]);
-  return bench;
+  await fixture.node.write([{ op: "create", kind: "space", id: crypto.randomUUID(), fields: space }]);
+  return fixture;
 }
 
 Deno.test("every route declares one access, and the open ones are those on the list", async () => {
-  await using bench = await populated();
-  const routes = routesOf(bench);
+  await using fixture = await populated();
+  const routes = routesOf(fixture);
   assert.ok(routes.length > 45, "the walk finds the routes");
   for (const { name, access } of routes) assert.equal(access.length, 1, `${name} declares ${access.length} accesses`);
   const named = (kind: Access["kind"]) =>
@@ -118,39 +118,42 @@ Deno.test("every route declares one access, and the open ones are those on the l
 });
 
 Deno.test("no route answers a stranger, but the open ones", async () => {
-  await using bench = await populated();
-  for (const route of routesOf(bench)) {
+  await using fixture = await populated();
+  for (const route of routesOf(fixture)) {
     if (OPEN.includes(route.name)) continue;
-    const path = await pathOf(bench, route);
+    const path = await pathOf(fixture, route);
     const body = ["POST", "PUT"].includes(route.method) ? {} : undefined;
     for (const as of [undefined, "", "wrong", "x".repeat(43)]) {
-      const { status, body: answer } = await bench.send(route.method, path, { as, body });
+      const { status, body: answer } = await fixture.send(route.method, path, { as, body });
       assert.equal(status, 401, `${route.name} as ${as}`);
       assert.deepEqual(Object.keys(answer), ["error"]);
     }
     const cookie = { cookie: "__KNOT_WEBUI_SESSION=wrong" };
-    assert.equal((await bench.send(route.method, path, { body, headers: cookie })).status, 401, route.name);
+    assert.equal((await fixture.send(route.method, path, { body, headers: cookie })).status, 401, route.name);
   }
 });
 
 Deno.test("no route with a permission answers somebody who holds all others", async () => {
-  await using bench = await populated();
+  await using fixture = await populated();
   const before = () =>
-    [...bench.node.states.values()].filter(({ kind }) => !["session", "user", "cluster"].includes(kind)).length;
+    [...fixture.node.states.values()].filter(({ kind }) => !["session", "user", "cluster"].includes(kind)).length;
   const count = before();
   let walked = 0;
   const enoughFor = ([access]: Route["access"]) =>
     "permission" in access ? [access.permission, ...("or" in access ? access.or : [])].join("-") : "";
-  const kinds = new Set(routesOf(bench).map(({ access }) => enoughFor(access)).filter(Boolean));
+  const kinds = new Set(routesOf(fixture).map(({ access }) => enoughFor(access)).filter(Boolean));
   for (const enough of kinds) {
     const others = PERMISSIONS.map(({ id }) => id).filter((id) => !enough.split("-").includes(String(id)));
-    const role = await bench.role(`all-but-${enough}`, others);
-    await bench.user(`u-${enough}`, { roles: [role] });
-    const { sessionToken } = await bench.signIn(`u-${enough}`);
-    for (const route of routesOf(bench)) {
+    const role = await fixture.role(`all-but-${enough}`, others);
+    await fixture.user(`u-${enough}`, { roles: [role] });
+    const { sessionToken } = await fixture.signIn(`u-${enough}`);
+    for (const route of routesOf(fixture)) {
       if (enoughFor(route.access) !== enough) continue;
       const body = ["POST", "PUT"].includes(route.method) ? { name: "x" } : undefined;
-      const { status, text } = await bench.send(route.method, await pathOf(bench, route), { as: sessionToken, body });
+      const { status, text } = await fixture.send(route.method, await pathOf(fixture, route), {
+        as: sessionToken,
+        body,
+      });
       assert.equal(status, 403, `${route.name} without ${enough}: ${text}`);
       walked++;
     }
@@ -160,19 +163,19 @@ Deno.test("no route with a permission answers somebody who holds all others", as
 });
 
 /** Sends a request to a route, with the id of a record that exists. */
-async function ask(bench: ApiBench, as: string, route: Route): Promise<{ status: number; text: string }> {
-  const path = `${await pathOf(bench, route)}${route.path.endsWith("has-permission") ? "?permission=0" : ""}`;
+async function ask(fixture: ApiFixture, as: string, route: Route): Promise<{ status: number; text: string }> {
+  const path = `${await pathOf(fixture, route)}${route.path.endsWith("has-permission") ? "?permission=0" : ""}`;
   const changes = { name: "changed", value: "changed", job: "image: changed" };
   if (route.path !== "/api/events") {
-    return await bench.send(route.method, path, { as, body: /^P/.test(route.method) ? changes : undefined });
+    return await fixture.send(route.method, path, { as, body: /^P/.test(route.method) ? changes : undefined });
   }
   const request = new Request(`http://127.0.0.1:3000${path}`, { headers: { authorization: `Bearer ${as}` } });
-  return { status: (await bench.api.app.fetch(request)).status, text: "" }; // It never ends.
+  return { status: (await fixture.api.app.fetch(request)).status, text: "" }; // It never ends.
 }
 
 /** All that is stored, without when tokens were used. */
-function stored(bench: ApiBench): string {
-  const records = [...bench.node.states.values()].map(({ kind, id, fields, sets, deletedAt }) => [
+function stored(fixture: ApiFixture): string {
+  const records = [...fixture.node.states.values()].map(({ kind, id, fields, sets, deletedAt }) => [
     kind,
     id,
     [...fields].filter(([name]) => name !== "last_used_at").map(([name, { value }]) => [name, String(value)]),
@@ -182,16 +185,16 @@ function stored(bench: ApiBench): string {
   return JSON.stringify(records);
 }
 
-async function tokenOf(bench: ApiBench, as: string, scopes: string[]): Promise<string> {
-  const { status, body } = await bench.send("POST", "/api/tokens", { as, body: { name: scopes.join(), scopes } });
+async function tokenOf(fixture: ApiFixture, as: string, scopes: string[]): Promise<string> {
+  const { status, body } = await fixture.send("POST", "/api/tokens", { as, body: { name: scopes.join(), scopes } });
   assert.equal(status, 201);
   return body.token_id;
 }
 
 Deno.test("a token with the scope read reaches every GET, changes nothing and reads no secret", async () => {
-  await using bench = await populated();
-  const as = await bench.admin();
-  const { templates, variables } = bench.resources;
+  await using fixture = await populated();
+  const as = await fixture.admin();
+  const { templates, variables } = fixture.resources;
   const text = {
     job: "image: a # SECRET job",
     volumes: "# SECRET volumes",
@@ -200,28 +203,28 @@ Deno.test("a token with the scope read reaches every GET, changes nothing and re
   await templates.update(OPERATOR, "debian", text);
   await variables.update(OPERATOR, "region", { value: "SECRET value" });
   await variables.create(OPERATOR, { name: "hidden", value: "SECRET protected", protected: true });
-  await bench.resources.users.update(OPERATOR, "root", { service_password: "SECRET service" });
-  const token = await tokenOf(bench, as, ["read"]);
-  const before = stored(bench);
-  for (const route of routesOf(bench)) {
+  await fixture.resources.users.update(OPERATOR, "root", { service_password: "SECRET service" });
+  const token = await tokenOf(fixture, as, ["read"]);
+  const before = stored(fixture);
+  for (const route of routesOf(fixture)) {
     const { name } = route;
     if (OPEN.includes(name)) continue;
-    const { status, text } = await ask(bench, token, route);
-    assert.equal(stored(bench), before, `${name} changed something`);
+    const { status, text } = await ask(fixture, token, route);
+    assert.equal(stored(fixture), before, `${name} changed something`);
     assert.doesNotMatch(text, /SECRET|scrypt/, name);
     const isReading = name.startsWith("GET ") && !WHOLE.includes(name);
     const isElsewhere = status === 421; // The space is on no server here.
     assert.equal(isElsewhere ? 200 : status, isReading ? 200 : 403, `${name}: ${text}`);
   }
   for (const path of ["/api/users/whoami", "/api/templates/debian", "/api/templatevars/region"]) {
-    assert.match((await bench.send("GET", path, { as })).text, /SECRET/, `${path} shows its owner the secret`);
+    assert.match((await fixture.send("GET", path, { as })).text, /SECRET/, `${path} shows its owner the secret`);
   }
-  assert.equal((await bench.send("HEAD", "/api/users", { as: token })).status, 200);
+  assert.equal((await fixture.send("HEAD", "/api/users", { as: token })).status, 200);
 });
 
 Deno.test("a token that is narrowed to a part reaches this part, and who it belongs to", async () => {
-  await using bench = await populated();
-  const as = await bench.admin();
+  await using fixture = await populated();
+  const as = await fixture.admin();
   const everywhere = ["GET /api/ping", "GET /api/server-info", "GET /api/users/whoami"];
   const parts: Record<string, string> = {
     users: "/api/users",
@@ -236,57 +239,60 @@ Deno.test("a token that is narrowed to a part reaches this part, and who it belo
     tunnels: "nothing",
   };
   for (const [scope, prefix] of Object.entries(parts)) {
-    const token = await tokenOf(bench, as, [scope]);
-    for (const route of routesOf(bench)) {
+    const token = await tokenOf(fixture, as, [scope]);
+    for (const route of routesOf(fixture)) {
       const { name, method, path } = route;
       if (OPEN.includes(name) || method === "DELETE") continue; // The records are needed for the next scope.
       const isPart = new RegExp(`^${prefix}(/|$)`).test(path.replace("/proxy/", "/api/"));
-      const { status, text } = await ask(bench, token, route);
+      const { status, text } = await ask(fixture, token, route);
       assert.equal(status !== 403, isPart || everywhere.includes(name), `${name} with ${scope}: ${status} ${text}`);
     }
   }
 });
 
 Deno.test("a token for users makes no admin, and takes over none", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  await bench.user("chief", { roles: [ADMIN_ROLE_ID] });
-  const author = await bench.role("author", [1]);
-  const lister = await bench.role("lister", [10]); // The original's Transfer Spaces: it lists all users.
-  const developer = await bench.role("developer", [7, 14]);
-  const token = await tokenOf(bench, as, ["users"]);
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  await fixture.user("chief", { roles: [ADMIN_ROLE_ID] });
+  const author = await fixture.role("author", [1]);
+  const lister = await fixture.role("lister", [10]); // The original's Transfer Spaces: it lists all users.
+  const developer = await fixture.role("developer", [7, 14]);
+  const token = await tokenOf(fixture, as, ["users"]);
   const make = async (username: string, roles: string[]) => {
     const body = { username, email: `${username}@example.com`, password: "long enough", roles };
-    return (await bench.send("POST", "/api/users", { as: token, body })).status;
+    return (await fixture.send("POST", "/api/users", { as: token, body })).status;
   };
   assert.deepEqual(await Promise.all([make("a1", []), make("a2", [developer])]), [201, 201]);
   const others = [make("a3", [ADMIN_ROLE_ID]), make("a4", [author]), make("a5", [lister])];
   assert.deepEqual(await Promise.all(others), [403, 403, 403]);
-  assert.equal((await bench.send("PUT", "/api/users/a1", { as: token, body: { roles: [ADMIN_ROLE_ID] } })).status, 403);
   assert.equal(
-    (await bench.send("PUT", "/api/users/chief", { as: token, body: { password: "long enough" } })).status,
+    (await fixture.send("PUT", "/api/users/a1", { as: token, body: { roles: [ADMIN_ROLE_ID] } })).status,
+    403,
+  );
+  assert.equal(
+    (await fixture.send("PUT", "/api/users/chief", { as: token, body: { password: "long enough" } })).status,
     403,
   );
   for (const body of [{ password: "long enough" }, { github_username: "x" }, { roles: [] }]) {
-    assert.equal((await bench.send("PUT", "/api/users/root", { as: token, body })).status, 403); // Its own user is an admin.
+    assert.equal((await fixture.send("PUT", "/api/users/root", { as: token, body })).status, 403); // Its own user is an admin.
   }
 });
 
 Deno.test("who is deactivated while a request is on its way does nothing more by it", async () => {
-  await using bench = await apiBench();
-  const authorization = `Bearer ${await bench.admin()}`;
+  await using fixture = await apiFixture();
+  const authorization = `Bearer ${await fixture.admin()}`;
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const headers = { authorization, "content-type": "application/json" };
   const request = new Request("http://127.0.0.1:3000/api/groups", { method: "POST", headers, body: readable });
-  const answer = bench.api.app.fetch(request);
+  const answer = fixture.api.app.fetch(request);
   const writer = writable.getWriter();
   await writer.write(new TextEncoder().encode('{"name":'));
-  await bench.user("other", { roles: [ADMIN_ROLE_ID] });
-  await bench.resources.users.update(OPERATOR, "root", { active: false });
+  await fixture.user("other", { roles: [ADMIN_ROLE_ID] });
+  await fixture.resources.users.update(OPERATOR, "root", { active: false });
   await writer.write(new TextEncoder().encode('"late"}'));
   await writer.close();
   assert.equal((await answer).status, 401);
-  assert.equal(bench.node.count("group"), 0);
+  assert.equal(fixture.node.count("group"), 0);
 });
 
 Deno.test("assertAccessDeclared() refuses a route without access", () => {

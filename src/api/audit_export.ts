@@ -1,7 +1,7 @@
 /** Formats audit entries as a CSV or JSON download. */
 
 import type { AuditEntry, AuditResult, AuditScope } from "../audit/mod.ts";
-import { type Clock, nextTurn, timeText } from "../base/mod.ts";
+import { type Clock, formatRfc3339, yieldToEventLoop } from "../base/mod.ts";
 
 /** Maps CSV columns to entry fields: upstream's columns first, then those that version 0.1 exported. */
 const COLUMNS = {
@@ -26,18 +26,18 @@ export function auditExport(
   { format, scope, clock }: { format: "csv" | "json"; scope: AuditScope; clock: Clock },
 ): ReadableStream<Uint8Array> {
   const entries = withMissingServers(result, clock);
-  const parts = format === "json"
+  const deps = format === "json"
     ? jsonParts(entries)
     : csvLines(entries, scope === "cluster" ? CLUSTER_COLUMNS : COLUMNS);
   const encoder = new TextEncoder();
   return new ReadableStream({
     async pull(controller) {
       let chunk = "";
-      for (let part = await parts.next(); !part.done; part = await parts.next()) {
+      for (let part = await deps.next(); !part.done; part = await deps.next()) {
         chunk += part.value;
         if (chunk.length < CHUNK_LENGTH) continue;
         controller.enqueue(encoder.encode(chunk));
-        return await nextTurn();
+        return await yieldToEventLoop();
       }
       controller.enqueue(encoder.encode(chunk));
       controller.close();
@@ -57,7 +57,7 @@ async function* withMissingServers(result: Entries, clock: Clock): AsyncGenerato
       actor: "",
       actor_type: "System",
       event: "Audit Log Incomplete",
-      when: timeText(clock.wallMs()),
+      when: formatRfc3339(clock.wallMs()),
       details: `Entries of server ${origin.server} are missing from this export: ${reason}`,
       properties: {},
       ...origin,

@@ -1,12 +1,12 @@
 import { type Context, Hono } from "hono";
 import { AUDIT_ROWS_MAX, type AuditQuery, Permission } from "../accounts/mod.ts";
 import { type AuditScope, AuditView } from "../audit/mod.ts";
-import { momentIn } from "../base/mod.ts";
-import { answer } from "./answer.ts";
+import { parseRfc3339 } from "../base/mod.ts";
+import { respond } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { auditExport } from "./audit_export.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 
 /** The default page size. */
 const ITEMS_DEFAULT = 100;
@@ -17,15 +17,15 @@ const QUERY_CHARACTERS_MAX = 512;
 const CONTENT_TYPES = { json: "application/json", csv: "text/csv; charset=utf-8" } as const;
 
 /** Creates the routes under `/api/audit-logs`. */
-export function auditLogRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
+export function auditLogRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
-  const view = new AuditView(parts);
-  routes.get("/", gate.permit(Permission.ViewAuditLogs), async (c) => {
+  const view = new AuditView(deps);
+  routes.get("/", auth.permit(Permission.ViewAuditLogs), async (c) => {
     const start = wholeNumber(c, "start", { otherwise: 0, max: AUDIT_ROWS_MAX });
     const itemsMax = wholeNumber(c, "max-items", { otherwise: ITEMS_DEFAULT, max: ITEMS_MAX });
-    return answer(c, await view.find(queryOf(c), { scope: scopeOf(c), start, itemsMax }));
+    return respond(c, await view.find(queryOf(c), { scope: scopeOf(c), start, itemsMax }));
   });
-  routes.get("/export", gate.permit(Permission.DownloadAuditLogs), async (c) => {
+  routes.get("/export", auth.permit(Permission.DownloadAuditLogs), async (c) => {
     const [query, scope] = [queryOf(c), scopeOf(c)];
     const format = c.req.query("format") === "json" ? "json" : "csv";
     const headers = {
@@ -35,7 +35,7 @@ export function auditLogRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
     // Nothing would read or cancel the body, so its channels would stay open.
     if (c.req.method === "HEAD") return c.body(null, 200, headers);
     return c.body(
-      auditExport(await view.stream(query, { scope }), { format, scope, clock: parts.clock }),
+      auditExport(await view.stream(query, { scope }), { format, scope, clock: deps.clock }),
       200,
       headers,
     );
@@ -66,7 +66,7 @@ function time(c: Context, name: "from" | "to"): number | undefined {
   const text = (c.req.query(name) ?? "").replace(/ (?=\d\d:?\d\d$)(?<=:.*)/, "+"); // An unescaped "+" in a URL decodes as a space.
   if (text === "") return undefined;
   const isLastDay = name === "to" && /^\d{4}-\d\d-\d\d$/.test(text); // The end date is inclusive.
-  const ms = momentIn(isLastDay ? `${text}T23:59:59.999Z` : text);
+  const ms = parseRfc3339(isLastDay ? `${text}T23:59:59.999Z` : text);
   if (ms !== undefined) return ms;
   throw new ApiError(400, `Cannot read the audit log: ${name} must be a timestamp`, {
     fields: { [name]: "must be a timestamp such as 2026-01-31T12:00:00Z" },

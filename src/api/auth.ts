@@ -1,11 +1,11 @@
 import { type Context, Hono } from "hono";
 import { z } from "zod";
-import { answer } from "./answer.ts";
+import { respond } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
 import { callerOf, clearSessionCookie, isCrossSite, setBrowserCookie, setSessionCookie } from "../web/mod.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 
 const SignInRequest = z.object({
   email: z.string(),
@@ -14,8 +14,8 @@ const SignInRequest = z.object({
 });
 
 /** Routes under `/api/auth`. */
-export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
-  const { accounts, url: publicUrl } = parts;
+export function authRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+  const { accounts, url: publicUrl } = deps;
 
   const signIn = async (c: Context) => {
     const body = SignInRequest.safeParse(await readBody(c));
@@ -40,28 +40,28 @@ export function authRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
   };
 
   const routes = new Hono<SignedIn>();
-  routes.post("/", gate.open, async (c) => {
+  routes.post("/", auth.open, async (c) => {
     const { sessionToken, totpSecret = "" } = await signIn(c);
-    return answer(c, { status: true, token: sessionToken, totp_secret: totpSecret });
+    return respond(c, { status: true, token: sessionToken, totp_secret: totpSecret });
   });
-  routes.post("/web", gate.open, async (c) => {
+  routes.post("/web", auth.open, async (c) => {
     if (isCrossSite(c.req.raw, publicUrl)) throw new ApiError(403, "Cross-site request rejected");
     const { sessionToken: token, maxAgeSeconds, browser, totpSecret = "" } = await signIn(c);
     setSessionCookie(c, { token, maxAgeSeconds, publicUrl });
     if (browser !== undefined) setBrowserCookie(c, { value: browser, publicUrl });
-    return answer(c, { status: true, token, totp_secret: totpSecret });
+    return respond(c, { status: true, token, totp_secret: totpSecret });
   });
-  routes.post("/logout", gate.signedIn(), async (c) => {
+  routes.post("/logout", auth.signedIn(), async (c) => {
     const { credential } = c.var.principal;
     // Signing out does not revoke an API token; use /api/tokens for that.
     if (credential.kind === "session") await accounts.sessions.delete(c.var.principal, credential.id);
     clearSessionCookie(c, publicUrl);
-    return answer(c, { status: true });
+    return respond(c, { status: true });
   });
   routes.get(
     "/using-totp",
-    gate.open,
-    (c) => answer(c, { using_totp: accounts.signIn.usesTotp, ...(accounts.oidcIssuer && { using_sso: true }) }),
+    auth.open,
+    (c) => respond(c, { using_totp: accounts.signIn.usesTotp, ...(accounts.oidcIssuer && { using_sso: true }) }),
   );
   return routes;
 }

@@ -78,10 +78,10 @@ export class AwaitedRecords {
   #plan(): void {
     if (this.#planned) return;
     this.#planned = true;
-    queueMicrotask(() => this.#lookAgain());
+    queueMicrotask(() => this.#retryAll());
   }
 
-  #lookAgain(): void {
+  #retryAll(): void {
     this.#planned = false;
     for (const waiting of [...this.#waiting]) if (waiting.isOver()) this.#leave(waiting);
   }

@@ -1,10 +1,10 @@
 import type { Context } from "hono";
 import { Buffer } from "node:buffer";
-import { decodeText, nextTurn, NotTextError } from "../base/mod.ts";
+import { decodeText, TextEncodingError, yieldToEventLoop } from "../base/mod.ts";
 import { BODY_BYTES_MAX, LONG_BODY_BYTES_MAX } from "../resources/mod.ts";
-import { readParts, readWhole, WHOLE_BYTES_MAX } from "../web/mod.ts";
+import { readChunks, readSmallBody, SMALL_BODY_BYTES_MAX } from "../web/mod.ts";
 import { ApiError } from "./api_error.ts";
-import { BODY_VALUES_MAX, hasMoreMessagePackValues, isTooDeep, JsonParts } from "./body_values.ts";
+import { BODY_VALUES_MAX, hasMoreMessagePackValues, isTooDeep, JsonChunks } from "./body_values.ts";
 import { MESSAGE_PACK, unpackMessage, withJsonNames } from "./message_pack.ts";
 
 /** Fits the largest valid template. Kept low because crafted YAML can expand 200-fold in memory. */
@@ -39,13 +39,13 @@ export async function readBody(
 }
 
 async function isEmpty(c: Context): Promise<boolean> {
-  for await (const part of partsOf(c, BODY_BYTES_MAX)) if (part.length > 0) return false;
+  for await (const part of chunksOf(c, BODY_BYTES_MAX)) if (part.length > 0) return false;
   return true;
 }
 
 async function jsonOf(c: Context, bytesMax: number): Promise<unknown> {
-  const json = new JsonParts();
-  for await (const part of partsOf(c, bytesMax)) {
+  const json = new JsonChunks();
+  for await (const part of chunksOf(c, bytesMax)) {
     parsed("JSON", () => json.add(part));
     if (json.values > BODY_VALUES_MAX) throw TOO_MANY_VALUES;
   }
@@ -53,7 +53,7 @@ async function jsonOf(c: Context, bytesMax: number): Promise<unknown> {
 }
 
 async function messagePackOf(c: Context, bytesMax: number, binaryField: string | undefined): Promise<unknown> {
-  const bytes = Buffer.concat(await Array.fromAsync(partsOf(c, bytesMax)));
+  const bytes = Buffer.concat(await Array.fromAsync(chunksOf(c, bytesMax)));
   if (hasMoreMessagePackValues(bytes, BODY_VALUES_MAX)) throw TOO_MANY_VALUES;
   const value = parsed("MessagePack", () => unpackMessage(bytes, binaryField));
   // The parser silently replaces invalid UTF-8 with U+FFFD.
@@ -69,7 +69,7 @@ function parsed<T>(format: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) { // Parser errors quote the input, so do not pass them on.
-    if (error instanceof NotTextError) throw notText(error);
+    if (error instanceof TextEncodingError) throw notText(error);
     throw new ApiError(400, `Request body is not valid ${format}`);
   }
 }
@@ -80,7 +80,7 @@ function hasLostText(value: unknown): boolean {
   return typeof value === "object" && value !== null && Object.values(value).some(hasLostText);
 }
 
-function notText({ message }: NotTextError): ApiError {
+function notText({ message }: TextEncodingError): ApiError {
   return new ApiError(
     400,
     `Cannot read the request: ${message.replace(/^it is/, "the body is").replace("save", "send")}`,
@@ -101,7 +101,7 @@ export async function readText(c: Context, charactersMax: number): Promise<strin
 }
 
 async function plainTextOf(c: Context): Promise<string> {
-  const bytes = Buffer.concat(await Array.fromAsync(partsOf(c, LONG_BODY_BYTES_MAX)));
+  const bytes = Buffer.concat(await Array.fromAsync(chunksOf(c, LONG_BODY_BYTES_MAX)));
   return parsed("text", () => decodeText(bytes));
 }
 
@@ -115,14 +115,14 @@ export function mediaType(c: Context): string {
  *
  * @throws {ApiError} if the body is too large, late or incomplete
  */
-async function* partsOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Array> {
+async function* chunksOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Array> {
   const withinMs = bytesMax <= BODY_BYTES_MAX ? BODY_MS_MAX : LONG_BODY_MS_MAX;
   const announced = Number(c.req.header("Content-Length") ?? Infinity); // Absent for chunked bodies.
   const parts = announced > bytesMax && announced < Infinity
     ? ["too_long" as const]
-    : announced <= WHOLE_BYTES_MAX
-    ? [await readWhole(c.req.raw, { withinMs })]
-    : readParts(c.req.raw.body, { bytesMax, withinMs });
+    : announced <= SMALL_BODY_BYTES_MAX
+    ? [await readSmallBody(c.req.raw, { withinMs })]
+    : readChunks(c.req.raw.body, { bytesMax, withinMs });
   let bytesOfTurn = 0;
   for await (const part of parts) {
     switch (part) {
@@ -137,10 +137,10 @@ async function* partsOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Array
         bytesOfTurn += part.length;
     }
     if (bytesOfTurn > TURN_BYTES_MAX) {
-      await nextTurn();
+      await yieldToEventLoop();
       bytesOfTurn = 0;
     }
   }
-  if (!(announced <= WHOLE_BYTES_MAX)) await nextTurn();
-  c.get("admitAgain")?.(); // Permissions may have changed during a slow upload.
+  if (!(announced <= SMALL_BODY_BYTES_MAX)) await yieldToEventLoop();
+  c.get("reauthorize")?.(); // Permissions may have changed during a slow upload.
 }

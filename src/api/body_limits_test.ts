@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Packr } from "msgpackr";
-import { apiBench } from "../../tests/fakes/api_bench.ts";
+import { apiFixture } from "../../tests/fakes/api_fixture.ts";
 import { largestRecords } from "../../tests/fakes/largest_records.ts";
 import { MESSAGE_PACK } from "./message_pack.ts";
 
@@ -37,39 +37,39 @@ const PATHS = {
 for (const [encoding, [type, encode]] of Object.entries(ENCODINGS)) {
   for (const [words, character] of [["line breaks", "\n"], ["long characters", "一"]] as const) {
     Deno.test(`the largest legal records of ${words} are made and sent back as ${encoding}`, async () => {
-      await using bench = await apiBench();
-      const as = await bench.admin();
-      const records = await largestRecords(bench.node, character);
+      await using fixture = await apiFixture();
+      const as = await fixture.admin();
+      const records = await largestRecords(fixture.node, character);
       const send = (method: string, path: string, record: unknown) =>
-        bench.send(method, path, { as, raw: encode(record), headers: { "content-type": type } });
+        fixture.send(method, path, { as, raw: encode(record), headers: { "content-type": type } });
       for (const [kind, path] of Object.entries(PATHS)) {
         const record = records[kind as keyof typeof records];
         const made = await send("POST", path, record);
         assert.equal(made.status, 201, `${kind}: ${made.text.slice(0, 200)}`);
         const address = `${path}/${record.name ?? record.username}`;
-        const { body: read } = await bench.send("GET", address, { as });
+        const { body: read } = await fixture.send("GET", address, { as });
         const kept = await send("PUT", address, read);
         assert.equal(kept.status, 200, `${kind}: ${kept.text.slice(0, 200)}`);
       }
-      const { text: file } = await bench.send("GET", `/api/templates/${records.template.name}/export`, {
+      const { text: file } = await fixture.send("GET", `/api/templates/${records.template.name}/export`, {
         as,
         headers: { accept: "application/yaml" },
       });
       const yaml = { as, raw: file, headers: { "content-type": "application/yaml" } };
-      assert.equal((await bench.send("POST", "/api/templates/import", yaml)).status, 200);
+      assert.equal((await fixture.send("POST", "/api/templates/import", yaml)).status, 200);
       const quoted = { as, body: file };
-      assert.equal((await bench.send("POST", "/api/templates/import", quoted)).status, 200);
+      assert.equal((await fixture.send("POST", "/api/templates/import", quoted)).status, 200);
     });
   }
 }
 
 Deno.test("what no legal record needs is refused with 413, which says the bound", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  await bench.user("ann");
-  const { principal } = await bench.signIn("root");
-  await bench.resources.tokens.create(principal, { name: "script" });
-  const [token] = bench.resources.tokens.owned(principal);
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  await fixture.user("ann");
+  const { principal } = await fixture.signIn("root");
+  await fixture.resources.tokens.create(principal, { name: "script" });
+  const [token] = fixture.resources.tokens.owned(principal);
   const KIB = 1_024;
   for (
     const [method, path, bytesMax] of [
@@ -91,7 +91,7 @@ Deno.test("what no legal record needs is refused with 413, which says the bound"
     // Whole, by its length; and in parts, without one.
     for (const body of [raw, ReadableStream.from([raw.subarray(0, bytesMax), raw.subarray(bytesMax)])]) {
       const length: Record<string, string> = body === raw ? { "content-length": String(raw.length) } : {};
-      const { status, text } = await bench.send(method, path, {
+      const { status, text } = await fixture.send(method, path, {
         as,
         raw: body,
         headers: { "content-type": "application/json", ...length },
@@ -99,7 +99,7 @@ Deno.test("what no legal record needs is refused with 413, which says the bound"
       assert.equal(status, 413, path);
       assert.ok(text.includes(String(bytesMax)), text);
     }
-    const fits = await bench.send(method, path, {
+    const fits = await fixture.send(method, path, {
       as,
       raw: raw.subarray(1),
       headers: { "content-type": "application/json" },
@@ -109,10 +109,10 @@ Deno.test("what no legal record needs is refused with 413, which says the bound"
 });
 
 Deno.test("a body of very many values is refused before it is parsed", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const post = (raw: BodyInit, type = "application/json") =>
-    bench.send("POST", "/api/templates", { as, raw, headers: { "content-type": type } });
+    fixture.send("POST", "/api/templates", { as, raw, headers: { "content-type": type } });
   for (const part of ["0", "[]", "{}", '""', '{"a":0}']) {
     const { status, text } = await post(`[${Array(10_001).fill(part).join(",")}]`);
     assert.deepEqual([status, text.includes("10000 values")], [413, true], part);
@@ -123,7 +123,7 @@ Deno.test("a body of very many values is refused before it is parsed", async () 
   // In a text they are no values.
   const job = '[{"a":0,\\\\"b":"\\""}],'.repeat(5_000);
   assert.equal(
-    (await bench.send("POST", "/api/templates", {
+    (await fixture.send("POST", "/api/templates", {
       as,
       body: { name: "commas", platform: "nomad", job },
     })).status,
@@ -132,12 +132,12 @@ Deno.test("a body of very many values is refused before it is parsed", async () 
 });
 
 Deno.test("a body that is nested without end is refused, whatever looks at it first", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  await bench.group("devs");
-  const { headers } = await bench.send("GET", "/api/groups/devs", { as });
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  await fixture.group("devs");
+  const { headers } = await fixture.send("GET", "/api/groups/devs", { as });
   const deep = `{"name":${"[".repeat(4_000)}${"]".repeat(4_000)}}`;
-  const { status } = await bench.send("PUT", "/api/groups/devs", {
+  const { status } = await fixture.send("PUT", "/api/groups/devs", {
     as,
     raw: deep,
     headers: { "content-type": "application/json", "if-match": headers.get("etag")! },
@@ -146,19 +146,19 @@ Deno.test("a body that is nested without end is refused, whatever looks at it fi
 });
 
 Deno.test("a text that was stored before there was a limit is shown, exported and sent back; only a change of it is refused", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const job = 'image: debian # é "quoted"\n'.repeat(300_000); // 8 MiB.
   const value = "x\n".repeat(4 * 1024 * 1024);
-  await bench.node.write([
+  await fixture.node.write([
     { op: "create", kind: "template", id: "t", fields: { name: "old", platform: "docker", job } },
     { op: "create", kind: "template_variable", id: "v", fields: { name: "old", value } },
   ]);
   for (const [path, long, field] of [["/api/templates/old", job, "job"], ["/api/templatevars/old", value, "value"]]) {
-    const read = await bench.send("GET", path, { as });
+    const read = await fixture.send("GET", path, { as });
     assert.equal(read.body[field], long);
-    const put = async (body: unknown, headers = {}) => (await bench.send("PUT", path, { as, body, headers })).status;
-    const current = async () => (await bench.send("GET", path, { as })).body;
+    const put = async (body: unknown, headers = {}) => (await fixture.send("PUT", path, { as, body, headers })).status;
+    const current = async () => (await fixture.send("GET", path, { as })).body;
     assert.equal(await put({ zones: ["au"] }), 200, "without the text");
     assert.equal(await put({ ...await current(), zones: ["gb"] }), 200, "the whole record");
     // As it was read before others changed it.
@@ -171,20 +171,20 @@ Deno.test("a text that was stored before there was a limit is shown, exported an
 });
 
 Deno.test("a template with an old long text is exported, and imported where it is the same", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const job = "image: debian\n".repeat(40_000); // 547 KiB.
-  await bench.node.write([{
+  await fixture.node.write([{
     op: "create",
     kind: "template",
     id: "t",
     fields: { name: "old", platform: "docker", job },
   }]);
-  const { body: yaml } = await bench.send("GET", "/api/templates/old/export", { as });
+  const { body: yaml } = await fixture.send("GET", "/api/templates/old/export", { as });
   const importing = (text: string) =>
-    bench.send("POST", "/api/templates/import", { as, raw: text, headers: { "content-type": "application/yaml" } });
+    fixture.send("POST", "/api/templates/import", { as, raw: text, headers: { "content-type": "application/yaml" } });
   assert.equal((await importing(yaml.replace("platform: docker", "platform: podman"))).status, 200);
-  const { body: after } = await bench.send("GET", "/api/templates/old", { as });
+  const { body: after } = await fixture.send("GET", "/api/templates/old", { as });
   assert.deepEqual([after.platform, after.job], ["podman", job]);
   assert.equal((await importing(yaml.padEnd(2 * 1024 * 1024 + 1))).status, 413);
   const other = await importing(yaml.replace("name: old", "name: new"));

@@ -1,16 +1,16 @@
 import { OPERATOR } from "../accounts/mod.ts";
 import assert from "node:assert/strict";
-import { apiBench } from "../../tests/fakes/api_bench.ts";
+import { apiFixture } from "../../tests/fakes/api_fixture.ts";
 
 const utf16 = (text: string) =>
   new Uint8Array(Uint16Array.from([...`\ufeff${text}`], (one) => one.charCodeAt(0)).buffer);
 const latin1 = (text: string) => Uint8Array.from(text, (one) => one.charCodeAt(0));
 
 Deno.test("a body is read by its mark, and one that is no text is refused with its encoding", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const send = async (path: string, type: string, raw: Uint8Array<ArrayBuffer>) => {
-    const { status, text } = await bench.send("POST", path, { as, raw, headers: { "content-type": type } });
+    const { status, text } = await fixture.send("POST", path, { as, raw, headers: { "content-type": type } });
     return `${status} ${text}`;
   };
   const json = (name: string) => JSON.stringify({ name });
@@ -25,5 +25,5 @@ Deno.test("a body is read by its mark, and one that is no text is refused with i
   assert.match(await send("/api/templates/import", "application/yaml", utf16(yaml)), /^201/);
   const packed = Uint8Array.of(0x81, 0xa4, ...latin1("name"), 0xa2, 0x5a, 0xfc);
   assert.match(await send("/api/groups", "application/msgpack", packed), /^400 .*not UTF-8/);
-  assert.deepEqual((await bench.resources.groups.list(OPERATOR)).map(({ name }) => name), ["Zürich"]);
+  assert.deepEqual((await fixture.resources.groups.list(OPERATOR)).map(({ name }) => name), ["Zürich"]);
 });

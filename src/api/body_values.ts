@@ -1,4 +1,4 @@
-import { TextBytes } from "../base/mod.ts";
+import { BomTextDecoder } from "../base/mod.ts";
 
 const encoder = new TextEncoder();
 
@@ -14,8 +14,8 @@ const QUOTE = 0x22, COMMA = 0x2c, COLON = 0x3a, OPEN_ARRAY = 0x5b, BACKSLASH = 0
  * Decodes JSON chunks as they arrive and counts their values, so oversized documents are rejected before parsing
  * allocates them.
  */
-export class JsonParts {
-  readonly #decoder = new TextBytes();
+export class JsonChunks {
+  readonly #decoder = new BomTextDecoder();
   #text = "";
   #values = 1;
   #inText = false;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { packMessage } from "./message_pack.ts";
-import { hasMoreMessagePackValues, isTooDeep, JsonParts } from "./body_values.ts";
+import { hasMoreMessagePackValues, isTooDeep, JsonChunks } from "./body_values.ts";
 
 /** Every value and every name of a field. */
 function valuesIn(value: unknown): number {
@@ -26,7 +26,7 @@ const value = fc.letrec((tie) => ({
 Deno.test("JsonParts reads what comes in any parts, and counts no fewer values than there are", () => {
   fc.assert(fc.property(value, fc.integer({ min: 1, max: 7 }), (sent, partBytes) => {
     const bytes = new TextEncoder().encode(JSON.stringify(sent));
-    const json = new JsonParts();
+    const json = new JsonChunks();
     for (let at = 0; at < bytes.length; at += partBytes) json.add(bytes.subarray(at, at + partBytes));
     assert.deepEqual(json.parse(), JSON.parse(JSON.stringify(sent)));
     const values = valuesIn(sent);

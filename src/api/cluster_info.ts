@@ -1,9 +1,9 @@
 import { Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
 import { isGone, keyFingerprints, type MemberStatus, type Node } from "../node/mod.ts";
-import { answer } from "./answer.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import { respond } from "./respond.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 
 /** Upstream's state names, which have no equivalent of "left". */
 const STATES: Readonly<Record<MemberStatus["state"], string>> = {
@@ -18,14 +18,14 @@ const STATES: Readonly<Record<MemberStatus["state"], string>> = {
  * `GET /api/cluster-info`: members sorted by address. `?opinions=1` adds each peer's view as JSON in `seen_by`, which
  * takes up to a second and reveals one-way partitions.
  */
-export function clusterInfoRoutes({ node, clock }: ApiParts, gate: Gate): Hono<SignedIn> {
+export function clusterInfoRoutes({ node, clock }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
-  routes.get("/", gate.permit(Permission.ViewClusterInfo), async (c) => {
+  routes.get("/", auth.permit(Permission.ViewClusterInfo), async (c) => {
     const seenBy = asked(c.req.query("opinions")) ? await viewsOfEach(node) : undefined;
     const members = node.status().members.map((member) =>
       memberBody(member, { nowMs: clock.wallMs(), seenBy: seenBy && (seenBy.get(member.id) ?? {}) })
     );
-    return answer(c, members.sort((a, b) => a.address < b.address ? -1 : a.address > b.address ? 1 : 0));
+    return respond(c, members.sort((a, b) => a.address < b.address ? -1 : a.address > b.address ? 1 : 0));
   });
   return routes;
 }
@@ -35,15 +35,15 @@ function memberBody(
   member: MemberStatus,
   { nowMs, seenBy }: { nowMs: number; seenBy: Readonly<Record<string, unknown>> | undefined },
 ) {
-  const { metadata: said } = member;
+  const { metadata: advertised } = member;
   const known: Record<string, string | undefined> = {
-    zone: said?.zone ?? "",
-    hostname: said?.hostname ?? "",
-    api_endpoint: said?.apiEndpoint ?? "",
+    zone: advertised?.zone ?? "",
+    hostname: advertised?.hostname ?? "",
+    api_endpoint: advertised?.apiEndpoint ?? "",
     allocated_spaces: "0",
     running_spaces: "0",
-    version: said?.version,
-    started_at: isGone(member) ? undefined : timeText(said?.startedAtMs),
+    version: advertised?.version,
+    started_at: isGone(member) ? undefined : timeText(advertised?.startedAtMs),
     last_contact_at: timeText(member.lastContactMs),
     round_trip_ms: member.roundTripMs?.toFixed(1),
     records: member.records?.toString(),
@@ -55,15 +55,15 @@ function memberBody(
     relayed: String(member.relayed),
     clock_offset_ms: member.clockOffsetMs?.toFixed(0),
     incarnation: String(member.incarnation),
-    protocol_min: said?.protocolMin.toString(),
-    protocol_max: said?.protocolMax.toString(),
+    protocol_min: advertised?.protocolMin.toString(),
+    protocol_max: advertised?.protocolMax.toString(),
     own_key: keyFingerprints(member)?.own,
     cluster_key: keyFingerprints(member)?.cluster,
-    uptime_seconds: said && !isGone(member) ? secondsSince(said.startedAtMs, nowMs) : undefined,
+    uptime_seconds: advertised && !isGone(member) ? secondsSince(advertised.startedAtMs, nowMs) : undefined,
     seen_by: seenBy && JSON.stringify(seenBy),
   };
   const metadata = Object.fromEntries(Object.entries(known).filter(([, value]) => value !== undefined));
-  return { id: member.id, address: said?.address ?? "", state: STATES[member.state] ?? "Unknown", metadata };
+  return { id: member.id, address: advertised?.address ?? "", state: STATES[member.state] ?? "Unknown", metadata };
 }
 
 function asked(flag: string | undefined): boolean {

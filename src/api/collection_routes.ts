@@ -1,17 +1,24 @@
 import { type Context, Hono } from "hono";
 import { OPERATOR, type Principal } from "../accounts/mod.ts";
-import { BODY_BYTES_MAX, type Collection, type Common, idName, type Kind, longTextLength } from "../resources/mod.ts";
-import { answer, answerCreated, answerDone, answerList } from "./answer.ts";
+import {
+  BODY_BYTES_MAX,
+  type Collection,
+  idName,
+  type Kind,
+  longTextLength,
+  type ResourceMetadata,
+} from "../resources/mod.ts";
+import { respond, respondCreated, respondList, respondOk } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import type { AwaitedRecords } from "./awaited_records.ts";
 import { readBody } from "./body.ts";
-import { etag, readBefore } from "./conditional.ts";
-import { createGate, type Gate, staleAccessError } from "./gate.ts";
-import { ownerAskedFor } from "./owner_asked_for.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import { editBaseOf, etag } from "./conditional.ts";
+import { type AuthMiddleware, createAuthMiddleware, staleAccessError } from "./auth_middleware.ts";
+import { requestedOwner } from "./requested_owner.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 import type { ServedVersions } from "./served_versions.ts";
-import { type MoreShown, shownAs } from "./shown.ts";
+import { createSerializer, type ExtraFields } from "./shown.ts";
 import { reviewKeys, sendWarnings } from "./warnings.ts";
 import { idempotencyKey, readWaitMs, writeOptions } from "./write_options.ts";
 
@@ -21,16 +28,16 @@ const LIMIT_MAX = 1_000;
 const ESCAPED_BYTES = 2;
 
 /** Dependencies shared by all collection routes. */
-export interface Shared {
-  readonly parts: ApiParts;
+export interface CollectionRouteDeps {
+  readonly parts: ApiDeps;
   readonly served: ServedVersions;
   readonly awaited: AwaitedRecords;
 }
 
 /** Kind-specific route hooks. */
-export interface Own<T> {
+export interface CollectionHooks<T> {
   /** Called once per response, so lookups can be shared between records. */
-  readonly more?: () => MoreShown<T>;
+  readonly more?: () => ExtraFields<T>;
   /** Builds a list filter from the query string. */
   readonly where?: (c: Context) => ((item: T) => boolean) | undefined;
   /** Returns warnings about a record that was just saved. */
@@ -38,16 +45,16 @@ export interface Own<T> {
 }
 
 /** Creates a kind's CRUD routes. Access rules and response shapes are derived from its definition. */
-export function collectionRoutes<T extends Common>(
+export function collectionRoutes<T extends ResourceMetadata>(
   collection: Collection<T>,
-  { parts, served, awaited }: Shared,
-  { more, where, warnings }: Own<T> = {},
+  { parts, served, awaited }: CollectionRouteDeps,
+  { more, where, warnings }: CollectionHooks<T> = {},
 ): Hono<SignedIn> {
   const { kind } = collection;
   const { permission, many } = kind;
   const one = kind.api?.one ?? kind.one;
-  const access = accessTo(kind, createGate(parts, permission));
-  const fieldsOf = shownAs<T>(kind);
+  const access = accessTo(kind, createAuthMiddleware(parts, permission));
+  const fieldsOf = createSerializer<T>(kind);
   const shown = (principal: Principal, where: { readonly isListed: boolean }) => {
     const moreOf = more?.();
     return (item: T) =>
@@ -69,16 +76,16 @@ export function collectionRoutes<T extends Common>(
     const limit = limitOf(c);
     const listed = shown(principal, { isListed: true });
     if (permission === undefined) {
-      return answer(c, (await collection.list(principal, { owner: ownerAskedFor(c, parts) })).map(listed));
+      return respond(c, (await collection.list(principal, { owner: requestedOwner(c, parts) })).map(listed));
     }
     if (limit === undefined) {
       const all = await collection.list(principal);
       const items = isWanted === undefined ? all : all.filter(isWanted);
-      return await answerList(c, { name: many, items, shown: listed, rest: { count: items.length } });
+      return await respondList(c, { name: many, items, shown: listed, rest: { count: items.length } });
     }
     const query = { itemsMax: limit, after: c.req.query("cursor") || undefined, where: isWanted };
     const { items, matching, next } = await collection.page(principal, query);
-    return answer(c, { count: matching, [many]: items.map(listed), ...(next !== undefined && { next_cursor: next }) });
+    return respond(c, { count: matching, [many]: items.map(listed), ...(next !== undefined && { next_cursor: next }) });
   });
 
   routes.post("/", access.create, async (c) => {
@@ -87,9 +94,9 @@ export function collectionRoutes<T extends Common>(
     const ignored = reviewKeys(kind, input);
     const options = { write, key: idempotencyKey(c), isKeyStrict: true };
     const outcome = await collection.create(c.var.principal, input, options);
-    if (outcome.kind !== "created") throw refusalError(outcome, one);
+    if (outcome.kind !== "created") throw rejectionError(outcome, one);
     await warn(c, outcome.id, ignored);
-    return answerCreated(c, idName(kind), outcome);
+    return respondCreated(c, idName(kind), outcome);
   });
 
   if (permission !== undefined) {
@@ -100,14 +107,14 @@ export function collectionRoutes<T extends Common>(
       let item = look();
       if (item === undefined && waitMs > 0) {
         await awaited.wait(look, { waitMs, signal: c.req.raw.signal });
-        c.var.admitAgain();
+        c.var.reauthorize();
         item = collection.get(c.var.principal, c.req.param("id"));
       }
       if (item === undefined) throw missing();
       // Cache the unredacted record, since other callers may see more fields.
       served.remember(collection.get(OPERATOR, item.id) ?? item);
       c.header("ETag", etag(item.version));
-      return answer(c, shown(principal, { isListed: false })(item));
+      return respond(c, shown(principal, { isListed: false })(item));
     });
   }
 
@@ -120,34 +127,34 @@ export function collectionRoutes<T extends Common>(
     const bytesMax = Math.max(kind.bodyBytesMax, BODY_BYTES_MAX + ESCAPED_BYTES * longTextLength(kind, item));
     const input = await readBody(c, bytesMax);
     const ignored = reviewKeys(kind, input, shown(principal, { isListed: false })(item));
-    const read = readBefore(c, { served, item: collection.get(principal, id) });
+    const read = editBaseOf(c, { served, item: collection.get(principal, id) });
     const outcome = await collection.update(c.var.principal, id, input, { read, write });
-    if (outcome.kind !== "updated") throw refusalError(outcome, one);
+    if (outcome.kind !== "updated") throw rejectionError(outcome, one);
     if (outcome.version !== undefined) c.header("ETag", etag(outcome.version));
     const after = collection.get(principal, item.id);
     if (after?.version === outcome.version && after !== undefined) served.remember(after);
     await warn(c, item.id, ignored);
-    return answerDone(c, outcome);
+    return respondOk(c, outcome);
   });
 
   routes.delete("/:id", access.delete, async (c) => {
     const outcome = await collection.delete(c.var.principal, c.req.param("id"), { write: writeOptions(c) });
-    if (outcome.kind !== "deleted") throw refusalError(outcome, one);
-    return answerDone(c, outcome);
+    if (outcome.kind !== "deleted") throw rejectionError(outcome, one);
+    return respondOk(c, outcome);
   });
   return routes;
 }
 
 /** Returns the auth middleware for each CRUD route. */
-function accessTo({ permission, listedFor, readFor }: Kind, gate: Gate) {
-  const everybody = gate.signedIn();
+function accessTo({ permission, listedFor, readFor }: Kind, auth: AuthMiddleware) {
+  const everybody = auth.signedIn();
   if (permission === undefined) {
     return { list: everybody, create: everybody, read: everybody, change: everybody, delete: everybody };
   }
-  const manage = gate.permit(permission);
-  const self = gate.selfOrPermit(permission);
+  const manage = auth.permit(permission);
+  const self = auth.selfOrPermit(permission);
   return {
-    list: listedFor === "everybody" ? everybody : gate.permit(permission, { or: listedFor }),
+    list: listedFor === "everybody" ? everybody : auth.permit(permission, { or: listedFor }),
     read: readFor === "everybody" ? everybody : readFor === "self" ? self : manage,
     change: readFor === "self" ? self : manage,
     create: manage,

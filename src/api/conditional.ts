@@ -1,5 +1,5 @@
 import type { Context } from "hono";
-import type { Read } from "../resources/mod.ts";
+import type { EditBase } from "../resources/mod.ts";
 import { ApiError } from "./api_error.ts";
 import type { ServedVersions, Versioned } from "./served_versions.ts";
 
@@ -18,10 +18,10 @@ function versionsIn(header: string): string[] {
  *
  * @throws {ApiError} 412 if none of its versions is known
  */
-export function readBefore(
+export function editBaseOf(
   c: Context,
   { served, item }: { served: ServedVersions; item: Versioned | undefined },
-): Read | undefined {
+): EditBase | undefined {
   const header = c.req.header("If-Match");
   if (header === undefined || header.trim() === "*" || item === undefined) return undefined;
   for (const version of versionsIn(header)) {

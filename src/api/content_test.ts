@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { apiBench } from "../../tests/fakes/api_bench.ts";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { apiFixture } from "../../tests/fakes/api_fixture.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { OPERATOR, Permission } from "../accounts/mod.ts";
 import type { MemberStatus } from "../node/mod.ts";
 
@@ -12,9 +12,9 @@ const TEMPLATE_FIELDS =
     "disable_user_activity ports").split(" ");
 
 Deno.test("templates are made, listed, read by id and name, changed and deleted", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  const made = await bench.send("POST", "/api/templates", {
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const made = await fixture.send("POST", "/api/templates", {
     as,
     body: {
       name: "debian",
@@ -26,146 +26,149 @@ Deno.test("templates are made, listed, read by id and name, changed and deleted"
   assert.equal(made.status, 201);
   const id = made.body.template_id;
   for (const name of [id, "debian"]) {
-    const { body } = await bench.send("GET", `/api/templates/${name}`, { as });
+    const { body } = await fixture.send("GET", `/api/templates/${name}`, { as });
     for (const field of TEMPLATE_FIELDS) assert.ok(field in body, field);
     assert.equal(body.job, "image: debian");
   }
-  const { body: list } = await bench.send("GET", "/api/templates", { as });
+  const { body: list } = await fixture.send("GET", "/api/templates", { as });
   assert.deepEqual([list.count, list.templates[0].name, "job" in list.templates[0]], [1, "debian", false]);
-  const bad = await bench.send("PUT", "/api/templates/debian", { as, body: { platform: "vax", ports: [{ port: 0 }] } });
+  const bad = await fixture.send("PUT", "/api/templates/debian", {
+    as,
+    body: { platform: "vax", ports: [{ port: 0 }] },
+  });
   assert.equal(bad.status, 400);
   assert.deepEqual(Object.keys(bad.body.fields).sort(), ["platform", "ports.0.port", "ports.0.protocol"]);
-  assert.equal((await bench.send("PUT", "/api/templates/debian", { as, body: { description: "new" } })).status, 200);
-  assert.equal((await bench.send("GET", `/api/templates/${id}`, { as })).body.description, "new");
-  assert.equal((await bench.send("DELETE", "/api/templates/debian", { as })).status, 200);
-  assert.equal((await bench.send("GET", `/api/templates/${id}`, { as })).status, 404);
+  assert.equal((await fixture.send("PUT", "/api/templates/debian", { as, body: { description: "new" } })).status, 200);
+  assert.equal((await fixture.send("GET", `/api/templates/${id}`, { as })).body.description, "new");
+  assert.equal((await fixture.send("DELETE", "/api/templates/debian", { as })).status, 200);
+  assert.equal((await fixture.send("GET", `/api/templates/${id}`, { as })).status, 404);
 });
 
 Deno.test("somebody without permissions reads the templates they may use, and nothing of what is inside", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  const group = await bench.group("devs");
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const group = await fixture.group("devs");
   for (
     const [name, more] of [["all", {}], ["devs", { groups: [group] }], ["off", { active: false }], ["gb", {
       zones: ["gb"],
     }]] as const
   ) {
-    await bench.send("POST", "/api/templates", {
+    await fixture.send("POST", "/api/templates", {
       as,
       body: { name, platform: "docker", job: "image: registry-password", ...more },
     });
   }
-  await bench.user("ann");
-  const { sessionToken: ann } = await bench.signIn("ann");
-  const { body, text } = await bench.send("GET", "/api/templates", { as: ann });
+  await fixture.user("ann");
+  const { sessionToken: ann } = await fixture.signIn("ann");
+  const { body, text } = await fixture.send("GET", "/api/templates", { as: ann });
   assert.deepEqual(body.templates.map(({ name }: { name: string }) => name), ["all"]);
   assert.ok(!text.includes("registry-password"));
-  assert.ok(!(await bench.send("GET", "/api/templates/all", { as: ann })).text.includes("registry-password"));
+  assert.ok(!(await fixture.send("GET", "/api/templates/all", { as: ann })).text.includes("registry-password"));
   for (const name of ["devs", "off", "gb"]) {
-    assert.equal((await bench.send("GET", `/api/templates/${name}`, { as: ann })).status, 404);
+    assert.equal((await fixture.send("GET", `/api/templates/${name}`, { as: ann })).status, 404);
   }
 });
 
 Deno.test("a template is exported as a string, or as YAML where that is accepted, and imported from either", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const job = "image: debian\nhostname: ${{ .space.name }}\n";
-  await bench.send("POST", "/api/templates", { as, body: { name: "debian", platform: "docker", job } });
-  const quoted = await bench.send("GET", "/api/templates/debian/export", { as });
-  const plain = await bench.send("GET", "/api/templates/debian/export", {
+  await fixture.send("POST", "/api/templates", { as, body: { name: "debian", platform: "docker", job } });
+  const quoted = await fixture.send("GET", "/api/templates/debian/export", { as });
+  const plain = await fixture.send("GET", "/api/templates/debian/export", {
     as,
     headers: { accept: "application/yaml" },
   });
   assert.equal(quoted.body, plain.text);
   assert.ok(plain.text.includes("${{ .space.name }}"));
 
-  const again = await bench.send("POST", "/api/templates/import", { as, body: plain.text });
+  const again = await fixture.send("POST", "/api/templates/import", { as, body: plain.text });
   assert.equal(again.status, 200);
   const renamed = plain.text.replace("name: debian", "name: copy");
-  const made = await bench.send("POST", "/api/templates/import", {
+  const made = await fixture.send("POST", "/api/templates/import", {
     as,
     raw: renamed,
     headers: { "content-type": "application/yaml" },
   });
   assert.deepEqual([made.status, Object.keys(made.body)], [201, ["status", "template_id"]]);
-  assert.equal((await bench.send("GET", "/api/templates/copy", { as })).body.job, job);
+  assert.equal((await fixture.send("GET", "/api/templates/copy", { as })).body.job, job);
   for (const body of ["a: [", "name: x", { yaml: "x" }]) {
-    assert.equal((await bench.send("POST", "/api/templates/import", { as, body })).status, 400, JSON.stringify(body));
+    assert.equal((await fixture.send("POST", "/api/templates/import", { as, body })).status, 400, JSON.stringify(body));
   }
-  assert.equal((await bench.send("GET", "/api/templates/none/export", { as })).status, 404);
+  assert.equal((await fixture.send("GET", "/api/templates/none/export", { as })).status, 404);
 });
 
 Deno.test("validate answers what is wrong, and where", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  const validate = async (body: unknown) => (await bench.send("POST", "/api/templates/validate", { as, body })).body;
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const validate = async (body: unknown) => (await fixture.send("POST", "/api/templates/validate", { as, body })).body;
   assert.deepEqual(await validate({ platform: "docker", job: "image: a" }), { valid: true, errors: [] });
   const { valid, errors } = await validate({ platform: "docker", job: "image: a\nports: [1" });
   assert.deepEqual([valid, errors[0].field, errors[0].line], [false, "job", 2]);
 });
 
 Deno.test("variables are made, listed without values, and protected ones never shown", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  const made = await bench.send("POST", "/api/templatevars", {
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const made = await fixture.send("POST", "/api/templatevars", {
     as,
     body: { name: "region", value: "eu", zones: ["au", "!us"] },
   });
   assert.deepEqual([made.status, Object.keys(made.body)], [201, ["status", "templatevar_id"]]);
-  await bench.send("POST", "/api/templatevars", { as, body: { name: "secret", value: "hunter22", protected: true } });
-  const { body: list, text } = await bench.send("GET", "/api/templatevars", { as });
+  await fixture.send("POST", "/api/templatevars", { as, body: { name: "secret", value: "hunter22", protected: true } });
+  const { body: list, text } = await fixture.send("GET", "/api/templatevars", { as });
   assert.equal(list.count, 2);
   assert.ok(!text.includes("hunter22") && !text.includes('"value"'));
-  const { body: one } = await bench.send("GET", "/api/templatevars/region", { as });
+  const { body: one } = await fixture.send("GET", "/api/templatevars/region", { as });
   for (const field of "templatevar_id name zones local value protected restricted is_managed".split(" ")) {
     assert.ok(field in one, field);
   }
   assert.deepEqual([one.value, [...one.zones].sort()], ["eu", ["!us", "au"]]);
-  const hidden = await bench.send("GET", "/api/templatevars/secret", { as });
+  const hidden = await fixture.send("GET", "/api/templatevars/secret", { as });
   assert.deepEqual([hidden.body.value, hidden.body.protected], ["", true]);
   assert.equal(
-    (await bench.send("PUT", "/api/templatevars/region", { as, body: { zones: ["au", "au"] } })).status,
+    (await fixture.send("PUT", "/api/templatevars/region", { as, body: { zones: ["au", "au"] } })).status,
     400,
   );
-  assert.equal((await bench.send("PUT", "/api/templatevars/region", { as, body: { value: "us" } })).status, 200);
-  assert.equal((await bench.send("DELETE", "/api/templatevars/region", { as })).status, 200);
-  assert.equal((await bench.send("GET", "/api/templatevars/region", { as })).status, 404);
+  assert.equal((await fixture.send("PUT", "/api/templatevars/region", { as, body: { value: "us" } })).status, 200);
+  assert.equal((await fixture.send("DELETE", "/api/templatevars/region", { as })).status, 200);
+  assert.equal((await fixture.send("GET", "/api/templatevars/region", { as })).status, 404);
 });
 
 Deno.test("a value of 1 MiB goes in and comes out, a longer one is refused", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const value = "é".repeat(512 * 1024);
-  assert.equal((await bench.send("POST", "/api/templatevars", { as, body: { name: "big", value } })).status, 201);
-  assert.equal((await bench.send("GET", "/api/templatevars/big", { as })).body.value, value);
-  const over = await bench.send("PUT", "/api/templatevars/big", { as, body: { value: value + "x" } });
+  assert.equal((await fixture.send("POST", "/api/templatevars", { as, body: { name: "big", value } })).status, 201);
+  assert.equal((await fixture.send("GET", "/api/templatevars/big", { as })).body.value, value);
+  const over = await fixture.send("PUT", "/api/templatevars/big", { as, body: { value: value + "x" } });
   assert.deepEqual([over.status, over.body.fields], [400, { value: "can have at most 1 MiB" }]);
 });
 
 Deno.test("search finds names of what the caller may see, a handful of each kind", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  for (let i = 0; i < 7; i++) await bench.group(`alpha ${i}`);
-  await bench.user("alphonse");
-  await bench.resources.templates.create(OPERATOR, {
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  for (let i = 0; i < 7; i++) await fixture.group(`alpha ${i}`);
+  await fixture.user("alphonse");
+  await fixture.resources.templates.create(OPERATOR, {
     name: "Alpha",
     platform: "docker",
   });
-  const { body } = await bench.send("GET", "/api/search?q=ALPH", { as });
+  const { body } = await fixture.send("GET", "/api/search?q=ALPH", { as });
   assert.deepEqual(Object.keys(body).sort(), ["groups", "query", "templates", "users"]);
   assert.equal(body.groups.length, 5);
   assert.deepEqual(Object.keys(body.users[0]).sort(), ["description", "id", "name"]);
-  const { sessionToken } = await bench.signIn("alphonse");
-  assert.deepEqual(Object.keys((await bench.send("GET", "/api/search?q=alph", { as: sessionToken })).body), [
+  const { sessionToken } = await fixture.signIn("alphonse");
+  assert.deepEqual(Object.keys((await fixture.send("GET", "/api/search?q=alph", { as: sessionToken })).body), [
     "query",
     "templates",
   ]);
-  assert.deepEqual((await bench.send("GET", "/api/search?q=%20", { as })).body, { query: "" });
+  assert.deepEqual((await fixture.send("GET", "/api/search?q=%20", { as })).body, { query: "" });
 });
 
 Deno.test("cluster-info is a bare array by address, in the original's words", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const member = (id: string, address: string, more: Partial<MemberStatus> = {}): MemberStatus => ({
     id,
     self: false,
@@ -200,7 +203,7 @@ Deno.test("cluster-info is a bare array by address, in the original's words", as
     clockOffsetMs: undefined,
     ...more,
   });
-  bench.node.setStatus({
+  fixture.node.setStatus({
     clustered: true,
     members: [
       member("2", "b:1", { state: "suspect" }),
@@ -214,7 +217,7 @@ Deno.test("cluster-info is a bare array by address, in the original's words", as
       }),
     ],
   });
-  const { body } = await bench.send("GET", "/api/cluster-info", { as });
+  const { body } = await fixture.send("GET", "/api/cluster-info", { as });
   assert.deepEqual(body.map((entry: { id: string; state: string }) => [entry.id, entry.state]), [["3", "Dead"], [
     "1",
     "Alive",
@@ -230,8 +233,8 @@ Deno.test("cluster-info is a bare array by address, in the original's words", as
     [metadata.incarnation, metadata.protocol_min, metadata.protocol_max, metadata.relayed],
     ["1", "1", "1", "false"],
   );
-  assert.equal(metadata.uptime_seconds, String(Math.floor(bench.clock.wallMs() / 1000)));
-  assert.deepEqual((await bench.send("GET", "/api/server-info", { as })).body, {
+  assert.equal(metadata.uptime_seconds, String(Math.floor(fixture.clock.wallMs() / 1000)));
+  assert.deepEqual((await fixture.send("GET", "/api/server-info", { as })).body, {
     version: "1.2.3",
     wildcard_domain: "",
     clustered: true,
@@ -239,20 +242,20 @@ Deno.test("cluster-info is a bare array by address, in the original's words", as
 });
 
 Deno.test("cluster-info tells on request what each server thinks of the others", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const [au, gb] = [memberStatus("au", { self: true }), memberStatus("gb")];
-  bench.node.setStatus({ clustered: true, members: [au, gb] });
-  bench.node.peerViews = () =>
+  fixture.node.setStatus({ clustered: true, members: [au, gb] });
+  fixture.node.peerViews = () =>
     Promise.resolve(
       new Map([
         [au.id, [{ id: gb.id, state: "alive", path: "direct", roundTripMs: 1, silentMs: 20 }]],
         [gb.id, [{ id: au.id, state: "suspect", path: undefined, roundTripMs: undefined, silentMs: undefined }]],
       ]),
     ) as never;
-  const plain = await bench.send("GET", "/api/cluster-info", { as });
+  const plain = await fixture.send("GET", "/api/cluster-info", { as });
   assert.ok(!("seen_by" in plain.body[0].metadata));
-  const { body } = await bench.send("GET", "/api/cluster-info?opinions=1", { as });
+  const { body } = await fixture.send("GET", "/api/cluster-info?opinions=1", { as });
   assert.deepEqual(body.map(({ metadata }: { metadata: { seen_by: string } }) => JSON.parse(metadata.seen_by)), [
     { [gb.id]: { state: "suspect" } },
     { [au.id]: { state: "alive", path: "direct", round_trip_ms: 1, silent_ms: 20 } },
@@ -260,10 +263,10 @@ Deno.test("cluster-info tells on request what each server thinks of the others",
 });
 
 Deno.test("permissions are listed with number, name, group and description", async () => {
-  await using bench = await apiBench();
-  await bench.user("ann");
-  const { sessionToken: as } = await bench.signIn("ann");
-  const { body } = await bench.send("GET", "/api/permissions", { as });
+  await using fixture = await apiFixture();
+  await fixture.user("ann");
+  const { sessionToken: as } = await fixture.signIn("ann");
+  const { body } = await fixture.send("GET", "/api/permissions", { as });
   assert.equal(body.count, body.permissions.length);
   assert.deepEqual(body.permissions.map(({ id }: { id: number }) => id), Object.values(Permission));
   for (const permission of body.permissions) {

@@ -1,20 +1,20 @@
 import { Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
 import { type DeletedSpace, otherServers, RETENTION_MS } from "../spaces/mod.ts";
-import { answer, answerCreated } from "./answer.ts";
+import { respond, respondCreated } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 import { throwAsApiError } from "./space_connection.ts";
 import { writeOptions } from "./write_options.ts";
 
 /** `GET /api/spaces/deleted` and `POST /api/spaces/{id}/undelete`, for volumes retained on this server. */
 export function deletedSpaceRoutes(
-  { spaces: { service }, resources: { users }, node }: ApiParts,
-  gate: Gate,
+  { spaces: { service }, resources: { users }, node }: ApiDeps,
+  auth: AuthMiddleware,
 ): Hono<SignedIn> {
-  const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
+  const use = auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const routes = new Hono<SignedIn>();
   const body = ({ space_id, space, volumes, deleted_ms }: DeletedSpace) => ({
     space_id,
@@ -31,7 +31,7 @@ export function deletedSpaceRoutes(
 
   routes.get("/deleted", use, (c) => {
     const deleted = service.deletedSpaces(c.var.principal);
-    return answer(c, { count: deleted.length, spaces: deleted.map(body), other_servers: otherServers(node) });
+    return respond(c, { count: deleted.length, spaces: deleted.map(body), other_servers: otherServers(node) });
   });
 
   routes.post("/:id/undelete", use, async (c) => {
@@ -39,18 +39,18 @@ export function deletedSpaceRoutes(
     if (outcome.kind === "not_found") {
       throw new ApiError(404, "Deleted space not found on this server: send the request to the server that hosted it");
     }
-    if (outcome.kind !== "created") throw refusalError(outcome, "space");
-    return answerCreated(c, "space_id", outcome);
+    if (outcome.kind !== "created") throw rejectionError(outcome, "space");
+    return respondCreated(c, "space_id", outcome);
   });
   return routes;
 }
 
 /** Routes under `/api/volumes/unused`: the caller's unused volumes on this server, or all with Manage Spaces. */
 export function unusedVolumeRoutes(
-  { spaces: { unusedVolumes }, resources: { users }, node }: ApiParts,
-  gate: Gate,
+  { spaces: { unusedVolumes }, resources: { users }, node }: ApiDeps,
+  auth: AuthMiddleware,
 ): Hono<SignedIn> {
-  const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
+  const use = auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const routes = new Hono<SignedIn>();
 
   routes.get("/unused", use, async (c) => {
@@ -62,18 +62,18 @@ export function unusedVolumeRoutes(
       username: users.nameOf(volume.user_id) ?? "",
       node_hostname: hostnameOf(node),
     }));
-    return answer(c, { count: unused.length, volumes: unused, other_servers: otherServers(node) });
+    return respond(c, { count: unused.length, volumes: unused, other_servers: otherServers(node) });
   });
 
   routes.delete("/unused/:name", use, async (c) => {
     const outcome = await unusedVolumes.remove(c.var.principal, c.req.param("name"));
     if (outcome.kind === "not_found") throw new ApiError(404, "Unused volume not found on this server");
-    if (outcome.kind !== "removed") throw refusalError(outcome, "volume");
+    if (outcome.kind !== "removed") throw rejectionError(outcome, "volume");
     return c.body(null, 200);
   });
   return routes;
 }
 
-function hostnameOf(node: ApiParts["node"]): string {
+function hostnameOf(node: ApiDeps["node"]): string {
   return node.status().members.find(({ self }) => self)?.metadata?.hostname ?? "";
 }

@@ -1,5 +1,5 @@
 /** Maximum backlog before a slow client is disconnected. */
-const BEHIND_BYTES_MAX = 256 * 1024;
+const BACKLOG_BYTES_MAX = 256 * 1024;
 
 /** A server-sent event stream (HTML Standard §9.2) with a bounded buffer. */
 export class EventStream {
@@ -14,7 +14,7 @@ export class EventStream {
     this.body = new ReadableStream<Uint8Array>({
       start: (controller) => void (this.#controller = controller),
       cancel: () => this.#ended(),
-    }, { highWaterMark: BEHIND_BYTES_MAX, size: (chunk) => chunk.byteLength });
+    }, { highWaterMark: BACKLOG_BYTES_MAX, size: (chunk) => chunk.byteLength });
   }
 
   /** Sends one event; JSON has no line breaks. */

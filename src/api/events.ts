@@ -4,25 +4,25 @@ import type { RecordChange } from "../node/mod.ts";
 import { apiPath, type Collection } from "../resources/mod.ts";
 import { ApiError } from "./api_error.ts";
 import { EventStream } from "./event_stream.ts";
-import { credentialsOf, type Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import { type AuthMiddleware, credentialsOf } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 
 /** Maximum streams per server. Each costs a socket and a few kilobytes. */
 const STREAMS_MAX = 1_000;
 /** Maximum streams per user, typically one per browser tab. */
 const STREAMS_OF_USER_MAX = 20;
 /** Batching window for changes. */
-const GATHER_MS = 50;
+const BATCH_MS = 50;
 /** Maximum records per batch. On overflow the stream closes and the client must refetch. */
-const GATHERED_MAX = 1_000;
+const BATCH_RECORDS_MAX = 1_000;
 /** Shorter than the 60 s after which common proxies close a quiet connection. */
 const KEEP_ALIVE_MS = 15_000;
 
 /** `GET /api/events`: streams `{type, payload: {id}}` events, such as `users:changed`, for visible records. */
-export function eventRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedIn>; close(): void } {
+export function eventRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: Hono<SignedIn>; close(): void } {
   const streams = new Map<EventStream, string>();
   const routes = new Hono<SignedIn>();
-  routes.get("/", gate.signedIn(), async (c) => {
+  routes.get("/", auth.signedIn(), async (c) => {
     const { principal } = c.var;
     const own = [...streams.values()].filter((userId) => userId === principal.userId).length;
     if (streams.size >= STREAMS_MAX || own >= STREAMS_OF_USER_MAX) {
@@ -30,8 +30,8 @@ export function eventRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedI
     }
     const credentials = credentialsOf(c);
     const feed = new Feed(
-      parts,
-      () => parts.accounts.signIn.authenticate(credentials),
+      deps,
+      () => deps.accounts.signIn.authenticate(credentials),
       (stream) => streams.delete(stream),
     );
     streams.set(feed.stream, principal.userId);
@@ -49,7 +49,7 @@ export function eventRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedI
 /** One client's event subscription. Re-authenticates for each batch, because permissions may change. */
 class Feed {
   readonly stream: EventStream;
-  readonly #parts: ApiParts;
+  readonly #deps: ApiDeps;
   readonly #principal: () => Principal | undefined;
   readonly #stops: Array<() => void> = [];
   /** Collections by record kind. Per-user resources produce no events. */
@@ -58,15 +58,15 @@ class Feed {
   readonly #seen = new Set<string>();
   /** Owner of each space that was visible to the client. */
   readonly #seenSpaces = new Map<string, string>();
-  readonly #gathered = new Map<string, RecordChange>();
+  readonly #batch = new Map<string, RecordChange>();
   #statusChanged = false;
   #cancelFlush: (() => void) | undefined;
   #cancelKeepAlive: (() => void) | undefined;
 
-  constructor(parts: ApiParts, principal: () => Principal | undefined, onClose: (stream: EventStream) => void) {
-    this.#parts = parts;
+  constructor(deps: ApiDeps, principal: () => Principal | undefined, onClose: (stream: EventStream) => void) {
+    this.#deps = deps;
     this.#principal = principal;
-    const shared = parts.resources.all.filter(({ kind }) => kind.permission !== undefined);
+    const shared = deps.resources.all.filter(({ kind }) => kind.permission !== undefined);
     this.#collections = new Map(shared.flatMap((one) => one.kind.records.map((record) => [record, one])));
     this.stream = new EventStream(() => {
       for (const stop of this.#stops) stop();
@@ -79,18 +79,18 @@ class Feed {
   async start(principal: Principal): Promise<void> {
     const readByAll = [...this.#collections.values()].filter(({ kind }) => kind.readFor === "everybody");
     for (const one of readByAll) for (const { id } of await one.list(principal)) this.#seen.add(id);
-    for (const space of this.#parts.spaces.service.list(principal)) {
+    for (const space of this.#deps.spaces.service.list(principal)) {
       this.#seenSpaces.set(space.space_id, space.user_id);
     }
     this.stream.send("connected", { status: "ok" });
     this.#stops.push(
-      this.#parts.node.onChange((change) => {
+      this.#deps.node.onChange((change) => {
         if (!this.#collections.has(change.kind) && change.kind !== "space") return;
-        this.#gathered.set(`${change.kind}:${change.id}`, change);
-        if (this.#gathered.size > GATHERED_MAX) this.stream.close();
+        this.#batch.set(`${change.kind}:${change.id}`, change);
+        if (this.#batch.size > BATCH_RECORDS_MAX) this.stream.close();
         else this.#plan();
       }),
-      this.#parts.node.onStatus(() => {
+      this.#deps.node.onStatus(() => {
         this.#statusChanged = true;
         this.#plan();
       }),
@@ -99,15 +99,15 @@ class Feed {
   }
 
   #plan(): void {
-    this.#cancelFlush ??= this.#parts.clock.after(GATHER_MS, () => this.#guarded(() => this.#flush()));
+    this.#cancelFlush ??= this.#deps.clock.after(BATCH_MS, () => this.#guarded(() => this.#flush()));
   }
 
   #flush(): void {
     this.#cancelFlush = undefined;
-    const principal = this.#stillThere();
+    const principal = this.#reauthenticate();
     if (!principal) return;
-    const changes = [...this.#gathered.values()];
-    this.#gathered.clear();
+    const changes = [...this.#batch.values()];
+    this.#batch.clear();
     for (const change of changes) {
       const event = change.kind === "space" ? this.#ofSpace(change, principal) : this.#ofRecord(change, principal);
       if (event) this.stream.send("message", event);
@@ -122,19 +122,19 @@ class Feed {
   #ofRecord({ kind, id, change }: RecordChange, principal: Principal) {
     const collection = this.#collections.get(kind)!;
     const { permission = 0, readFor } = collection.kind;
-    const told = (what: string) => ({ type: `${apiPath(collection.kind)}:${what}`, payload: { id } });
+    const logged = (what: string) => ({ type: `${apiPath(collection.kind)}:${what}`, payload: { id } });
     if (readFor !== "everybody") {
       const isAllowed = principal.can(permission) || (readFor === "self" && id === principal.userId);
-      return isAllowed ? told(change) : undefined;
+      return isAllowed ? logged(change) : undefined;
     }
     const isVisible = collection.get(principal, id) !== undefined;
     const wasVisible = this.#seen.delete(id);
     if (isVisible) this.#seen.add(id);
-    return isVisible ? told("changed") : wasVisible ? told("deleted") : undefined;
+    return isVisible ? logged("changed") : wasVisible ? logged("deleted") : undefined;
   }
 
   #ofSpace({ id }: RecordChange, principal: Principal) {
-    const space = this.#parts.spaces.service.get(principal, id);
+    const space = this.#deps.spaces.service.get(principal, id);
     const user_id = space?.user_id ?? this.#seenSpaces.get(id);
     if (user_id === undefined) return undefined;
     if (space === undefined) this.#seenSpaces.delete(id);
@@ -143,9 +143,9 @@ class Feed {
   }
 
   #keepAlive(): void {
-    this.#cancelKeepAlive = this.#parts.clock.after(KEEP_ALIVE_MS, () =>
+    this.#cancelKeepAlive = this.#deps.clock.after(KEEP_ALIVE_MS, () =>
       this.#guarded(() => {
-        if (!this.#stillThere()) return;
+        if (!this.#reauthenticate()) return;
         this.stream.keepAlive();
         this.#keepAlive();
       }));
@@ -156,13 +156,13 @@ class Feed {
     try {
       work();
     } catch (error) {
-      this.#parts.log.error("Event stream failed", { error: String(error) });
+      this.#deps.log.error("Event stream failed", { error: String(error) });
       this.stream.close();
     }
   }
 
   /** Re-authenticates the client. On failure, notifies it and closes the stream. */
-  #stillThere(): Principal | undefined {
+  #reauthenticate(): Principal | undefined {
     const principal = this.#principal();
     if (principal) return principal;
     this.stream.send("message", { type: "auth:required" });

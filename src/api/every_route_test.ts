@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Packr } from "msgpackr";
-import { type ApiBench, apiBench } from "../../tests/fakes/api_bench.ts";
-import { PASSWORD } from "../../tests/fakes/accounts_bench.ts";
+import { type ApiFixture, apiFixture } from "../../tests/fakes/api_fixture.ts";
+import { PASSWORD } from "../../tests/fakes/accounts_fixture.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { apiPath } from "../resources/mod.ts";
 import { MESSAGE_PACK } from "./message_pack.ts";
@@ -35,18 +35,18 @@ const FORGIVING = ["POST /api/users/:id/reset-totp", "POST /api/templates/valida
 const isForEngines = (path: string) => /^\/((api|proxy)\/(spaces|volumes)|logs|space-io)/.test(path);
 
 /** Makes what the paths name, where it is not there any more, and tells its id or name. */
-async function idIn(bench: ApiBench, path: string, by: "id" | "name"): Promise<string> {
-  const { users, groups, roles, templates, variables, tokens } = bench.resources;
-  const { principal } = await bench.signIn("root");
-  bench.clock.advance(2_000); // Else these are too many sign-ins.
+async function idIn(fixture: ApiFixture, path: string, by: "id" | "name"): Promise<string> {
+  const { users, groups, roles, templates, variables, tokens } = fixture.resources;
+  const { principal } = await fixture.signIn("root");
+  fixture.clock.advance(2_000); // Else these are too many sign-ins.
   const name = `old${by}`;
   switch (path.split("/")[2]) {
     case "sessions":
-      return bench.accounts.sessions.list(principal)[0].session_id;
+      return fixture.accounts.sessions.list(principal)[0].session_id;
     case "spaces": {
       const fields = { name, user_id: principal.userId };
-      const id = bench.node.findByName("space", "name", name, principal.userId)?.id ?? crypto.randomUUID();
-      await bench.node.write([{ op: "create", kind: "space", id, fields }]);
+      const id = fixture.node.findByName("space", "name", name, principal.userId)?.id ?? crypto.randomUUID();
+      await fixture.node.write([{ op: "create", kind: "space", id, fields }]);
       return by === "name" ? name : id;
     }
     case "tokens":
@@ -67,12 +67,12 @@ async function idIn(bench: ApiBench, path: string, by: "id" | "name"): Promise<s
 }
 
 Deno.test("every route: for a stranger, without its permission, with it, by name, in MessagePack, and with a bad body", async () => {
-  await using bench = await apiBench({ config: { ipRateLimiting: false } });
-  await bench.admin();
-  await bench.user("nobody");
-  const nobody = (await bench.signIn("nobody")).sessionToken;
+  await using fixture = await apiFixture({ config: { ipRateLimiting: false } });
+  await fixture.admin();
+  await fixture.user("nobody");
+  const nobody = (await fixture.signIn("nobody")).sessionToken;
   let number = 0, asked = 0;
-  for (const { method, path, handler } of bench.api.app.routes) {
+  for (const { method, path, handler } of fixture.api.app.routes) {
     const [access, route] = [accessOf(handler), `${method} ${path}`];
     if (access === undefined || ELSEWHERE.includes(route)) continue;
     asked++;
@@ -86,14 +86,14 @@ Deno.test("every route: for a stranger, without its permission, with it, by name
         isPacked?: boolean;
       },
     ) => {
-      const address = path.includes(":id") ? path.replace(":id", await idIn(bench, path, by)) : path;
+      const address = path.includes(":id") ? path.replace(":id", await idIn(fixture, path, by)) : path;
       const packed = { raw: new Uint8Array(packr.pack(body)), headers: { "content-type": MESSAGE_PACK } };
       const sent = !hasBody ? {} : isPacked ? packed : { body };
-      return (await bench.send(method, `${address}?permission=0`, { as, ...sent })).status;
+      return (await fixture.send(method, `${address}?permission=0`, { as, ...sent })).status;
     };
     const root = async () => { // Anew: a route may have ended the session.
-      bench.clock.advance(2_000); // Else these are too many sign-ins.
-      return (await bench.signIn("root")).sessionToken;
+      fixture.clock.advance(2_000); // Else these are too many sign-ins.
+      return (await fixture.signIn("root")).sessionToken;
     };
     if (access.kind !== "open") assert.equal(await statusOf({}), 401, `${route} for a stranger`);
     if ("permission" in access) assert.equal(await statusOf({ as: nobody }), 403, `${route} without the permission`);

@@ -1,19 +1,19 @@
 import { Hono } from "hono";
-import { answer } from "./answer.ts";
+import { respond } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import type { Readiness } from "../node/mod.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 
 /** Maximum number of peers listed in a readiness message. */
 const TRIED_MAX = 3;
 const NUMBERS = new Intl.NumberFormat("en");
 
 /** Liveness (`/health`, `/healthz`) and readiness (`/readyz`) probes. */
-export function healthRoutes({ node }: ApiParts, gate: Gate): Hono<SignedIn> {
+export function healthRoutes({ node }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
-  for (const path of ["/health", "/healthz"]) routes.get(path, gate.open, (c) => c.text("OK"));
-  routes.get("/readyz", gate.open, (c) => {
+  for (const path of ["/health", "/healthz"]) routes.get(path, auth.open, (c) => c.text("OK"));
+  routes.get("/readyz", auth.open, (c) => {
     const { readiness, store } = node.status();
     switch (readiness.kind) {
       case "ready":
@@ -23,7 +23,7 @@ export function healthRoutes({ node }: ApiParts, gate: Gate): Hono<SignedIn> {
             retryAfterSeconds: 5,
           });
         }
-        return answer(c, { status: true });
+        return respond(c, { status: true });
       case "joining":
         throw new ApiError(503, joiningText(readiness), { retryAfterSeconds: 1 });
       case "setup_needed":

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { apiBench } from "../../tests/fakes/api_bench.ts";
+import { apiFixture } from "../../tests/fakes/api_fixture.ts";
 
 /** Fields that some route reads, so that the values below reach the rules behind them. */
 const FIELDS = [
@@ -37,8 +37,8 @@ const value = fc.oneof(
 const body = fc.oneof(value, fc.dictionary(fc.constantFrom(...FIELDS, "__proto__", "toString"), value));
 
 Deno.test("half a character is refused by the name of its field, and never stored", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const half = "a\ud800b";
   for (
     const [path, body, field] of [
@@ -53,23 +53,23 @@ Deno.test("half a character is refused by the name of its field, and never store
       ],
     ] as const
   ) {
-    const { status, body: answer } = await bench.send("POST", path, { as, body });
+    const { status, body: answer } = await fixture.send("POST", path, { as, body });
     assert.deepEqual([status, answer.fields], [400, { [field]: "must be valid Unicode text" }], path);
   }
 });
 
 Deno.test("no body makes a route fail: it is taken, or answered with what is wrong", async () => {
-  await using bench = await apiBench({ config: { ipRateLimiting: false } });
-  const as = await bench.admin();
-  await bench.user("somebody");
-  await bench.group("devs");
-  await bench.role("plain", []);
-  await bench.send("POST", "/api/templates", { as, body: { name: "debian", platform: "docker" } });
-  await bench.send("POST", "/api/templatevars", { as, body: { name: "region" } });
+  await using fixture = await apiFixture({ config: { ipRateLimiting: false } });
+  const as = await fixture.admin();
+  await fixture.user("somebody");
+  await fixture.group("devs");
+  await fixture.role("plain", []);
+  await fixture.send("POST", "/api/templates", { as, body: { name: "debian", platform: "docker" } });
+  await fixture.send("POST", "/api/templatevars", { as, body: { name: "region" } });
   for (const [method, path] of PATHS) {
     await fc.assert(
       fc.asyncProperty(body, async (content) => {
-        const { status, text } = await bench.send(method, path, { as, body: content });
+        const { status, text } = await fixture.send(method, path, { as, body: content });
         // What the rules let through and the store cannot hold would be 503 with a reason; nothing here should come so far.
         assert.ok(
           status < 500,
@@ -79,5 +79,5 @@ Deno.test("no body makes a route fail: it is taken, or answered with what is wro
       { numRuns: 60, seed: 7 },
     );
   }
-  assert.ok(bench.log.lines.every(({ level }) => level !== "error"));
+  assert.ok(fixture.log.lines.every(({ level }) => level !== "error"));
 });

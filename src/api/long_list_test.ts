@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { apiBench } from "../../tests/fakes/api_bench.ts";
+import { apiFixture } from "../../tests/fakes/api_fixture.ts";
 
 Deno.test("a long list has the shape of a short one", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  assert.deepEqual((await bench.send("GET", "/api/groups", { as })).body, { count: 0, groups: [] });
-  for (let at = 0; at < 201; at++) await bench.group(`group-${String(at).padStart(3, "0")}`);
-  const { body, headers } = await bench.send("GET", "/api/groups", { as });
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  assert.deepEqual((await fixture.send("GET", "/api/groups", { as })).body, { count: 0, groups: [] });
+  for (let at = 0; at < 201; at++) await fixture.group(`group-${String(at).padStart(3, "0")}`);
+  const { body, headers } = await fixture.send("GET", "/api/groups", { as });
   assert.match(headers.get("Content-Type")!, /^application\/json/);
   assert.deepEqual(Object.keys(body as object), ["count", "groups"]);
   const { count, groups } = body as { count: number; groups: ReadonlyArray<{ name: string }> };

@@ -3,9 +3,9 @@ import { Counter, Gauge, Registry } from "prom-client";
 import { Permission } from "../accounts/mod.ts";
 import { isGone, type MemberStatus } from "../node/mod.ts";
 import { RECORD_KINDS } from "../records/mod.ts";
-import type { Gate } from "./gate.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
 import { addLinkMetrics } from "./link_metrics.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 import { addWebPortMetrics } from "./web_port_metrics.ts";
 import { addOperationGauges } from "./operation_metrics.ts";
 import { addSpaceMetrics } from "./space_metrics.ts";
@@ -24,7 +24,7 @@ export interface Metrics {
 }
 
 /** Creates the metrics registry. Gauges are computed at scrape time. */
-export function createMetrics(parts: ApiParts): Metrics {
+export function createMetrics(deps: ApiDeps): Metrics {
   const registry = new Registry();
   const requests = new Counter({
     name: "knot_http_requests_total",
@@ -32,15 +32,15 @@ export function createMetrics(parts: ApiParts): Metrics {
     labelNames: ["method", "status"],
     registers: [registry],
   });
-  for (const metric of parts.spaces.ssh.metrics.all) registry.registerMetric(metric);
-  addProcessGauges(registry, parts);
-  addStoreGauges(registry, parts);
-  addOperationGauges(registry, parts);
-  addRecordGauges(registry, parts);
-  addMemberGauges(registry, parts);
-  addSpaceMetrics(registry, parts);
-  if (parts.webProxy) addWebPortMetrics(registry, parts.webProxy);
-  if (parts.links) addLinkMetrics(registry, parts.links);
+  for (const metric of deps.spaces.ssh.metrics.all) registry.registerMetric(metric);
+  addProcessGauges(registry, deps);
+  addStoreGauges(registry, deps);
+  addOperationGauges(registry, deps);
+  addRecordGauges(registry, deps);
+  addMemberGauges(registry, deps);
+  addSpaceMetrics(registry, deps);
+  if (deps.webProxy) addWebPortMetrics(registry, deps.webProxy);
+  if (deps.links) addLinkMetrics(registry, deps.links);
   return {
     registry,
     count: async (c, next) => {
@@ -51,15 +51,15 @@ export function createMetrics(parts: ApiParts): Metrics {
 }
 
 /** `GET /metrics`, in the text format of Prometheus 0.0.4. */
-export function metricsRoutes({ registry }: Metrics, gate: Gate): Hono<SignedIn> {
+export function metricsRoutes({ registry }: Metrics, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
-  routes.get("/", gate.permit(Permission.ViewClusterInfo), async (c) => {
+  routes.get("/", auth.permit(Permission.ViewClusterInfo), async (c) => {
     return c.body(await registry.metrics(), 200, { "Content-Type": registry.contentType });
   });
   return routes;
 }
 
-function addProcessGauges(registry: Registry, { node, version, zone, clock }: ApiParts): void {
+function addProcessGauges(registry: Registry, { node, version, zone, clock }: ApiDeps): void {
   const registers = [registry];
   const startedMs = clock.monotonicMs();
   new Gauge({
@@ -94,7 +94,7 @@ function addProcessGauges(registry: Registry, { node, version, zone, clock }: Ap
   });
 }
 
-function addStoreGauges(registry: Registry, { node }: ApiParts): void {
+function addStoreGauges(registry: Registry, { node }: ApiDeps): void {
   new Gauge({
     name: "knot_store_writable",
     help: "1 if the database is writable, 0 if the server is read-only.",
@@ -113,7 +113,7 @@ function addStoreGauges(registry: Registry, { node }: ApiParts): void {
   });
 }
 
-function addRecordGauges(registry: Registry, { node }: ApiParts): void {
+function addRecordGauges(registry: Registry, { node }: ApiDeps): void {
   new Gauge({
     name: "knot_records",
     help: "Live records on this server, by kind.",
@@ -138,7 +138,7 @@ function addRecordGauges(registry: Registry, { node }: ApiParts): void {
   });
 }
 
-function addMemberGauges(registry: Registry, { node }: ApiParts): void {
+function addMemberGauges(registry: Registry, { node }: ApiDeps): void {
   new Gauge({
     name: "knot_members",
     help: "Cluster members known to this server, including itself, by state.",

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import { apiBench } from "../../tests/fakes/api_bench.ts";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { apiFixture } from "../../tests/fakes/api_fixture.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 
 Deno.test("metrics tell of process, requests, records and members, and of nobody who is gone", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const [au, gb] = [memberStatus("au", { self: true }), memberStatus("gb", { state: "dead", inSync: undefined })];
   const us = memberStatus("us", { roundTripMs: 120, inSync: false, streamsBlocked: true, clockOffsetMs: -3_500 });
-  bench.node.setStatus({ clustered: true, members: [au, gb, us] });
-  bench.clock.advance(5_000);
-  await bench.send("GET", "/api/ping", { as });
-  await bench.send("BREW", "/api/ping", { as });
-  const { status, headers, text } = await bench.send("GET", "/metrics", { as });
+  fixture.node.setStatus({ clustered: true, members: [au, gb, us] });
+  fixture.clock.advance(5_000);
+  await fixture.send("GET", "/api/ping", { as });
+  await fixture.send("BREW", "/api/ping", { as });
+  const { status, headers, text } = await fixture.send("GET", "/metrics", { as });
   assert.equal(status, 200);
   assert.match(headers.get("content-type")!, /^text\/plain; version=0\.0\.4/);
   const labels = (name: string) => `node="${name.padStart(36, "01920000-0000-7000-8000-0000000000")}"`;
@@ -36,37 +36,37 @@ Deno.test("metrics tell of process, requests, records and members, and of nobody
   assert.match(text, /^process_resident_memory_bytes [1-9]/m);
   assert.ok(!text.includes('state="left"'), "who left is on no list");
   assert.ok(!/^knot_member_in_sync\{[^}]*zone="gb"/m.test(text), "what a dead server holds is not known");
-  bench.node.setStatus({ members: [au] });
-  assert.ok(!(await bench.send("GET", "/metrics", { as })).text.includes('zone="us"'));
+  fixture.node.setStatus({ members: [au] });
+  assert.ok(!(await fixture.send("GET", "/metrics", { as })).text.includes('zone="us"'));
 });
 
 Deno.test("metrics answer only who may see the cluster", async () => {
-  await using bench = await apiBench();
-  await bench.user("ann");
-  const { sessionToken: as } = await bench.signIn("ann");
-  assert.equal((await bench.send("GET", "/metrics")).status, 401);
-  assert.equal((await bench.send("GET", "/metrics", { as })).status, 403);
+  await using fixture = await apiFixture();
+  await fixture.user("ann");
+  const { sessionToken: as } = await fixture.signIn("ann");
+  assert.equal((await fixture.send("GET", "/metrics")).status, 401);
+  assert.equal((await fixture.send("GET", "/metrics", { as })).status, 403);
 });
 
 Deno.test("a disk that refuses writes is told of by /readyz and the metrics, without its path; reads go on", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  bench.node.setStatus({
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  fixture.node.setStatus({
     store: { kind: "refusing", reason: 'Cannot write to "/secret/knot.db"', sinceMs: 0 },
     damagedRows: 2,
   });
-  const { status, text } = await bench.send("GET", "/readyz");
+  const { status, text } = await fixture.send("GET", "/readyz");
   assert.equal(status, 503);
   assert.match(text, /disk is not writable/);
   assert.ok(!text.includes("/secret"), "strangers may ask");
-  const metrics = (await bench.send("GET", "/metrics", { as })).text.split("\n");
+  const metrics = (await fixture.send("GET", "/metrics", { as })).text.split("\n");
   for (
     const line of ["knot_ready 1", "knot_store_writable 0", "knot_store_damaged_rows 2"]
   ) {
     assert.ok(metrics.includes(line), line);
   }
-  assert.equal((await bench.send("GET", "/healthz")).status, 200);
-  assert.equal((await bench.send("GET", "/api/groups", { as })).status, 200);
-  bench.node.setStatus({ store: { kind: "writable" } });
-  assert.equal((await bench.send("GET", "/readyz")).status, 200);
+  assert.equal((await fixture.send("GET", "/healthz")).status, 200);
+  assert.equal((await fixture.send("GET", "/api/groups", { as })).status, 200);
+  fixture.node.setStatus({ store: { kind: "writable" } });
+  assert.equal((await fixture.send("GET", "/readyz")).status, 200);
 });

@@ -2,9 +2,9 @@ import { Hono } from "hono";
 import { z } from "zod";
 import { createDocument, type ZodOpenApiPathsObject } from "zod-openapi";
 import { apiPath, idName, inputSchema, type Kind, KINDS } from "../resources/mod.ts";
-import type { Gate } from "./gate.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
 import { type Described, OTHER_ROUTES } from "./other_routes.ts";
-import type { SignedIn } from "./parts.ts";
+import type { SignedIn } from "./deps.ts";
 import { shownSchema } from "./shown.ts";
 import { moreOfUserSchema } from "./users.ts";
 
@@ -14,10 +14,10 @@ const error = z.object({
 });
 
 /** `GET /api/openapi.json`: the OpenAPI 3.1 document. */
-export function openApiRoutes(version: string, gate: Gate): Hono<SignedIn> {
+export function openApiRoutes(version: string, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   let document: object | undefined;
-  routes.get("/", gate.open, (c) => c.json(document ??= openApi(version)));
+  routes.get("/", auth.open, (c) => c.json(document ??= openApi(version)));
   return routes;
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ApiBench, apiBench } from "../../tests/fakes/api_bench.ts";
+import { type ApiFixture, apiFixture } from "../../tests/fakes/api_fixture.ts";
 import { type ApiDocument, RandomClient } from "../../tests/fakes/random_client.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../records/mod.ts";
@@ -8,27 +8,27 @@ import { ADMIN_ROLE_ID } from "../records/mod.ts";
 const COUNT = Number(Deno.env.get("KNOT_REQUESTS") ?? 400);
 const SEED = Number(Deno.env.get("KNOT_SEED") ?? 1);
 
-async function documentOf(bench: ApiBench): Promise<ApiDocument> {
-  return (await bench.send("GET", "/api/openapi.json")).body;
+async function documentOf(fixture: ApiFixture): Promise<ApiDocument> {
+  return (await fixture.send("GET", "/api/openapi.json")).body;
 }
 
 Deno.test("the API's document has all of its routes, and no other", async () => {
-  await using bench = await apiBench();
-  const { paths = {} } = await documentOf(bench);
+  await using fixture = await apiFixture();
+  const { paths = {} } = await documentOf(fixture);
   const told = Object.entries(paths).flatMap(([path, operations]) =>
     Object.keys(operations).map((method) => `${method.toUpperCase()} ${path}`)
   );
-  const served = bench.api.app.routes.filter(({ method }) => method !== "ALL")
+  const served = fixture.api.app.routes.filter(({ method }) => method !== "ALL")
     .map(({ method, path }) => `${method} ${path.replace(/:(\w+)/g, "{$1}")}`);
   assert.deepEqual(told.sort(), [...new Set(served)].sort());
 });
 
 Deno.test("the API's document tells where a client must sign in, and where it must send a body", async () => {
-  await using bench = await apiBench();
-  const { paths = {} } = await documentOf(bench);
+  await using fixture = await apiFixture();
+  const { paths = {} } = await documentOf(fixture);
   for (const [path, operations] of Object.entries(paths)) {
     for (const [method, { security, requestBody }] of Object.entries(operations)) {
-      const { status } = await bench.send(method.toUpperCase(), path.replaceAll(/[{}]/g, ""));
+      const { status } = await fixture.send(method.toUpperCase(), path.replaceAll(/[{}]/g, ""));
       assert.equal(status === 401, security === undefined, `${method} ${path}: ${status}`);
       assert.ok(requestBody === undefined || requestBody.required, `${method} ${path}`);
     }
@@ -36,17 +36,17 @@ Deno.test("the API's document tells where a client must sign in, and where it mu
 });
 
 Deno.test("whatever a client sends by the API's document, the answer is one that the document tells of", async () => {
-  await using bench = await apiBench({ config: { ipRateLimiting: false } });
-  let as = await bench.admin();
-  const { id } = bench.resources.users.get(OPERATOR, "root")!;
-  const client = new RandomClient(await documentOf(bench), async ({ method, path, body }) => {
+  await using fixture = await apiFixture({ config: { ipRateLimiting: false } });
+  let as = await fixture.admin();
+  const { id } = fixture.resources.users.get(OPERATOR, "root")!;
+  const client = new RandomClient(await documentOf(fixture), async ({ method, path, body }) => {
     const init = body === undefined ? {} : { body: JSON.stringify(body) };
     const headers = { authorization: `Bearer ${as}`, "content-type": "application/json" };
-    const response = await bench.api.app.request(path, { method, headers, ...init });
-    if (response.status === 403) await bench.resources.users.update(OPERATOR, id, { roles: [ADMIN_ROLE_ID] }); // It gave its rights away.
+    const response = await fixture.api.app.request(path, { method, headers, ...init });
+    if (response.status === 403) await fixture.resources.users.update(OPERATOR, id, { roles: [ADMIN_ROLE_ID] }); // It gave its rights away.
     if (response.status === 401) { // It signed out.
-      bench.clock.advance(180_000); // Until the next sign-in is free.
-      as = (await bench.signIn("root")).sessionToken;
+      fixture.clock.advance(180_000); // Until the next sign-in is free.
+      as = (await fixture.signIn("root")).sessionToken;
     }
     return response;
   });
@@ -57,5 +57,5 @@ Deno.test("whatever a client sends by the API's document, the answer is one that
   const [good, all] = [countOf((key) => isPossible(key) && / 2\d\d$/.test(key)), countOf(isPossible)];
   // 26 to 37 % do something, by the seed: a client that has lost its way does far less.
   assert.ok(good > all / 5, `only ${good} of ${all} requests did anything`);
-  assert.deepEqual(bench.log.lines.filter(({ level }) => level === "error"), []);
+  assert.deepEqual(fixture.log.lines.filter(({ level }) => level === "error"), []);
 });

@@ -1,8 +1,8 @@
 import { Gauge, type Registry } from "prom-client";
-import type { ApiParts } from "./parts.ts";
+import type { ApiDeps } from "./deps.ts";
 
 /** Adds the gauges for scheduled backups and the TLS certificate. Each has a value only where the feature is in use. */
-export function addOperationGauges(registry: Registry, { node, backups }: ApiParts): void {
+export function addOperationGauges(registry: Registry, { node, backups }: ApiDeps): void {
   const addTimestamp = (name: string, help: string, readMs: () => number | undefined) =>
     new Gauge({
       name,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { pack } from "msgpackr";
-import { type Answer, apiBench } from "../../tests/fakes/api_bench.ts";
+import { type Answer, apiFixture } from "../../tests/fakes/api_fixture.ts";
 import { ADMIN_ROLE_ID } from "../records/mod.ts";
 
 /** A request of the original's Go client, as it was recorded. */
@@ -58,8 +58,8 @@ const ANSWERS: Readonly<Record<string, (body: Answer["body"]) => void>> = {
 };
 
 Deno.test("the original's Go client gets what it expects, request by request", async () => {
-  await using bench = await apiBench();
-  await bench.user("admin", { roles: [ADMIN_ROLE_ID] });
+  await using fixture = await apiFixture();
+  await fixture.user("admin", { roles: [ADMIN_ROLE_ID] });
   const given: Record<string, string> = {};
   for (const line of (await Deno.readTextFile(REQUESTS)).trim().split("\n")) {
     const request: Recorded = JSON.parse(line);
@@ -72,7 +72,7 @@ Deno.test("the original's Go client gets what it expects, request by request", a
     };
     const name = `${method} ${path}`;
     const filled = path.replace(/\{\{(\w+)\}\}/, (_, id) => given[id]);
-    const answer = await bench.send(method, filled, { headers, raw: bodyOf(request, given) });
+    const answer = await fixture.send(method, filled, { headers, raw: bodyOf(request, given) });
     assert.equal(answer.status, request.status, `${name}: ${answer.text}`);
     if (answer.text !== "") assert.match(answer.headers.get("content-type")!, /^application\/json/, name);
     ANSWERS[name]?.(answer.body);
@@ -130,11 +130,11 @@ const TEMPLATE = {
 };
 
 Deno.test("the original's Go client manages templates, variables and tokens", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const send = async (method: string, path: string, body: unknown, status: number) => {
     const raw = body === undefined ? undefined : new Uint8Array(pack(body));
-    const answer = await bench.send(method, path, { as, headers: GO, raw });
+    const answer = await fixture.send(method, path, { as, headers: GO, raw });
     assert.equal(answer.status, status, `${method} ${path}: ${answer.text}`);
     return answer.body;
   };
@@ -168,20 +168,20 @@ Deno.test("the original's Go client manages templates, variables and tokens", as
 });
 
 Deno.test("scripts in JSON may say null for what they leave out, and write names as Go does", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   const nothing = { description: null, max_spaces: null, active: null, timezone: null, value: null, groups: null };
   const [user, template] = [{ username: "ann", email: "ann@example.com", password: "correct horse" }, {
     name: "debian",
     platform: "docker",
   }];
   for (const [path, body] of Object.entries({ users: user, templates: template, templatevars: { Name: "region" } })) {
-    const made = await bench.send("POST", `/api/${path}`, { as, body: { ...body, ...nothing } });
+    const made = await fixture.send("POST", `/api/${path}`, { as, body: { ...body, ...nothing } });
     assert.equal(made.status, 201, `${path}: ${made.text}`);
     const [, id] = Object.values<string>(made.body);
-    const changed = await bench.send("PUT", `/api/${path}/${id}`, { as, body: nothing });
+    const changed = await fixture.send("PUT", `/api/${path}/${id}`, { as, body: nothing });
     assert.equal(changed.status, 200, `${path}: ${changed.text}`);
   }
-  const { body } = await bench.send("GET", "/api/users/ann", { as });
+  const { body } = await fixture.send("GET", "/api/users/ann", { as });
   assert.deepEqual([body.active, body.max_spaces, body.groups], [true, 0, []]);
 });

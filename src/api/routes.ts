@@ -1,7 +1,7 @@
 import { Hono } from "hono";
 import { Permission } from "../accounts/mod.ts";
 import { apiPath } from "../resources/mod.ts";
-import { answerError } from "./answer.ts";
+import { respondError } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { auditLogRoutes } from "./audit_logs.ts";
 import { authRoutes } from "./auth.ts";
@@ -10,12 +10,12 @@ import { collectionRoutes } from "./collection_routes.ts";
 import { clusterInfoRoutes } from "./cluster_info.ts";
 import { deletedSpaceRoutes, unusedVolumeRoutes } from "./deleted_spaces.ts";
 import { eventRoutes } from "./events.ts";
-import { assertAccessDeclared, createGate } from "./gate.ts";
+import { assertAccessDeclared, createAuthMiddleware } from "./auth_middleware.ts";
 import { healthRoutes } from "./health.ts";
 import { createMetrics, metricsRoutes } from "./metrics.ts";
 import { allowedMethods } from "./allowed_methods.ts";
 import { openApiRoutes } from "./openapi.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 import { searchRoutes } from "./search.ts";
 import { securityHeaders } from "./security_headers.ts";
 import { ServedVersions } from "./served_versions.ts";
@@ -30,7 +30,7 @@ import { spaceMoveRoutes } from "./space_moves.ts";
 import { sharingRoutes } from "./space_sharing.ts";
 import { spaceRoutes } from "./spaces.ts";
 import { terminalRoutes } from "./terminals.ts";
-import { askedPath } from "../web/mod.ts";
+import { normalizedPath } from "../web/mod.ts";
 import { upstreamAgentRoutes } from "./upstream_agent.ts";
 import { userRoutes } from "./users.ts";
 import { whoamiRoutes } from "./whoami.ts";
@@ -46,14 +46,14 @@ export interface Api {
 }
 
 /** Creates the API. `app.fetch` needs the connection info from `Deno.serve` as its second argument. */
-export function apiRoutes(parts: ApiParts): Api {
-  const gate = createGate(parts);
+export function apiRoutes(parts: ApiDeps): Api {
+  const auth = createAuthMiddleware(parts);
   const awaited = new AwaitedRecords(parts);
   const shared = { parts, served: new ServedVersions(), awaited };
-  const events = eventRoutes(parts, gate);
-  const streams = streamRoutes(parts, createGate(parts, Permission.UseSpaces));
-  const terminals = terminalRoutes(parts, createGate(parts, Permission.UseSpaces));
-  const app = new Hono({ getPath: askedPath });
+  const events = eventRoutes(parts, auth);
+  const streams = streamRoutes(parts, createAuthMiddleware(parts, Permission.UseSpaces));
+  const terminals = terminalRoutes(parts, createAuthMiddleware(parts, Permission.UseSpaces));
+  const app = new Hono({ getPath: normalizedPath });
 
   const metrics = createMetrics(parts);
   app.use("*", metrics.count);
@@ -62,14 +62,14 @@ export function apiRoutes(parts: ApiParts): Api {
     await next();
     if (c.req.method === "HEAD") await c.res.body?.cancel(); // An unread stream would stay open.
   });
-  app.route("/metrics", metricsRoutes(metrics, createGate(parts, Permission.ViewClusterInfo)));
-  app.route("/", healthRoutes(parts, gate));
-  app.route("/agents", upstreamAgentRoutes(gate));
-  app.route("/api/auth", authRoutes(parts, gate));
-  app.route("/api/setup", setupRoutes(parts, gate));
-  app.route("/api", serverInfoRoutes(parts, gate));
-  app.route("/api/cluster-info", clusterInfoRoutes(parts, gate));
-  app.route("/api/users", whoamiRoutes(parts, createGate(parts, Permission.ManageUsers)));
+  app.route("/metrics", metricsRoutes(metrics, createAuthMiddleware(parts, Permission.ViewClusterInfo)));
+  app.route("/", healthRoutes(parts, auth));
+  app.route("/agents", upstreamAgentRoutes(auth));
+  app.route("/api/auth", authRoutes(parts, auth));
+  app.route("/api/setup", setupRoutes(parts, auth));
+  app.route("/api", serverInfoRoutes(parts, auth));
+  app.route("/api/cluster-info", clusterInfoRoutes(parts, auth));
+  app.route("/api/users", whoamiRoutes(parts, createAuthMiddleware(parts, Permission.ManageUsers)));
   const { users, templates } = parts.resources;
   const own = new Map<unknown, Hono<SignedIn>>([
     [users, userRoutes(shared)],
@@ -78,7 +78,7 @@ export function apiRoutes(parts: ApiParts): Api {
   for (const collection of parts.resources.all) {
     app.route(`/api/${apiPath(collection.kind)}`, own.get(collection) ?? collectionRoutes(collection, shared));
   }
-  const spaces = createGate(parts, Permission.UseSpaces);
+  const spaces = createAuthMiddleware(parts, Permission.UseSpaces);
   app.route("/api/spaces", deletedSpaceRoutes(parts, spaces));
   app.route("/api/volumes", unusedVolumeRoutes(parts, spaces));
   app.route("/api/spaces", operationRoutes(parts, spaces));
@@ -88,19 +88,19 @@ export function apiRoutes(parts: ApiParts): Api {
   app.route("/proxy/spaces", terminals.routes);
   app.route("/api/spaces", spaceFileRoutes(parts, spaces));
   app.route("/", streams.routes);
-  app.route("/api/sessions", sessionRoutes(parts, gate));
-  app.route("/api/audit-logs", auditLogRoutes(parts, gate));
-  app.route("/api/search", searchRoutes(parts, gate));
+  app.route("/api/sessions", sessionRoutes(parts, auth));
+  app.route("/api/audit-logs", auditLogRoutes(parts, auth));
+  app.route("/api/search", searchRoutes(parts, auth));
   app.route("/api/events", events.routes);
-  app.route("/api/openapi.json", openApiRoutes(parts.version, gate));
+  app.route("/api/openapi.json", openApiRoutes(parts.version, auth));
   assertAccessDeclared(app);
 
   const methodsAt = allowedMethods(app);
   app.all("/api/*", (c) => {
     const methods = methodsAt(c.req.path);
-    if (methods.length === 0) return answerError(c, new ApiError(404, "Route not found"));
+    if (methods.length === 0) return respondError(c, new ApiError(404, "Route not found"));
     c.header("Allow", methods.join(", "));
-    return answerError(c, new ApiError(405, `Method ${c.req.method} is not allowed: use ${methods.join(", ")}`));
+    return respondError(c, new ApiError(405, `Method ${c.req.method} is not allowed: use ${methods.join(", ")}`));
   });
   // Pages have no WebSockets, and would reject the upgrade as a cross-site request.
   app.use("*", async (c, next) => {
@@ -108,14 +108,14 @@ export function apiRoutes(parts: ApiParts): Api {
     await next();
   });
   app.onError((error, c) => {
-    if (error instanceof ApiError) return answerError(c, error);
+    if (error instanceof ApiError) return respondError(c, error);
     parts.log.error("Request failed", {
       method: c.req.method,
       path: c.req.path,
       error: String(error),
       stack: error.stack,
     });
-    return answerError(c, new ApiError(500, "Internal server error; see the server log for details"));
+    return respondError(c, new ApiError(500, "Internal server error; see the server log for details"));
   });
   return {
     app,

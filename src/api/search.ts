@@ -1,8 +1,8 @@
 import { Hono } from "hono";
-import { type Common, type Kind, valueOf } from "../resources/mod.ts";
-import { answer } from "./answer.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import { type Kind, type ResourceMetadata, valueOf } from "../resources/mod.ts";
+import { respond } from "./respond.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 import { searchSpaces } from "./space_list.ts";
 
 /** Maximum results per kind, as in upstream. */
@@ -11,9 +11,9 @@ const HITS_MAX = 5;
 const QUERY_CHARACTERS_MAX = 256;
 
 /** `GET /api/search?q=`: searches visible records. Kinds without results are omitted. */
-export function searchRoutes({ resources, spaces }: ApiParts, gate: Gate): Hono<SignedIn> {
+export function searchRoutes({ resources, spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
-  routes.get("/", gate.signedIn(), async (c) => {
+  routes.get("/", auth.signedIn(), async (c) => {
     const { principal } = c.var;
     const query = (c.req.query("q") ?? "").trim().slice(0, QUERY_CHARACTERS_MAX);
     const found: Record<string, object[]> = {};
@@ -25,12 +25,12 @@ export function searchRoutes({ resources, spaces }: ApiParts, gate: Gate): Hono<
     }
     const hits = query === "" ? [] : searchSpaces(spaces.service.list(principal), query).slice(0, HITS_MAX);
     if (hits.length > 0) found.spaces = hits.map(({ space_id: id, name, description }) => ({ id, name, description }));
-    return answer(c, { query, ...found });
+    return respond(c, { query, ...found });
   });
   return routes;
 }
 
-function hitOf({ nameField, searched: [field] = [] }: Kind, item: Common) {
+function hitOf({ nameField, searched: [field] = [] }: Kind, item: ResourceMetadata) {
   const hit = { id: item.id, name: valueOf(item, nameField) };
   if (field === undefined) return hit;
   const detail = valueOf(item, field);

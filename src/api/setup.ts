@@ -1,29 +1,29 @@
 import { Hono } from "hono";
 import { z } from "zod";
-import { answer } from "./answer.ts";
+import { respond } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
 import { callerOf } from "../web/mod.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 
 /** Non-strings become empty, so that the service reports the error. */
 const text = z.string().catch("");
 const SetupRequest = z.object({ token: text, username: text, email: text, password: text });
 
 /** `POST /api/setup`: creates the initial administrator, given the setup token. */
-export function setupRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
+export function setupRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
-  routes.post("/", gate.open, async (c) => {
+  routes.post("/", auth.open, async (c) => {
     const body = SetupRequest.safeParse(await readBody(c));
     if (!body.success) {
       throw new ApiError(400, "Cannot set up the server: token, username, email and password are required");
     }
-    const outcome = await parts.accounts.setup.setUp(body.data, callerOf(c));
+    const outcome = await deps.accounts.setup.setUp(body.data, callerOf(c));
     switch (outcome.kind) {
       case "set_up":
-        return answer(c, { status: true, user_id: outcome.userId }, 201);
+        return respond(c, { status: true, user_id: outcome.userId }, 201);
       case "already_set_up":
         throw new ApiError(409, "This server is already set up");
       case "wrong_token":
@@ -36,7 +36,7 @@ export function setupRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
       case "rate_limited":
         throw new ApiError(429, "Too many failed sign-in attempts; try again later", outcome);
       default:
-        throw refusalError(outcome, "setup");
+        throw rejectionError(outcome, "setup");
     }
   });
   return routes;

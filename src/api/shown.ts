@@ -1,18 +1,18 @@
 import { z } from "zod";
 import type { Principal } from "../accounts/mod.ts";
 import { hasAllowlists } from "../records/mod.ts";
-import { type Common, type Field, idName, type Kind } from "../resources/mod.ts";
+import { type Field, idName, type Kind, type ResourceMetadata } from "../resources/mod.ts";
 
 /** Returns additional response fields for a record. */
-export type MoreShown<T> = (item: T, principal: Principal, where: { readonly isListed: boolean }) => object;
+export type ExtraFields<T> = (item: T, principal: Principal, where: { readonly isListed: boolean }) => object;
 
 /** Creates a kind's response serializer, which renames the ID and drops the version and omitted fields. */
-export function shownAs<T extends Common>(kind: Kind) {
+export function createSerializer<T extends ResourceMetadata>(kind: Kind) {
   const [one, listed] = [fieldsShown<T>(kind, { isListed: false }), fieldsShown<T>(kind, { isListed: true })];
   return (item: T, { isListed }: { readonly isListed: boolean }) => (isListed ? listed : one)(item);
 }
 
-function fieldsShown<T extends Common>(kind: Kind, where: { readonly isListed: boolean }) {
+function fieldsShown<T extends ResourceMetadata>(kind: Kind, where: { readonly isListed: boolean }) {
   const left = leftOut(kind, where);
   const known = new WeakMap<T, object>();
   return (item: T): object => {
@@ -32,12 +32,12 @@ export function shownSchema(kind: Kind, { isListed, more = {} }: { isListed: boo
   const restricted = hasAllowlists(kind.records[0]) && { applies_to_nobody: z.boolean().optional() };
   const all = { ...Object.fromEntries(fields), ...kind.computed, ...common, ...restricted };
   const left = leftOut(kind, { isListed });
-  const told = Object.fromEntries(Object.entries(all).filter(([name]) => !left.has(name)));
-  return z.object({ [idName(kind)]: z.string(), ...told, ...more });
+  const logged = Object.fromEntries(Object.entries(all).filter(([name]) => !left.has(name)));
+  return z.object({ [idName(kind)]: z.string(), ...logged, ...more });
 }
 
-function leftOut({ untold = [], unlisted = [] }: Kind, { isListed }: { isListed: boolean }): ReadonlySet<string> {
-  return new Set(["id", "version", ...untold, ...isListed ? unlisted : []]);
+function leftOut({ omitted = [], unlisted = [] }: Kind, { isListed }: { isListed: boolean }): ReadonlySet<string> {
+  return new Set(["id", "version", ...omitted, ...isListed ? unlisted : []]);
 }
 
 function typeOf({ shown, control, of }: Field): z.ZodType {

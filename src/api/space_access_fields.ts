@@ -1,14 +1,14 @@
 import { listPorts, type SpacePort } from "../proxy/mod.ts";
 import { type Space, statusOf } from "../spaces/mod.ts";
-import type { ApiParts } from "./parts.ts";
+import type { ApiDeps } from "./deps.ts";
 
 /** Returns the fields of a space's representation that say who can reach it, and how. */
-export function accessFields(parts: ApiParts, space: Space): Record<string, unknown> {
-  const { node, spaces, webProxy } = parts;
+export function accessFields(deps: ApiDeps, space: Space): Record<string, unknown> {
+  const { node, spaces, webProxy } = deps;
   const isRunning = statusOf(space) === "running";
   const template = node.get("template", space.template_id)?.fields ?? {};
   const shares = spaces.sharing.list(space);
-  const ports = isRunning ? listPorts(parts, space, []) : [];
+  const ports = isRunning ? listPorts(deps, space, []) : [];
   const editorUrl = template.with_code_server === true ? webProxy?.urlOf(space, "editor") : undefined;
   return {
     shares: shares.filter(({ kind }) => kind === "user").map(({ id }) => id),

@@ -1,7 +1,7 @@
-import { timeText } from "../base/mod.ts";
+import { formatRfc3339 } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
 import { detailsOf, idleStatusOf, reasonOf, setupOf, type Space, statusOf } from "../spaces/mod.ts";
-import type { ApiParts } from "./parts.ts";
+import type { ApiDeps } from "./deps.ts";
 import { accessFields } from "./space_access_fields.ts";
 
 /** Returns the flags from which upstream clients derive a space's state. */
@@ -15,7 +15,7 @@ function flagsOf(space: Space) {
 }
 
 /** Serializes a space for a list response. */
-export function listBody(parts: ApiParts, space: Space) {
+export function listBody(parts: ApiDeps, space: Space) {
   const template = parts.node.get("template", space.template_id)?.fields ?? {};
   const ways = ["ssh", "terminal", "code_server", "vscode_tunnel"];
   return {
@@ -24,7 +24,7 @@ export function listBody(parts: ApiParts, space: Space) {
   };
 }
 
-function commonBody(parts: ApiParts, space: Space) {
+function commonBody(parts: ApiDeps, space: Space) {
   const { node, resources, spaces, zone } = parts;
   const template = node.get("template", space.template_id)?.fields ?? {};
   const { nodeId, members } = node.status();
@@ -56,8 +56,8 @@ function commonBody(parts: ApiParts, space: Space) {
     is_remote: space.zone !== zone,
     has_vscode_tunnel: false,
     vscode_tunnel_name: "",
-    started_at: timeText(space.state?.phase === "running" ? space.state.since_ms : 0),
-    idle_stop_at: idleStopAtMs === undefined ? null : timeText(idleStopAtMs),
+    started_at: formatRfc3339(space.state?.phase === "running" ? space.state.since_ms : 0),
+    idle_stop_at: idleStopAtMs === undefined ? null : formatRfc3339(idleStopAtMs),
     icon_url: space.icon_url,
     healthy: isRunning && space.state?.health !== "unhealthy",
     health_known: isRunning && ["healthy", "unhealthy"].includes(space.state?.health ?? ""),
@@ -81,14 +81,14 @@ function commonBody(parts: ApiParts, space: Space) {
 }
 
 /** Serializes a space for a detail response. */
-export function spaceBody(parts: ApiParts, space: Space) {
+export function spaceBody(parts: ApiDeps, space: Space) {
   return {
     ...commonBody(parts, space),
     shell: space.shell,
     has_ever_started: space.state?.has_started ?? false,
     volume_data: space.volume_data,
-    created_at: timeText(space.created_at_ms),
-    created_at_formatted: timeText(space.created_at_ms),
+    created_at: formatRfc3339(space.created_at_ms),
+    created_at_formatted: formatRfc3339(space.created_at_ms),
     startup_script_id: "",
     node_id: space.node_id,
   };

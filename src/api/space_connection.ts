@@ -3,7 +3,7 @@ import { ConnectError, type SpaceConnection } from "../connect/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
 import type { ConnectAction } from "../spaces/mod.ts";
 import { ApiError } from "./api_error.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 import { spaceIn } from "./spaces.ts";
 
 /** A stopped space is 400, as in upstream knot. */
@@ -26,19 +26,19 @@ const STATUSES = {
  */
 export async function withConnection<T>(
   c: Context<SignedIn>,
-  parts: ApiParts,
+  deps: ApiDeps,
   action: ConnectAction,
   use: (connection: SpaceConnection) => T | Promise<T>,
 ): Promise<T> {
-  const space = spaceIn(c, parts);
+  const space = spaceIn(c, deps);
   let connection: SpaceConnection | undefined;
   try {
-    connection = await parts.spaces.connector.connect(c.var.principal, space, action);
+    connection = await deps.spaces.connector.connect(c.var.principal, space, action);
     return await use(connection);
   } catch (error) {
     connection?.close();
     if (!(error instanceof ConnectError) || error.code !== "misdirected") throwAsApiError(error);
-    const { hostname = space.node_id, apiEndpoint: server = "" } = parts.node.status().members.find(({ id }) =>
+    const { hostname = space.node_id, apiEndpoint: server = "" } = deps.node.status().members.find(({ id }) =>
       id === space.node_id
     )?.metadata ?? {};
     throw new ApiError(421, `This space runs on "${hostname}". Send the request to ${server || "that server"}`, {
@@ -50,11 +50,11 @@ export async function withConnection<T>(
 /** Like {@link withConnection}, but closes the connection when `call` has finished. */
 export function callSpace<T>(
   c: Context<SignedIn>,
-  parts: ApiParts,
+  deps: ApiDeps,
   action: ConnectAction,
   call: (connection: SpaceConnection) => Promise<T>,
 ): Promise<T> {
-  return withConnection(c, parts, action, (connection) => call(connection).finally(() => connection.close()));
+  return withConnection(c, deps, action, (connection) => call(connection).finally(() => connection.close()));
 }
 
 /** Rethrows an error, converting connection and driver failures to API errors. */

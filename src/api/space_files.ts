@@ -6,11 +6,11 @@ import { Permission } from "../accounts/mod.ts";
 import { check } from "../base/mod.ts";
 import { ConnectError, deleteFile, readFile, type SpaceConnection, writeFile, writeSymlink } from "../connect/mod.ts";
 import { LONG_BODY_BYTES_MAX } from "../resources/mod.ts";
-import { answer, wantsMessagePack } from "./answer.ts";
+import { respond, wantsMessagePack } from "./respond.ts";
 import { readBody } from "./body.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 import { throwAsApiError, withConnection } from "./space_connection.ts";
 
 const NEWLINE = 10;
@@ -41,23 +41,23 @@ const BinaryWriteRequest = WriteRequest.extend({
 });
 
 /** Builds the routes under `/api/spaces`. */
-export function spaceFileRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
+export function spaceFileRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   const route = <T>(
     name: string,
     schema: z.ZodType<T>,
     run: (space: SpaceConnection, request: T, c: Context) => Promise<object>,
   ) =>
-    routes.post(`/:id/files/${name}`, gate.permit(Permission.CopyFiles), async (c) => {
+    routes.post(`/:id/files/${name}`, auth.permit(Permission.CopyFiles), async (c) => {
       const maxBytes = name === "write" ? LONG_BODY_BYTES_MAX : undefined;
       const request = check(schema, await readBody(c, maxBytes, { binaryField: "content" }));
-      if (!request.ok) throw refusalError({ kind: "invalid", fields: request.fields }, "request");
-      using space = await withConnection(c, parts, "files", (connection) => connection);
+      if (!request.ok) throw rejectionError({ kind: "invalid", fields: request.fields }, "request");
+      using space = await withConnection(c, deps, "files", (connection) => connection);
       try {
-        return answer(c, { success: true, ...await run(space, request.value, c) });
+        return respond(c, { success: true, ...await run(space, request.value, c) });
       } catch (error) {
         if (!(error instanceof ConnectError) || error.code !== "rejected") throwAsApiError(error);
-        return answer(c, { success: false, error: error.message });
+        return respond(c, { success: false, error: error.message });
       }
     });
 

@@ -2,22 +2,22 @@ import { Buffer } from "node:buffer";
 import type { Context } from "hono";
 import { searchKey } from "../base/mod.ts";
 import type { Space } from "../spaces/mod.ts";
-import { answerList } from "./answer.ts";
+import { respondList } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { limitOf } from "./collection_routes.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 import { listBody } from "./space_body.ts";
 
 type SortKey = Pick<Space, "name" | "space_id">;
 
 /** Handles `GET /api/spaces`. A cursor holds the last sort key, so concurrent changes skip or repeat no other space. */
-export function listSpaces(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+export function listSpaces(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   const { user_id: user, all_zones, q = "", cursor } = c.req.query(), limit = limitOf(c);
-  const visible = parts.spaces.service.list(
+  const visible = deps.spaces.service.list(
     c.var.principal,
-    user ? parts.resources.users.idOf(user) ?? user : undefined,
+    user ? deps.resources.users.idOf(user) ?? user : undefined,
   );
-  const matching = searchSpaces(visible, q).filter(({ zone }) => all_zones === "true" || zone === parts.zone).sort(
+  const matching = searchSpaces(visible, q).filter(({ zone }) => all_zones === "true" || zone === deps.zone).sort(
     compare,
   );
   const after = cursor ? decodeCursor(cursor) : undefined;
@@ -27,7 +27,7 @@ export function listSpaces(c: Context<SignedIn>, parts: ApiParts): Promise<Respo
     count: matching.length,
     ...(items.length < remaining.length && { next_cursor: encodeCursor(items.at(-1)!) }),
   };
-  return answerList(c, { name: "spaces", items, shown: (space) => listBody(parts, space), rest });
+  return respondList(c, { name: "spaces", items, shown: (space) => listBody(deps, space), rest });
 }
 
 /** Keeps the spaces whose name, description or repository contains `text`. */

@@ -1,13 +1,13 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { spaceOf, statusOf } from "../spaces/mod.ts";
-import type { ApiParts } from "./parts.ts";
+import type { ApiDeps } from "./deps.ts";
 
 const STATES = ["stopped", "starting", "running", "stopping", "failed"] as const;
 /** From restarting a container to pulling a large image. */
 const START_BUCKETS_S = [0.25, 0.5, 1, 2, 5, 10, 30, 60, 180, 600];
 
 /** Adds the metrics of the spaces that this server hosts. Summing them over all servers gives the cluster's. */
-export function addSpaceMetrics(registry: Registry, { node, spaces }: Pick<ApiParts, "node" | "spaces">): void {
+export function addSpaceMetrics(registry: Registry, { node, spaces }: Pick<ApiDeps, "node" | "spaces">): void {
   const registers = [registry];
   new Gauge({
     name: "knot_spaces",

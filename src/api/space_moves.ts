@@ -2,12 +2,12 @@ import { Hono } from "hono";
 import { z } from "zod";
 import { Permission } from "../accounts/mod.ts";
 import { MoveInput } from "../moves/mod.ts";
-import { answer, answerDone } from "./answer.ts";
+import { respond, respondOk } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 import { spaceIn } from "./spaces.ts";
 
 const text = z.string();
@@ -42,31 +42,31 @@ export const MOVE_ROUTES = {
 };
 
 /** Creates the move routes under `/api/spaces`. */
-export function spaceMoveRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
-  const { moves } = parts.spaces;
-  const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
+export function spaceMoveRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+  const { moves } = deps.spaces;
+  const use = auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const routes = new Hono<SignedIn>();
   routes.get("/:id/move/plan", use, async (c) => {
-    const outcome = await moves.plan(c.var.principal, spaceIn(c, parts), c.req.query());
-    if (outcome.kind !== "planned") throw refusalError(outcome, "move");
-    return answer(c, outcome.plan);
+    const outcome = await moves.plan(c.var.principal, spaceIn(c, deps), c.req.query());
+    if (outcome.kind !== "planned") throw rejectionError(outcome, "move");
+    return respond(c, outcome.plan);
   });
   routes.post("/:id/move", use, async (c) => {
     const input = await readBody(c);
-    const outcome = await moves.request(c.var.principal, spaceIn(c, parts), input);
-    if (outcome.kind !== "requested") throw refusalError(outcome, "move");
-    return answer(c, { move_id: outcome.id });
+    const outcome = await moves.request(c.var.principal, spaceIn(c, deps), input);
+    if (outcome.kind !== "requested") throw rejectionError(outcome, "move");
+    return respond(c, { move_id: outcome.id });
   });
   routes.get("/:id/move", use, async (c) => {
-    const space = spaceIn(c, parts);
+    const space = spaceIn(c, deps);
     const report = await moves.report(space);
     if (!report) throw new ApiError(404, `No move of space "${space.name}" has been requested`);
-    return answer(c, report);
+    return respond(c, report);
   });
   routes.delete("/:id/move", use, async (c) => {
-    const outcome = await moves.cancel(c.var.principal, spaceIn(c, parts));
-    if (outcome.kind !== "updated") throw refusalError(outcome, "space");
-    return answerDone(c, outcome);
+    const outcome = await moves.cancel(c.var.principal, spaceIn(c, deps));
+    if (outcome.kind !== "updated") throw rejectionError(outcome, "space");
+    return respondOk(c, outcome);
   });
   return routes;
 }

@@ -5,11 +5,11 @@ import { Permission } from "../accounts/mod.ts";
 import { check } from "../base/mod.ts";
 import { feedInput, programOrShellLine, runCommand } from "../connect/mod.ts";
 import type { Process } from "../drivers/mod.ts";
-import { answer } from "./answer.ts";
+import { respond } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { mediaType, readBody } from "./body.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 import { callSpace, streamLines, streamResponse, withConnection } from "./space_connection.ts";
 
 const TAR = { "Content-Type": "application/x-tar" };
@@ -34,39 +34,39 @@ export const ExecRequest = z.object({
 });
 
 /** Routes under `/api/spaces/{id}` for logs, usage, commands and files. */
-export function operationRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
-  const run = gate.permit(Permission.RunCommands);
-  const copy = gate.permit(Permission.CopyFiles, { secret: true });
+export function operationRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+  const run = auth.permit(Permission.RunCommands);
+  const copy = auth.permit(Permission.CopyFiles, { secret: true });
   return new Hono<SignedIn>()
-    .get("/:id/logs", gate.permit(Permission.ViewLogs), (c) => getLogs(c, parts))
+    .get("/:id/logs", auth.permit(Permission.ViewLogs), (c) => getLogs(c, deps))
     .get(
       "/:id/usage/current",
-      gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] }),
-      (c) => getUsage(c, parts),
+      auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] }),
+      (c) => getUsage(c, deps),
     )
-    .post("/:id/run-command", run, (c) => postRunCommand(c, parts))
-    .post("/:id/exec", run, (c) => postExec(c, parts))
-    .get("/:id/files", copy, (c) => getFiles(c, parts))
-    .put("/:id/files", copy, (c) => putFiles(c, parts))
-    .get("/:id/volumes", copy, (c) => getVolumes(c, parts));
+    .post("/:id/run-command", run, (c) => postRunCommand(c, deps))
+    .post("/:id/exec", run, (c) => postExec(c, deps))
+    .get("/:id/files", copy, (c) => getFiles(c, deps))
+    .put("/:id/files", copy, (c) => putFiles(c, deps))
+    .get("/:id/volumes", copy, (c) => getVolumes(c, deps));
 }
 
-function getLogs(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+function getLogs(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   const requested = c.req.query("tail") ?? "1000";
   const tail = /^\d{1,9}$/.test(requested) ? Number(requested) : undefined;
   const source = c.req.query("source") === "setup" ? "setup" : undefined;
   const follow = c.req.query("follow") === "true";
   return withConnection(
     c,
-    parts,
+    deps,
     "logs",
     async (connection) => streamLines(c, connection, await connection.logs({ tail, follow, source })),
   );
 }
 
-async function getUsage(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
-  const usage = await callSpace(c, parts, "usage", (connection) => connection.usage());
-  return answer(c, {
+async function getUsage(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
+  const usage = await callSpace(c, deps, "usage", (connection) => connection.usage());
+  return respond(c, {
     cpu_percent: usage.cpuPercent,
     memory_used_bytes: usage.memoryBytes,
     memory_limit_bytes: usage.memoryLimitBytes,
@@ -75,23 +75,23 @@ async function getUsage(c: Context<SignedIn>, parts: ApiParts): Promise<Response
   });
 }
 
-async function postRunCommand(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+async function postRunCommand(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   const { command, args, timeout, workdir } = checked(RunRequest, await readBody(c));
   const request = {
     command: args?.length ? [command, ...args] : programOrShellLine(command),
     workdir: workdir ?? undefined,
   };
-  const options = { clock: parts.clock, timeoutMs: (timeout || COMMAND_SECONDS) * 1_000, signal: c.req.raw.signal };
-  return answer(c, { ...await callSpace(c, parts, "exec", (connection) => runCommand(connection, request, options)) });
+  const options = { clock: deps.clock, timeoutMs: (timeout || COMMAND_SECONDS) * 1_000, signal: c.req.raw.signal };
+  return respond(c, { ...await callSpace(c, deps, "exec", (connection) => runCommand(connection, request, options)) });
 }
 
-async function postExec(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+async function postExec(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   const isRaw = mediaType(c) === "application/octet-stream";
   const fields = isRaw
     ? { command: c.req.queries("command"), workdir: c.req.query("workdir") }
     : await readBody(c, EXEC_BODY_BYTES_MAX);
   const { input, ...request } = checked(ExecRequest, fields);
-  return await withConnection(c, parts, "exec", async (connection) => {
+  return await withConnection(c, deps, "exec", async (connection) => {
     const process = await connection.exec(request);
     void feedInput(process, isRaw ? c.req.raw.body ?? [] : new Blob([Buffer.from(input, "base64")]).stream());
     return streamLines(c, connection, outputLines(process));
@@ -103,30 +103,30 @@ async function* outputLines(process: Process): AsyncGenerator<object> {
   yield { exit_code: await process.exitCode() ?? -1 };
 }
 
-async function getFiles(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+async function getFiles(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   if (c.req.method === "HEAD") {
-    const isDirectory = await callSpace(c, parts, "files", (connection) => connection.isDirectory(pathIn(c)));
+    const isDirectory = await callSpace(c, deps, "files", (connection) => connection.isDirectory(pathIn(c)));
     return c.body(null, 200, { "Knot-Folder": String(isDirectory) });
   }
   return await withConnection(
     c,
-    parts,
+    deps,
     "files",
     async (connection) => streamResponse(c, connection, await connection.readFiles(pathIn(c)), TAR),
   );
 }
 
-async function putFiles(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+async function putFiles(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   const owner = c.req.query("owner") === "folder" ? "user" : "archive";
   const archive = c.req.raw.body ?? new Blob([]).stream();
-  await callSpace(c, parts, "files", (connection) => connection.writeFiles({ directory: pathIn(c), owner }, archive));
+  await callSpace(c, deps, "files", (connection) => connection.writeFiles({ directory: pathIn(c), owner }, archive));
   return c.body(null, 200);
 }
 
-function getVolumes(c: Context<SignedIn>, parts: ApiParts): Promise<Response> {
+function getVolumes(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   return withConnection(
     c,
-    parts,
+    deps,
     "export",
     async (connection) => streamResponse(c, connection, await connection.exportVolumes(), TAR),
   );

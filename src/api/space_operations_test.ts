@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type AccountsBench, accountsBench } from "../../tests/fakes/accounts_bench.ts";
+import { type AccountsFixture, accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
 import { idleSpaces } from "../../tests/fakes/idle_spaces.ts";
 import { runningSpace, simulatedEngine } from "../../tests/fakes/running_space.ts";
 import type { SimulatedEngine } from "../../tests/fakes/simulated_engine.ts";
@@ -9,7 +9,7 @@ import { apiRoutes } from "./mod.ts";
 const SECOND_MS = 1_000;
 
 interface Asked {
-  readonly bench: AccountsBench;
+  readonly bench: AccountsFixture;
   readonly engine: SimulatedEngine;
   readonly userId: string;
   ask(path: string, init?: RequestInit): Promise<Response>;
@@ -17,7 +17,7 @@ interface Asked {
 
 /** Ann, who may run commands and see logs, and her space "web-shop". */
 async function withSpace(use: (asked: Asked) => Promise<void>): Promise<void> {
-  await using bench = await accountsBench();
+  await using bench = await accountsFixture();
   const { accounts, node, clock, log, resources } = bench;
   const engine = simulatedEngine(clock);
   const spaces = idleSpaces({ node, resources, accounts, clock, log, engines: [engine] });

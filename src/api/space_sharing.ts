@@ -4,12 +4,12 @@ import { Permission, type UpdateOutcome } from "../accounts/mod.ts";
 import { ConnectError } from "../connect/mod.ts";
 import { listPorts } from "../proxy/mod.ts";
 import { ShareRequest, type Space, statusOf, TransferRequest, VisibilityRequest } from "../spaces/mod.ts";
-import { answer, answerDone } from "./answer.ts";
+import { respond, respondOk } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 import { spaceIn } from "./spaces.ts";
 import { writeOptions } from "./write_options.ts";
 
@@ -41,51 +41,51 @@ export const SHARING_ROUTES = {
 };
 
 /** Builds the routes under `/api/spaces` for sharing, transfer and web ports. */
-export function sharingRoutes(parts: ApiParts, gate: Gate): Hono<SignedIn> {
-  const { sharing, service } = parts.spaces;
-  const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
+export function sharingRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+  const { sharing, service } = deps.spaces;
+  const use = auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const routes = new Hono<SignedIn>();
 
-  routes.get("/:id/share", use, (c) => answer(c, { shares: sharing.list(spaceIn(c, parts)) }));
+  routes.get("/:id/share", use, (c) => respond(c, { shares: sharing.list(spaceIn(c, deps)) }));
   routes.post("/:id/share", use, async (c) => {
     const input = await readBody(c);
-    return done(c, await sharing.share(c.var.principal, spaceIn(c, parts), input, writeOptions(c)));
+    return done(c, await sharing.share(c.var.principal, spaceIn(c, deps), input, writeOptions(c)));
   });
   routes.delete("/:id/share", use, async (c) => {
     const input = { shares: c.req.queries("user_id")?.filter(Boolean), groups: c.req.queries("group_id") };
-    return done(c, await sharing.unshare(c.var.principal, spaceIn(c, parts), input, writeOptions(c)));
+    return done(c, await sharing.unshare(c.var.principal, spaceIn(c, deps), input, writeOptions(c)));
   });
   routes.post("/:id/transfer", use, async (c) => {
     const input = await readBody(c);
-    const outcome = await service.transfer(c.var.principal, spaceIn(c, parts).space_id, input, writeOptions(c));
+    const outcome = await service.transfer(c.var.principal, spaceIn(c, deps).space_id, input, writeOptions(c));
     if (outcome.kind === "name_taken") throw new ApiError(409, `The space's name ${outcome.fields.name}`);
     return done(c, outcome);
   });
 
   routes.get("/:id/ports", use, async (c) => {
-    const space = spaceIn(c, parts);
-    const { listening = [], error = "" } = await discoverPorts(c, parts, space);
-    return answer(c, {
-      ports: listPorts(parts, space, listening).map((port) => ({ ...port, url: port.url ?? "" })),
+    const space = spaceIn(c, deps);
+    const { listening = [], error = "" } = await discoverPorts(c, deps, space);
+    return respond(c, {
+      ports: listPorts(deps, space, listening).map((port) => ({ ...port, url: port.url ?? "" })),
       max_visibility: sharing.allowedVisibilities(space).at(-1),
       discovery_error: error,
     });
   });
   routes.put("/:id/ports/:port", use, async (c) => {
     const request = { port: c.req.param("port"), input: await readBody(c), write: writeOptions(c) };
-    return done(c, await sharing.setVisibility(c.var.principal, spaceIn(c, parts), request));
+    return done(c, await sharing.setVisibility(c.var.principal, spaceIn(c, deps), request));
   });
   return routes;
 }
 
 function done(c: Context<SignedIn>, outcome: UpdateOutcome): Response {
-  if (outcome.kind !== "updated") throw refusalError(outcome, "space");
-  return answerDone(c, outcome);
+  if (outcome.kind !== "updated") throw rejectionError(outcome, "space");
+  return respondOk(c, outcome);
 }
 
 async function discoverPorts(
   c: Context<SignedIn>,
-  { spaces }: ApiParts,
+  { spaces }: ApiDeps,
   space: Space,
 ): Promise<{ listening?: number[]; error?: string }> {
   if (statusOf(space) !== "running") return {};

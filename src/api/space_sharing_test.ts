@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { apiBench, OPERATOR } from "../../tests/fakes/api_bench.ts";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { apiFixture, OPERATOR } from "../../tests/fakes/api_fixture.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { Permission } from "../accounts/mod.ts";
 import type { Value } from "../node/mod.ts";
 
 /** Creates ana's stopped space "shop", the users ben and chloe (in group "design"), and the admin root. */
 async function setUp() {
-  const bench = await apiBench();
+  const bench = await apiFixture();
   const roles = [await bench.role("dev", [Permission.UseSpaces, Permission.ShareSpaces, Permission.TransferSpaces])];
   const design = await bench.group("design");
   const ids: Record<string, string> = { design };

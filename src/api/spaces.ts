@@ -8,13 +8,13 @@ import {
   retrySetup,
   type Space,
 } from "../spaces/mod.ts";
-import { answer, answerCreated, answerDone } from "./answer.ts";
+import { respond, respondCreated, respondOk } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
-import { etag, readBefore } from "./conditional.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import { editBaseOf, etag } from "./conditional.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 import type { ServedVersions } from "./served_versions.ts";
 import { spaceBody } from "./space_body.ts";
 import { listSpaces } from "./space_list.ts";
@@ -22,41 +22,41 @@ import { ignoredSpaceKeys, sendWarnings } from "./warnings.ts";
 import { idempotencyKey, writeOptions } from "./write_options.ts";
 
 /** Routes under `/api/spaces`, with upstream-compatible responses. */
-export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions): Hono<SignedIn> {
-  const { service } = parts.spaces;
-  const use = gate.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
+export function spaceRoutes(deps: ApiDeps, auth: AuthMiddleware, served: ServedVersions): Hono<SignedIn> {
+  const { service } = deps.spaces;
+  const use = auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const routes = new Hono<SignedIn>();
-  const found = (c: Context<SignedIn>) => spaceIn(c, parts);
+  const found = (c: Context<SignedIn>) => spaceIn(c, deps);
 
-  routes.get("/", use, (c) => listSpaces(c, parts));
+  routes.get("/", use, (c) => listSpaces(c, deps));
 
   routes.post("/", use, async (c) => {
     const options = { write: writeOptions(c), key: idempotencyKey(c), isKeyStrict: true };
     const input = await readBody(c);
     const outcome = await service.create(c.var.principal, input, options);
-    if (outcome.kind !== "created") throw refusalError(outcome, "space");
+    if (outcome.kind !== "created") throw rejectionError(outcome, "space");
     sendWarnings(c, ignoredSpaceKeys(input));
-    return answerCreated(c, "space_id", outcome);
+    return respondCreated(c, "space_id", outcome);
   });
 
   routes.get("/:id", use, (c) => {
     const space = found(c);
     served.remember(editableFields(space));
     c.header("ETag", etag(space.version));
-    return answer(c, spaceBody(parts, space));
+    return respond(c, spaceBody(deps, space));
   });
 
   routes.post("/:id/setup", use, async (c) => {
-    const outcome = await retrySetup(parts, c.var.principal, found(c));
-    if (outcome.kind !== "updated") throw refusalError(outcome, "space");
-    return answerDone(c, outcome);
+    const outcome = await retrySetup(deps, c.var.principal, found(c));
+    if (outcome.kind !== "updated") throw rejectionError(outcome, "space");
+    return respondOk(c, outcome);
   });
 
   routes.post("/:id/extend", use, async (c) => {
     const input = await readBody(c);
-    const outcome = await extendSpace(parts, c.var.principal, found(c), input);
-    if (outcome.kind !== "updated") throw refusalError(outcome, "space");
-    return answerDone(c, outcome);
+    const outcome = await extendSpace(deps, c.var.principal, found(c), input);
+    if (outcome.kind !== "updated") throw rejectionError(outcome, "space");
+    return respondOk(c, outcome);
   });
 
   routes.put("/:id", use, async (c) => {
@@ -66,43 +66,43 @@ export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions)
     const outcome = await mergeSpaceEdit(service, principal, {
       id: item.id,
       input,
-      read: readBefore(c, { served, item }),
+      read: editBaseOf(c, { served, item }),
       write,
     });
-    if (outcome.kind !== "updated") throw refusalError(outcome, "space");
-    sendWarnings(c, ignoredSpaceKeys(input, spaceBody(parts, space)));
+    if (outcome.kind !== "updated") throw rejectionError(outcome, "space");
+    sendWarnings(c, ignoredSpaceKeys(input, spaceBody(deps, space)));
     const after = service.get(principal, item.id);
     if (after !== undefined) served.remember(editableFields(after));
     if (outcome.version !== undefined) c.header("ETag", etag(outcome.version));
-    return answerDone(c, outcome);
+    return respondOk(c, outcome);
   });
 
   routes.delete("/:id", use, async (c) => {
     const outcome = await service.delete(c.var.principal, found(c).space_id, { write: writeOptions(c) });
-    if (outcome.kind !== "deleted") throw refusalError(outcome, "space");
-    return answerDone(c, outcome);
+    if (outcome.kind !== "deleted") throw rejectionError(outcome, "space");
+    return respondOk(c, outcome);
   });
 
   for (const action of ["start", "stop", "restart", "update"] satisfies LifecycleAction[]) {
     routes.post(`/:id/${action}`, use, async (c) => {
       const outcome = await service.act(c.var.principal, found(c).space_id, action, writeOptions(c));
-      if (outcome.kind !== "updated") throw refusalError(outcome, "space");
-      return answerDone(c, outcome);
+      if (outcome.kind !== "updated") throw rejectionError(outcome, "space");
+      return respondOk(c, outcome);
     });
   }
 
   routes.post("/:id/stop-for-user", use, async (c) => {
-    const userId = parts.resources.users.idOf(c.req.param("id"));
-    const refused = await service.stopAll(c.var.principal, userId, writeOptions(c));
-    if (refused !== undefined) throw refusalError(refused, "user");
+    const userId = deps.resources.users.idOf(c.req.param("id"));
+    const rejected = await service.stopAll(c.var.principal, userId, writeOptions(c));
+    if (rejected !== undefined) throw rejectionError(rejected, "user");
     return c.body(null, 200);
   });
 
   routes.get("/:id/custom-field/:name", use, (c) => {
     const name = c.req.param("name");
-    const field = service.customFieldsOf(found(c)).find((answer) => answer.name === name);
+    const field = service.customFieldsOf(found(c)).find((respond) => respond.name === name);
     if (field === undefined) throw new ApiError(404, "The space's template has no custom field with this name");
-    return answer(c, field);
+    return respond(c, field);
   });
   routes.put("/:id/custom-field", use, async (c) => {
     const write = writeOptions(c);
@@ -111,8 +111,8 @@ export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions)
     const others = space.custom_fields.filter(({ name }) => name !== Object(field).name);
     const input = { custom_fields: [...others, field] };
     const outcome = await service.update(c.var.principal, space.space_id, input, { version: space.version, write });
-    if (outcome.kind !== "updated") throw refusalError(outcome, "space");
-    return answerDone(c, outcome);
+    if (outcome.kind !== "updated") throw rejectionError(outcome, "space");
+    return respondOk(c, outcome);
   });
   return routes;
 }
@@ -122,13 +122,13 @@ export function spaceRoutes(parts: ApiParts, gate: Gate, served: ServedVersions)
  *
  * @throws {ApiError} 404 if it is missing or not visible
  */
-export function spaceIn(c: Context<SignedIn>, { spaces: { service } }: ApiParts): Space {
+export function spaceIn(c: Context<SignedIn>, { spaces: { service } }: ApiDeps): Space {
   const space = service.get(c.var.principal, c.req.param("id") ?? "");
-  if (space === undefined) throw noSpace();
+  if (space === undefined) throw spaceNotFound();
   return space;
 }
 
 /** Creates the 404 error for a missing or invisible space. */
-export function noSpace(): ApiError {
+export function spaceNotFound(): ApiError {
   return new ApiError(404, "No space found with this ID or name");
 }

@@ -3,20 +3,20 @@ import { OPERATOR, Permission } from "../accounts/mod.ts";
 import { LONG_BODY_BYTES_MAX, type Template } from "../resources/mod.ts";
 import { templateUsage } from "../spaces/mod.ts";
 import { zoneChoices } from "../spaces/mod.ts";
-import { answer, tellCopies } from "./answer.ts";
+import { respond, setCopiesHeader } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody, readText, TEMPLATE_FILE_CHARACTERS_MAX } from "./body.ts";
-import { collectionRoutes, type Shared } from "./collection_routes.ts";
-import { createGate } from "./gate.ts";
-import type { SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
+import { type CollectionRouteDeps, collectionRoutes } from "./collection_routes.ts";
+import { createAuthMiddleware } from "./auth_middleware.ts";
+import type { SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
 import { writeOptions } from "./write_options.ts";
 
 /** Routes under `/api/templates`. Users can read the templates available to them. */
-export function templateRoutes(shared: Shared): Hono<SignedIn> {
+export function templateRoutes(shared: CollectionRouteDeps): Hono<SignedIn> {
   const { node, spaces, resources: { templates, templateFiles: files } } = shared.parts;
-  const gate = createGate(shared.parts, Permission.ManageTemplates);
-  const manage = gate.permit(Permission.ManageTemplates);
+  const auth = createAuthMiddleware(shared.parts, Permission.ManageTemplates);
+  const manage = auth.permit(Permission.ManageTemplates);
   const routes = new Hono<SignedIn>();
 
   routes.post("/validate", manage, async (c) => {
@@ -27,33 +27,33 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
     const { principal } = c.var;
     const { errors, warnings } =
       await (typeof file === "string" ? files.validateFile(principal, file) : files.validate(principal, body));
-    return answer(c, { valid: errors.length === 0, errors, ...(warnings.length > 0 && { warnings }) });
+    return respond(c, { valid: errors.length === 0, errors, ...(warnings.length > 0 && { warnings }) });
   });
   routes.post("/import", manage, async (c) => {
     const write = writeOptions(c);
     const outcome = await files.import(c.var.principal, await readText(c, TEMPLATE_FILE_CHARACTERS_MAX), write);
-    if (outcome.kind !== "created" && outcome.kind !== "updated") throw refusalError(outcome, "template");
-    tellCopies(c, outcome);
+    if (outcome.kind !== "created" && outcome.kind !== "updated") throw rejectionError(outcome, "template");
+    setCopiesHeader(c, outcome);
     const { id, warnings } = outcome;
-    return answer(
+    return respond(
       c,
       { status: true, template_id: id, ...(warnings.length > 0 && { warnings }) },
       outcome.kind === "created" ? 201 : 200,
     );
   });
-  routes.get("/:id/export", gate.permit(Permission.ManageTemplates, { secret: true }), (c) => {
+  routes.get("/:id/export", auth.permit(Permission.ManageTemplates, { secret: true }), (c) => {
     const yaml = files.export(c.var.principal, c.req.param("id"));
     if (yaml === undefined) throw new ApiError(404, "No template found with this ID or name");
     // Upstream's client expects an encoded string; other clients can request raw YAML.
-    if (!/\byaml\b/i.test(c.req.header("Accept") ?? "")) return answer(c, yaml);
+    if (!/\byaml\b/i.test(c.req.header("Accept") ?? "")) return respond(c, yaml);
     return c.body(yaml, 200, { "Content-Type": "application/yaml" });
   });
   // Servers that can run a space of the template now.
-  routes.get("/:id/zones", gate.signedIn(), (c) => {
+  routes.get("/:id/zones", auth.signedIn(), (c) => {
     const template = templates.get(c.var.principal, c.req.param("id"));
     if (!template) throw new ApiError(404, "No template found with this ID or name");
     const zones = zoneChoices(shared.parts, spaces.service.hostsFor(c.var.principal, template.id));
-    return answer(
+    return respond(
       c,
       zones.map(({ zone, url, roundTripMs = null, isDefault }) => ({
         zone,
@@ -64,12 +64,12 @@ export function templateRoutes(shared: Shared): Hono<SignedIn> {
     );
   });
 
-  routes.get("/:id/nodes", gate.signedIn(), (c) => {
+  routes.get("/:id/nodes", auth.signedIn(), (c) => {
     const { principal } = c.var;
     const template = templates.get(principal, c.req.param("id"));
     if (!template) throw new ApiError(404, "No template found with this ID or name");
     const hosts = spaces.service.hostsFor(principal, template.id);
-    return answer(
+    return respond(
       c,
       hosts.map(({ node_id, hostname, running_spaces, total_spaces }) => ({
         node_id,

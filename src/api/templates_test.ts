@@ -1,41 +1,46 @@
 import assert from "node:assert/strict";
 import { OPERATOR } from "../accounts/mod.ts";
-import { apiBench } from "../../tests/fakes/api_bench.ts";
+import { apiFixture } from "../../tests/fakes/api_fixture.ts";
 
 Deno.test("templates say how many spaces are made from them, and how many of those run", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  const { body } = await bench.send("POST", "/api/templates", { as, body: { name: "Box", platform: "manual" } });
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const { body } = await fixture.send("POST", "/api/templates", { as, body: { name: "Box", platform: "manual" } });
   const { template_id } = body as { template_id: string };
   const wanted = { run: true, request: "1", restart: false, renew: false };
   const state = { server: "s", request: "1", phase: "running" };
   const space = (id: string, more: object) =>
     ({ op: "create", kind: "space", id, fields: { user_id: "u", template_id, name: id, ...more } }) as const;
-  await bench.node.write([space("a", { wanted, state }), space("b", {})]);
-  const one = (await bench.send("GET", `/api/templates/${template_id}`, { as })).body as Record<string, unknown>;
-  const all = (await bench.send("GET", "/api/templates", { as })).body as { templates: Record<string, unknown>[] };
+  await fixture.node.write([space("a", { wanted, state }), space("b", {})]);
+  const one = (await fixture.send("GET", `/api/templates/${template_id}`, { as })).body as Record<string, unknown>;
+  const all = (await fixture.send("GET", "/api/templates", { as })).body as { templates: Record<string, unknown>[] };
   for (const template of [one, all.templates[0]]) assert.deepEqual([template.usage, template.deployed], [2, 1]);
 });
 
 Deno.test("a template is not deleted while a space is made from it", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  const { body: { template_id } } = await bench.send("POST", "/api/templates", {
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const { body: { template_id } } = await fixture.send("POST", "/api/templates", {
     as,
     body: { name: "Box", platform: "manual" },
   });
-  await bench.node.write([{ op: "create", kind: "space", id: "a", fields: { user_id: "u", template_id, name: "a" } }]);
+  await fixture.node.write([{
+    op: "create",
+    kind: "space",
+    id: "a",
+    fields: { user_id: "u", template_id, name: "a" },
+  }]);
   const path = `/api/templates/${template_id}`;
-  const { status, body } = await bench.send("DELETE", path, { as });
+  const { status, body } = await fixture.send("DELETE", path, { as });
   assert.equal(status, 423); // As the original.
   assert.match(body.error, /^One space is using this template.*switch to another template/);
-  await bench.node.write([{ op: "delete", kind: "space", id: "a" }]);
-  assert.equal((await bench.send("DELETE", path, { as })).status, 200);
+  await fixture.node.write([{ op: "delete", kind: "space", id: "a" }]);
+  assert.equal((await fixture.send("DELETE", path, { as })).status, 200);
 });
 
 Deno.test("a misspelled or misplaced restriction in a template file is an error", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
   for (
     const line of [
       "group: [admins]",
@@ -51,19 +56,23 @@ Deno.test("a misspelled or misplaced restriction in a template file is an error"
   ) {
     const file = `name: a\nplatform: docker\n${line}`;
     assert.match(
-      JSON.stringify(await bench.resources.templateFiles.import(OPERATOR, file)),
+      JSON.stringify(await fixture.resources.templateFiles.import(OPERATOR, file)),
       /"invalid".*did you mean/,
       line,
     );
-    assert.equal((await bench.send("POST", "/api/templates/validate", { as, body: { file } })).body.valid, false, line);
+    assert.equal(
+      (await fixture.send("POST", "/api/templates/validate", { as, body: { file } })).body.valid,
+      false,
+      line,
+    );
   }
 });
 
 Deno.test("an import names everything that it ignores", async () => {
-  await using bench = await apiBench();
+  await using fixture = await apiFixture();
   const file = "name: a\nplatform: docker\ncolour: red\nstartup_script: s\nfeatures: {vnc: true}\nmax_uptime: 8\n" +
     "custom_fields: [{name: tag, default: x}]\njob: 'image: a:${{ .custom.tga }}'";
-  const outcome = await bench.resources.templateFiles.import(OPERATOR, file);
+  const outcome = await fixture.resources.templateFiles.import(OPERATOR, file);
   assert.ok(outcome.kind === "created");
   assert.deepEqual(outcome.warnings.map(({ field }) => field), [
     "colour",
@@ -76,9 +85,10 @@ Deno.test("an import names everything that it ignores", async () => {
 });
 
 Deno.test("the API rejects misspelled restrictions of any resource, and names other unknown keys", async () => {
-  await using bench = await apiBench();
-  const as = await bench.admin();
-  const post = (path: string, body: object) => bench.send("POST", `/api/${path}`, { as, body: { name: "a", ...body } });
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const post = (path: string, body: object) =>
+    fixture.send("POST", `/api/${path}`, { as, body: { name: "a", ...body } });
   for (
     const [path, key] of [["templates", "group"], ["tokens", "scope"], ["templatevars", "zone"], [
       "groups",
@@ -93,9 +103,9 @@ Deno.test("the API rejects misspelled restrictions of any resource, and names ot
 });
 
 Deno.test("with_run_command of a template from 0.2 is enforced once its switches are saved", async () => {
-  await using bench = await apiBench();
-  const { templates } = bench.resources;
-  await bench.node.write([{
+  await using fixture = await apiFixture();
+  const { templates } = fixture.resources;
+  await fixture.node.write([{
     op: "create",
     kind: "template",
     id: "t",
@@ -108,9 +118,9 @@ Deno.test("with_run_command of a template from 0.2 is enforced once its switches
 });
 
 Deno.test("validation warns about a variable whose value cannot be used, without revealing it", async () => {
-  await using bench = await apiBench();
-  await bench.resources.variables.create(OPERATOR, { name: "size", value: "secret" });
-  const [warning] = await bench.resources.templateFiles.warnings(OPERATOR, {
+  await using fixture = await apiFixture();
+  await fixture.resources.variables.create(OPERATOR, { name: "size", value: "secret" });
+  const [warning] = await fixture.resources.templateFiles.warnings(OPERATOR, {
     platform: "docker",
     job: "image: a\nmemory: ${{ .var.size }}",
   });

@@ -3,10 +3,10 @@ import { DIMENSION_MAX } from "../../static/terminal_protocol.js";
 import { Permission } from "../accounts/mod.ts";
 import type { TerminalRequest } from "../connect/mod.ts";
 import { SHELLS, statusOf } from "../spaces/mod.ts";
-import { answer } from "./answer.ts";
+import { respond } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
-import type { Gate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
+import type { AuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
 import { withConnection } from "./space_connection.ts";
 import { TerminalSocket } from "./terminal_socket.ts";
 import { spaceIn } from "./spaces.ts";
@@ -19,13 +19,13 @@ const WRITER_CHARACTERS_MAX = 32;
 const DEFAULT_SIZE = { columns: 80, rows: 24 };
 
 /** `GET /proxy/spaces/{id}/terminal/{shell}`: the WebSocket that `static/terminal_protocol.js` describes. */
-export function terminalRoutes(parts: ApiParts, gate: Gate): { routes: Hono<SignedIn>; close(): void } {
+export function terminalRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: Hono<SignedIn>; close(): void } {
   const sockets = new Set<TerminalSocket>();
   const routes = new Hono<SignedIn>();
-  routes.get("/:id/terminal/:shell", gate.permit(Permission.UseWebTerminal, { secret: true }), (c) => {
+  routes.get("/:id/terminal/:shell", auth.permit(Permission.UseWebTerminal, { secret: true }), (c) => {
     const request = parseRequest(c);
-    return withConnection(c, parts, "terminal", (connection) => {
-      const space = spaceIn(c, parts);
+    return withConnection(c, deps, "terminal", (connection) => {
+      const space = spaceIn(c, deps);
       const status = statusOf(space);
       // Resumable clients can wait for a start. Upstream's clients expect 404.
       if (status !== "running" && (status !== "starting" || request.name === undefined)) {
@@ -35,10 +35,10 @@ export function terminalRoutes(parts: ApiParts, gate: Gate): { routes: Hono<Sign
       // A client cannot see why an upgrade failed, so it repeats the request without one.
       if (c.req.header("Upgrade")?.toLowerCase() !== "websocket") {
         connection.close();
-        return answer(c, { status: true });
+        return respond(c, { status: true });
       }
       const { socket, response } = upgraded(c);
-      const terminal = new TerminalSocket(socket, { connection, request, clock: parts.clock });
+      const terminal = new TerminalSocket(socket, { connection, request, clock: deps.clock });
       sockets.add(terminal);
       connection.closed.addEventListener("abort", () => sockets.delete(terminal));
       return response;

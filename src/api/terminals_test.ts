@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
 import { idleSpaces } from "../../tests/fakes/idle_spaces.ts";
 import { runningSpace, simulatedEngine } from "../../tests/fakes/running_space.ts";
 import { OPERATOR, Permission } from "../accounts/mod.ts";
@@ -44,8 +44,8 @@ class Client {
   }
 }
 
-async function bench() {
-  const accounts = await accountsBench();
+async function fixture() {
+  const accounts = await accountsFixture();
   const { node, clock, log, resources } = accounts;
   const engine = simulatedEngine(clock);
   const spaces = idleSpaces({ node, resources, accounts: accounts.accounts, clock, log, engines: [engine] });
@@ -97,7 +97,7 @@ async function bench() {
 }
 
 Deno.test("upstream's client can type and resize, and its shell ends with the connection", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const client = b.open();
   assert.ok(await client.opened);
   client.socket.send(bytes('\x01{"cols":120,"rows":40}'));
@@ -115,7 +115,7 @@ Deno.test("upstream's client can type and resize, and its shell ends with the co
 });
 
 Deno.test("a reattaching client receives the output it missed", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const first = b.open("?name=&cols=90&rows=30", { shell: "auto" });
   const { name } = await first.hears("opened");
   first.socket.send("one ");
@@ -136,7 +136,7 @@ Deno.test("a reattaching client receives the output it missed", async () => {
 });
 
 Deno.test("a reattaching client learns how many input messages arrived", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const first = b.open("?name=&writer=a");
   const { name } = await first.hears("opened");
   for (const text of ["one ", "two "]) first.socket.send(text);
@@ -154,7 +154,7 @@ Deno.test("a reattaching client learns how many input messages arrived", async (
 });
 
 Deno.test("output pauses until the client acknowledges it", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const client = b.open("?name=");
   await client.hears("opened");
   for (let i = 0; i < 10; i++) client.socket.send("x".repeat(100_000));
@@ -171,7 +171,7 @@ Deno.test("output pauses until the client acknowledges it", async () => {
 });
 
 Deno.test("a cookie opens a terminal only for pages of this server", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const Cookie = `${SESSION_COOKIE}=${b.sessionToken}`;
   const host = b.path.split("/")[0];
   const opens = (headers: Record<string, string>) => b.open("", { headers }).opened;
@@ -184,7 +184,7 @@ Deno.test("a cookie opens a terminal only for pages of this server", async () =>
 });
 
 Deno.test("a rejected client gets the reason before the upgrade", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const ask = async (path: string, token = b.sessionToken) => {
     const answer = await fetch(`http://${b.path.replace("web-shop/terminal", path)}`, {
       headers: { Authorization: `Bearer ${token}` },
@@ -210,7 +210,7 @@ Deno.test("a rejected client gets the reason before the upgrade", async () => {
 });
 
 Deno.test("a terminal closes when its user signs out, and the shell ends", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const client = b.open("?name=");
   await client.hears("opened");
   client.socket.send("x");

@@ -2,17 +2,17 @@ import { type Context, Hono } from "hono";
 import { z } from "zod";
 import { Permission } from "../accounts/mod.ts";
 import type { User } from "../resources/mod.ts";
-import { answer, answerDone } from "./answer.ts";
+import { respond, respondOk } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
 import { readBody } from "./body.ts";
-import { collectionRoutes, type Shared } from "./collection_routes.ts";
-import { createGate } from "./gate.ts";
-import type { ApiParts, SignedIn } from "./parts.ts";
-import { refusalError } from "./refusal_error.ts";
-import type { MoreShown } from "./shown.ts";
+import { type CollectionRouteDeps, collectionRoutes } from "./collection_routes.ts";
+import { createAuthMiddleware } from "./auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "./deps.ts";
+import { rejectionError } from "./rejection_error.ts";
+import type { ExtraFields } from "./shown.ts";
 
 /** Serializes usage across all zones. Tunnels are not implemented. */
-function shownUse({ spaces, running, computeUnits, storageUnits }: Used) {
+function usageBody({ spaces, running, computeUnits, storageUnits }: Used) {
   return {
     number_spaces: spaces,
     number_spaces_deployed: running,
@@ -22,7 +22,7 @@ function shownUse({ spaces, running, computeUnits, storageUnits }: Used) {
   };
 }
 
-type Used = ReturnType<ApiParts["spaces"]["service"]["quotaOf"]>["used"];
+type Used = ReturnType<ApiDeps["spaces"]["service"]["quotaOf"]>["used"];
 
 const USE_NUMBERS = [
   "number_spaces",
@@ -35,7 +35,7 @@ const USE_NUMBERS = [
 
 const NO_SECRETS = { service_password: "", ssh_private_key: "" };
 
-/** The schema of what {@link moreOfUser} adds. */
+/** The schema of what {@link extraUserFields} adds. */
 export function moreOfUserSchema({ isListed }: { isListed: boolean }): z.ZodRawShape {
   const texts = isListed ? [] : [...Object.keys(NO_SECRETS), "totp_secret"];
   return {
@@ -49,17 +49,17 @@ export function moreOfUserSchema({ isListed }: { isListed: boolean }): z.ZodRawS
 const ResetRequest = z.object({ current_password: z.string().optional().catch(undefined) }).catch({});
 
 /** Routes under `/api/users`. */
-export function userRoutes(shared: Shared): Hono<SignedIn> {
+export function userRoutes(shared: CollectionRouteDeps): Hono<SignedIn> {
   const { parts } = shared;
   const { accounts: { access }, resources: { users } } = parts;
-  const own = createGate(parts, Permission.ManageUsers).selfOrPermit(Permission.ManageUsers);
-  const routes = collectionRoutes(users, shared, { more: () => moreOfUser(parts), where: stateWanted });
+  const own = createAuthMiddleware(parts, Permission.ManageUsers).selfOrPermit(Permission.ManageUsers);
+  const routes = collectionRoutes(users, shared, { more: () => extraUserFields(parts), where: stateWanted });
   const named = (c: Context<SignedIn>): User => {
     const user = users.get(c.var.principal, c.req.param("id") ?? "");
     if (!user) throw new ApiError(404, "No user found with this ID or name");
     return user;
   };
-  routes.get("/:id/permissions", own, (c) => answer(c, { permissions: access.permissions(named(c).id) }));
+  routes.get("/:id/permissions", own, (c) => respond(c, { permissions: access.permissions(named(c).id) }));
   routes.get("/:id/has-permission", own, (c) => {
     const number = c.req.query("permission") ?? "";
     if (!/^\d{1,5}$/.test(number)) {
@@ -67,27 +67,27 @@ export function userRoutes(shared: Shared): Hono<SignedIn> {
         fields: { permission: "must be a number" },
       });
     }
-    return answer(c, { has_permission: access.permissions(named(c).id).includes(Number(number)) });
+    return respond(c, { has_permission: access.permissions(named(c).id).includes(Number(number)) });
   });
   routes.post("/:id/reset-totp", own, async (c) => {
     const { current_password } = ResetRequest.parse(await readBody(c));
     const outcome = await access.resetTotp(c.var.principal, named(c).id, current_password);
-    if (outcome.kind !== "updated") throw refusalError(outcome, "user");
-    return answerDone(c, outcome);
+    if (outcome.kind !== "updated") throw rejectionError(outcome, "user");
+    return respondOk(c, outcome);
   });
-  routes.get("/:id/quota", own, (c) => answer(c, quotaOf(parts, named(c))));
+  routes.get("/:id/quota", own, (c) => respond(c, quotaOf(parts, named(c))));
   return routes;
 }
 
 /** Adds identity and usage fields and, in the owner's detail response, their secrets. */
-export function moreOfUser({ accounts: { access }, spaces }: ApiParts): MoreShown<User> {
+export function extraUserFields({ accounts: { access }, spaces }: ApiDeps): ExtraFields<User> {
   return ({ id }, principal, { isListed }) => {
     const current = id === principal.userId;
     const used = spaces.service.usageOf(id);
     const secrets = current ? access.secrets(principal) ?? NO_SECRETS : NO_SECRETS;
     return {
       current,
-      ...shownUse(used),
+      ...usageBody(used),
       number_spaces_deployed_in_zone: used.runningHere,
       // The TOTP secret is shown only at enrollment.
       ...(isListed ? {} : { ...secrets, totp_secret: "" }),
@@ -96,9 +96,9 @@ export function moreOfUser({ accounts: { access }, spaces }: ApiParts): MoreShow
 }
 
 /** Returns a user's effective quota and current usage. */
-function quotaOf({ spaces }: ApiParts, { id }: User) {
+function quotaOf({ spaces }: ApiDeps, { id }: User) {
   const { limits, used } = spaces.service.quotaOf(id);
-  return { ...limits, ...shownUse(used) };
+  return { ...limits, ...usageBody(used) };
 }
 
 function stateWanted(c: Context): ((user: User) => boolean) | undefined {

@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import { type Kind, misspelledRestrictions, unknownKeys } from "../resources/mod.ts";
 import { NewSpace } from "../spaces/mod.ts";
-import { refusalError } from "./refusal_error.ts";
+import { rejectionError } from "./rejection_error.ts";
 
 /** Reverse proxies commonly limit response headers to 4 KiB. */
 const HEADER_CHARACTERS_MAX = 2_048;
@@ -15,7 +15,7 @@ const HEADER_CHARACTERS_MAX = 2_048;
 export function reviewKeys(kind: Kind, input: unknown, returned: object = {}): string[] {
   const unknown = unknownKeys(kind, input).filter((key) => !Object.hasOwn(returned, key));
   const fields = misspelledRestrictions(kind, unknown);
-  if (Object.keys(fields).length > 0) throw refusalError({ kind: "invalid", fields }, kind.one);
+  if (Object.keys(fields).length > 0) throw rejectionError({ kind: "invalid", fields }, kind.one);
   return unknown.map((key) => `${key} is ignored: unknown field`);
 }
 

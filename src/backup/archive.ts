@@ -11,7 +11,7 @@ import { createHash } from "node:crypto";
 import { createInterface } from "node:readline";
 import { createGunzip } from "node:zlib";
 import { z } from "zod";
-import { nextTurn } from "../base/mod.ts";
+import { yieldToEventLoop } from "../base/mod.ts";
 import type { Mutation, Row } from "../storage/mod.ts";
 import { BackupError } from "./backup_error.ts";
 
@@ -68,7 +68,7 @@ async function* encodeLines(
       const end = CHUNK_CHARACTERS + Number(splitsCharacter);
       yield Buffer.from(pending.slice(0, end));
       pending = pending.slice(end);
-      await nextTurn();
+      await yieldToEventLoop();
     }
   }
   yield Buffer.from(pending);

@@ -1,5 +1,5 @@
 import type { Sealer } from "../accounts/mod.ts";
-import { type Clock, type Logger, timeText, writeDurableFile } from "../base/mod.ts";
+import { type Clock, formatRfc3339, type Logger, writeDurableFile } from "../base/mod.ts";
 import type { SnapshotStore } from "../storage/mod.ts";
 import { encodeArchive, verifyChecksum } from "./archive.ts";
 import { encrypt, type EncryptionKeys } from "./encryption.ts";
@@ -18,7 +18,7 @@ export interface BackupSource {
 export function createBackup(
   { store, sealer, version, hostname, clock, log }: BackupSource,
 ): AsyncIterable<Uint8Array> {
-  const header = { version, hostname, created_at: timeText(clock.wallMs()), encrypt_check: sealer.seal("knot") };
+  const header = { version, hostname, created_at: formatRfc3339(clock.wallMs()), encrypt_check: sealer.seal("knot") };
   const snapshot = store.snapshot({
     damaged: (key, reason) => log.error("Backup skipped a damaged row", { row: key.join("/"), reason }),
   });

@@ -72,12 +72,12 @@ export function list<T extends z.ZodType>(element: T, entriesMax: number) {
 }
 
 /** Treats `null` as omitted, like upstream. */
-export function orNull<T extends z.ZodType>(schema: T) {
+export function nullAsOmitted<T extends z.ZodType>(schema: T) {
   return z.preprocess((value) => value === null ? undefined : value, schema.optional());
 }
 
 /** Treats `null` and "" as omitted. */
-export function orLeftOut<T extends z.ZodType>(schema: T) {
+export function emptyAsOmitted<T extends z.ZodType>(schema: T) {
   return z.preprocess((value) => value === null || value === "" ? undefined : value, schema.optional());
 }
 

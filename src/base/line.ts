@@ -4,7 +4,7 @@ import { z } from "zod";
 const LINE_LENGTH_MAX = 4_096;
 
 /** Whitespace, format characters and the blank Braille cell. Control characters are rejected rather than trimmed. */
-const UNSEEN = /^[\s\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]$/u;
+const INVISIBLE = /^[\s\p{Cf}\p{Default_Ignorable_Code_Point}\u2800]$/u;
 /** Invisible characters other than word separators. */
 const HIDDEN = /[[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800]--\p{Zs}]/v;
 /** Characters ignored in comparisons. */
@@ -19,16 +19,16 @@ const JOINER =
   /(?<=[[\p{L}\p{M}]--[\p{scx=Latin}\p{scx=Greek}\p{scx=Cyrillic}]])[\u200c\u200d](?=[[\p{L}\p{M}]--[\p{scx=Latin}\p{scx=Greek}\p{scx=Cyrillic}]])/gv;
 
 /** Cyrillic and Greek letters that look the same as Latin ones: a part of the confusables of Unicode TS 39. */
-const TWINS = "АВЕЅІЈКМНОРСТХҮаеіјорсухѕһԁԛԝΑΒΕΖΗΙΚΜΝΟΡΤΥΧορν";
+const CONFUSABLES = "АВЕЅІЈКМНОРСТХҮаеіјорсухѕһԁԛԝΑΒΕΖΗΙΚΜΝΟΡΤΥΧορν";
 const LATIN = "ABESIJKMHOPCTXYaeijopcyxshdqwABEZHIKMNOPTYXopv";
-const TWIN = new RegExp(`[${TWINS}]`);
+const CONFUSABLE = new RegExp(`[${CONFUSABLES}]`);
 const WORD = /[\p{L}\p{M}]+/gu;
 
 /** Trims whitespace and invisible characters. */
 export function trimLine(text: string): string {
   if (isAscii(text) || text.length > LINE_LENGTH_MAX) return text.trim();
   const characters = text.match(CHARACTER) ?? [];
-  const isSeen = (character: string) => !UNSEEN.test(character);
+  const isSeen = (character: string) => !INVISIBLE.test(character);
   return characters.slice(characters.findIndex(isSeen), characters.findLastIndex(isSeen) + 1).join("");
 }
 
@@ -36,14 +36,14 @@ export function trimLine(text: string): string {
  * Describes characters that could spoof another name, or returns undefined. Allows joiners that a script or emoji
  * requires.
  */
-export function deceptionIn(line: string): string | undefined {
+export function findSpoofing(line: string): string | undefined {
   if (line.length > LINE_LENGTH_MAX || (isAscii(line) && !HIDDEN.test(line))) return undefined;
   if (line.includes("\ufffd")) return "the replacement character U+FFFD, which indicates an encoding error";
   const hidden = HIDDEN.exec(line.replace(EMOJI, "").replace(JOINER, ""));
   if (hidden !== null) {
     return `the invisible character U+${hidden[0].codePointAt(0)!.toString(16).toUpperCase().padStart(4, "0")}`;
   }
-  if (line.match(WORD)?.some((word) => TWIN.test(word) && /\p{Script=Latin}/u.test(word))) {
+  if (line.match(WORD)?.some((word) => CONFUSABLE.test(word) && /\p{Script=Latin}/u.test(word))) {
     return "Latin letters mixed with Cyrillic or Greek lookalikes";
   }
 }
@@ -55,16 +55,16 @@ export function lineKey(text: string): string {
 }
 
 /** Returns a key that also folds confusable letters, character widths and ligatures. */
-export function lookOfLine(text: string): string {
+export function confusableKey(text: string): string {
   const key = lineKey(text);
   if (isAscii(key)) return key;
-  return Array.from(key.normalize("NFKC"), (letter) => LATIN[TWINS.indexOf(letter)] ?? letter).join("");
+  return Array.from(key.normalize("NFKC"), (letter) => LATIN[CONFUSABLES.indexOf(letter)] ?? letter).join("");
 }
 
 /** Returns a search key that ignores case, accents and character width. */
 export function searchKey(text: string): string {
   const key = lineKey(text).toLowerCase();
-  return isAscii(key) ? key : lookOfLine(key).normalize("NFD").replace(/\p{M}/gu, "");
+  return isAscii(key) ? key : confusableKey(key).normalize("NFD").replace(/\p{M}/gu, "");
 }
 
 /**
@@ -72,8 +72,8 @@ export function searchKey(text: string): string {
  * must be preserved exactly.
  */
 export const line = z.string().overwrite(trimLine)
-  .refine((text) => deceptionIn(text) === undefined, {
-    error: ({ input }) => `must not contain ${deceptionIn(String(input))}`,
+  .refine((text) => findSpoofing(text) === undefined, {
+    error: ({ input }) => `must not contain ${findSpoofing(String(input))}`,
   });
 
 function isAscii(text: string): boolean {

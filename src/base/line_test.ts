@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { deceptionIn, line, lineKey, searchKey, trimLine } from "./line.ts";
+import { findSpoofing, line, lineKey, searchKey, trimLine } from "./line.ts";
 import { recordTiming } from "../../tests/timings.ts";
 
 Deno.test("trimLine() takes off what nobody sees, and leaves emoji whole", () => {
@@ -10,17 +10,17 @@ Deno.test("trimLine() takes off what nobody sees, and leaves emoji whole", () =>
   for (const name of ["Team ❤️", "👨‍👩‍👧", "🏴󠁧󠁢󠁥󠁮󠁧󠁿 England", "1️⃣", "Zürich – 東京"]) assert.equal(trimLine(name), name);
 });
 
-Deno.test("deceptionIn() names what hides inside a line, and lets scripts have their joiners", () => {
-  assert.equal(deceptionIn("Ad\u200bmins"), "the invisible character U+200B");
+Deno.test("findSpoofing() names what hides inside a line, and lets scripts have their joiners", () => {
+  assert.equal(findSpoofing("Ad\u200bmins"), "the invisible character U+200B");
   for (const hidden of ["\u202e", "\u200d", "\u00ad", "\n", "\u2028", "\u0000", "\ufe0f", "\u{e0041}"]) {
-    assert.match(deceptionIn(`Ad${hidden}mins`) ?? "", /invisible/, hidden.codePointAt(0)!.toString(16));
+    assert.match(findSpoofing(`Ad${hidden}mins`) ?? "", /invisible/, hidden.codePointAt(0)!.toString(16));
   }
-  assert.match(deceptionIn("\u0410dmins") ?? "", /lookalikes/);
-  assert.match(deceptionIn("r\u03bf\u03bft") ?? "", /lookalikes/);
+  assert.match(findSpoofing("\u0410dmins") ?? "", /lookalikes/);
+  assert.match(findSpoofing("r\u03bf\u03bft") ?? "", /lookalikes/);
   for (
     const name of ["می‌خواهم", "ශ්‍රී", "Team ❤️ 👩‍💻", "Команда A", "Яndex", "βeta", "Zürich\u00a0West", "Διαχειριστές"]
   ) {
-    assert.equal(deceptionIn(name), undefined, name);
+    assert.equal(findSpoofing(name), undefined, name);
   }
 });
 

@@ -15,7 +15,7 @@ export function pause(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
 }
 
 /** Returns the result of `work`, or undefined on timeout. Does not cancel the work. */
-export async function within<T>(clock: Clock, msMax: number, work: Promise<T>): Promise<T | undefined> {
+export async function withTimeout<T>(clock: Clock, msMax: number, work: Promise<T>): Promise<T | undefined> {
   const { promise: late, resolve: giveUp } = Promise.withResolvers<undefined>();
   const cancel = clock.after(msMax, () => giveUp(undefined));
   try {

@@ -5,7 +5,7 @@ const NAME_LENGTH_MAX = 64;
  * Returns the closest candidate for a "did you mean" hint, if any. Ignores case, treats `-` and `_` alike, and accepts
  * prefixes.
  */
-export function closest(name: string, candidates: Iterable<string>): string | undefined {
+export function closestMatch(name: string, candidates: Iterable<string>): string | undefined {
   const wanted = plain(name);
   let best: { candidate: string; distance: number } | undefined;
   for (const candidate of candidates) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { closest, editDistance } from "./suggestion.ts";
+import { closestMatch, editDistance } from "./suggestion.ts";
 
 Deno.test("editDistance() counts insertions, deletions, substitutions and swaps", () => {
   assert.equal(editDistance("zone", "zone"), 0);
@@ -9,13 +9,13 @@ Deno.test("editDistance() counts insertions, deletions, substitutions and swaps"
   assert.equal(editDistance("kitten", "sitting"), 3);
 });
 
-Deno.test("closest() finds the likely meant name, and none where nothing is near", () => {
+Deno.test("closestMatch() finds the likely meant name, and none where nothing is near", () => {
   const names = ["key", "advertise_addr", "bind_addr", "peers", "compression", "tcp_only"];
-  assert.equal(closest("advertise_address", names), "advertise_addr");
-  assert.equal(closest("bind-address", names), "bind_addr");
-  assert.equal(closest("PEER", names), "peers");
-  assert.equal(closest("kye", names), "key");
-  assert.equal(closest("compress", names), "compression");
-  assert.equal(closest("xyzzy", names), undefined);
-  assert.equal(closest("x".repeat(100_000), names), undefined);
+  assert.equal(closestMatch("advertise_address", names), "advertise_addr");
+  assert.equal(closestMatch("bind-address", names), "bind_addr");
+  assert.equal(closestMatch("PEER", names), "peers");
+  assert.equal(closestMatch("kye", names), "key");
+  assert.equal(closestMatch("compress", names), "compression");
+  assert.equal(closestMatch("xyzzy", names), undefined);
+  assert.equal(closestMatch("x".repeat(100_000), names), undefined);
 });

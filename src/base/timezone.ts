@@ -1,7 +1,7 @@
 import { searchKey } from "./line.ts";
 
 /** Legacy Java abbreviations that ICU accepts but the tz database lacks. */
-const ICU_ALONE =
+const ICU_ONLY =
   /^(?:ACT|AET|AGT|ART|AST|BET|BST|CAT|CNT|CST|CTT|EAT|ECT|IET|IST|JST|MIT|NET|NST|PLT|PNT|PRT|PST|SST|VST|SystemV\/.*|US\/Pacific-New)$/i;
 
 /**
@@ -10,7 +10,7 @@ const ICU_ALONE =
  */
 export function timezoneNamed(typed: string): string | undefined {
   const text = typed.replaceAll(" ", "_");
-  if (!/^[A-Za-z]/.test(text) || ICU_ALONE.test(text)) return undefined;
+  if (!/^[A-Za-z]/.test(text) || ICU_ONLY.test(text)) return undefined;
   try {
     const { timeZone } = new Intl.DateTimeFormat("en", { timeZone: text }).resolvedOptions();
     if (timeZone.toLowerCase() === text.toLowerCase()) return timeZone;
@@ -26,7 +26,7 @@ function upperCase(letter: string): string {
 }
 
 /** Suggests a time zone for invalid input, matching on the city if possible. */
-export function timezoneLike(text: string): string {
+export function suggestTimezone(text: string): string {
   const city = searchKey(text.split("/").at(-1) ?? "").replaceAll(" ", "_");
   return Intl.supportedValuesOf("timeZone").find((zone) => zone.toLowerCase().endsWith(`/${city}`)) ?? "Europe/London";
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { timezoneLike, timezoneNamed } from "./timezone.ts";
+import { suggestTimezone, timezoneNamed } from "./timezone.ts";
 
 Deno.test("timezoneNamed() takes what time zone files are called, in any case", () => {
   const names = [
@@ -24,9 +24,9 @@ Deno.test("timezoneNamed() refuses what no other program knows", () => {
   }
 });
 
-Deno.test("timezoneLike() knows the time zone of a city, and an example for all else", () => {
-  assert.equal(timezoneLike("berlin"), "Europe/Berlin");
-  assert.equal(timezoneLike("europe/zürich"), "Europe/Zurich");
-  assert.equal(timezoneLike("New York"), "America/New_York");
-  for (const text of ["", "UTC+1", "Mars/Olympus"]) assert.equal(timezoneLike(text), "Europe/London");
+Deno.test("suggestTimezone() knows the time zone of a city, and an example for all else", () => {
+  assert.equal(suggestTimezone("berlin"), "Europe/Berlin");
+  assert.equal(suggestTimezone("europe/zürich"), "Europe/Zurich");
+  assert.equal(suggestTimezone("New York"), "America/New_York");
+  for (const text of ["", "UTC+1", "Mars/Olympus"]) assert.equal(suggestTimezone(text), "Europe/London");
 });

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import type { KnotConfig } from "../config/mod.ts";
 import { adminCheckCommand } from "./admin_check.ts";
 import { adminCreateUserCommand } from "./admin_create_user.ts";
-import { type AdminSeats, type AtSeat, noData } from "./admin_seat.ts";
+import { type AdminConnector, noData, type WithAdmin } from "./admin_connection.ts";
 import { adminResetTotpCommand } from "./admin_reset_totp.ts";
 import { adminSetPasswordCommand } from "./admin_set_password.ts";
 import { CommandFailure } from "./failure.ts";
@@ -13,29 +13,30 @@ import { adminRestoreCommand } from "./admin_restore.ts";
 import { adminSignInLinkCommand } from "./admin_sign_in_link.ts";
 
 /** `knot admin …`: local administration without signing in. */
-export function adminCommand(io: Io, seats: AdminSeats): Command {
-  const atSeat: AtSeat = async (command, task, { mayBegin = false } = {}) => {
+export function adminCommand(io: Io, connector: AdminConnector): Command {
+  const withAdmin: WithAdmin = async (command, task, { mayCreate = false } = {}) => {
     const { config } = readServerConfig(command, io);
     const { dataDir } = config.server;
-    await using seat = await seats.connect(dataDir) ?? await openOffline(seats, config, { mayBegin }).catch(
-      async (error) => { // A server that was still starting holds the lock and may be reachable by now.
-        const started = await seats.connect(dataDir);
-        if (started === undefined) throw error;
-        return started;
-      },
-    );
-    io.stdout(`${await task(seat.admin)}\n`);
+    await using connection = await connector.connect(dataDir) ??
+      await openOffline(connector, config, { mayCreate }).catch(
+        async (error) => { // A server that was still starting holds the lock and may be reachable by now.
+          const started = await connector.connect(dataDir);
+          if (started === undefined) throw error;
+          return started;
+        },
+      );
+    io.stdout(`${await task(connection.admin)}\n`);
   };
   const command = new Command("admin")
     .description("administer the local server, running or stopped, without signing in")
     .addHelpText("after", NOTES)
-    .addCommand(addConfigOptions(adminCreateUserCommand(io, atSeat), ["server.data_dir"]))
-    .addCommand(addConfigOptions(adminSetPasswordCommand(io, atSeat), ["server.data_dir"]))
-    .addCommand(addConfigOptions(adminResetTotpCommand(atSeat), ["server.data_dir"]))
-    .addCommand(addConfigOptions(adminSignInLinkCommand(io, seats), ["server.data_dir"]))
-    .addCommand(addConfigOptions(adminBackupCommand(io, seats), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminCreateUserCommand(io, withAdmin), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminSetPasswordCommand(io, withAdmin), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminResetTotpCommand(withAdmin), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminSignInLinkCommand(io, connector), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminBackupCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminRestoreCommand(io), ["server.data_dir", "server.encrypt", "server.zone"]))
-    .addCommand(addConfigOptions(adminCheckCommand(io, seats), ["server.data_dir"]));
+    .addCommand(addConfigOptions(adminCheckCommand(io, connector), ["server.data_dir"]));
   for (const [name, instead] of Object.entries(IN_PLACE_OF)) {
     const refuse = () => {
       throw new CommandFailure(`"knot admin ${name}" is not supported: ${instead}`, "usage");
@@ -59,8 +60,8 @@ const NOTES = "\n" +
   "  knot admin create-user ann ann@example.com --admin";
 
 /** Opens the store. A directory without a database is probably a typo, so it is only created on request. */
-async function openOffline(seats: AdminSeats, config: KnotConfig, { mayBegin }: { mayBegin: boolean }) {
+async function openOffline(connector: AdminConnector, config: KnotConfig, { mayCreate }: { mayCreate: boolean }) {
   const { dataDir } = config.server;
-  if (mayBegin || await seats.hasData(dataDir)) return await seats.openOffline(config);
+  if (mayCreate || await connector.hasData(dataDir)) return await connector.openOffline(config);
   throw noData(dataDir);
 }

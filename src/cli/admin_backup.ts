@@ -1,9 +1,9 @@
 import { basename, dirname, resolve } from "node:path";
 import { Command } from "commander";
 import { connectAdmin } from "../admin/mod.ts";
-import { bytesText } from "../base/mod.ts";
+import { formatBytes } from "../base/mod.ts";
 import type { KnotConfig } from "../config/mod.ts";
-import { type AdminSeats, noData } from "./admin_seat.ts";
+import { type AdminConnector, noData } from "./admin_connection.ts";
 import { collect } from "./collect.ts";
 import { CommandFailure, readable } from "./failure.ts";
 import type { Io } from "./io.ts";
@@ -27,7 +27,7 @@ interface BackupOptions {
 }
 
 /** `knot admin backup FILE`: backs up the database of a running or stopped server. */
-export function adminBackupCommand(io: Io, seats: AdminSeats): Command {
+export function adminBackupCommand(io: Io, connector: AdminConnector): Command {
   const command = new Command("backup")
     .description("back up the database of a running or stopped server")
     .argument("<FILE>", "file to create or replace, with mode 600")
@@ -42,7 +42,7 @@ export function adminBackupCommand(io: Io, seats: AdminSeats): Command {
     const passphrase = encryptKey ?? (recipients ? undefined : io.env.KNOT_BACKUP_ENCRYPT_KEY);
     const problem = passphraseProblem(passphrase, recipients) ?? await destinationProblem(path, dataDir);
     if (problem !== undefined) throw new CommandFailure(`Cannot back up to "${file}": ${problem}`, "usage");
-    if (!await seats.hasData(dataDir)) throw noData(dataDir);
+    if (!await connector.hasData(dataDir)) throw noData(dataDir);
 
     const { saveBackup } = await import("../backup/mod.ts");
     const bytes = await saveBackup(readBackup(config), path, {
@@ -55,7 +55,7 @@ export function adminBackupCommand(io: Io, seats: AdminSeats): Command {
       });
     const encrypted = passphrase !== undefined || recipients !== undefined;
     if (json) return printJson(io, { file: path, bytes, encrypted });
-    io.stdout(`Backed up "${dataDir}" to "${file}" (${bytesText(bytes)}, ${encrypted ? "" : "not "}encrypted).\n`);
+    io.stdout(`Backed up "${dataDir}" to "${file}" (${formatBytes(bytes)}, ${encrypted ? "" : "not "}encrypted).\n`);
     io.stdout('Volume contents are not included: save them with "knot spaces export".\n');
   });
 }
@@ -89,6 +89,6 @@ function progressPrinter(io: Io): (bytes: number) => void {
   return (bytes) => {
     if (io.nowMs() - lastMs < PROGRESS_INTERVAL_MS) return;
     lastMs = io.nowMs();
-    io.stderr(`Writing backup: ${bytesText(bytes)}${io.stdoutIsTerminal ? "\x1b[K\r" : "\n"}`);
+    io.stderr(`Writing backup: ${formatBytes(bytes)}${io.stdoutIsTerminal ? "\x1b[K\r" : "\n"}`);
   };
 }

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { type AdminSeats, noData, type OfflineCheck } from "./admin_seat.ts";
+import { type AdminConnector, noData, type OfflineCheck } from "./admin_connection.ts";
 import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { readServerConfig } from "./settings.ts";
@@ -11,7 +11,7 @@ const OWN_ROWS = "meta/";
 type DatabaseCheck = NonNullable<OfflineCheck["check"]>;
 
 /** `knot admin check`: verifies the database, read-only. Exits with 1 if it finds problems. */
-export function adminCheckCommand(io: Io, seats: AdminSeats): Command {
+export function adminCheckCommand(io: Io, connector: AdminConnector): Command {
   const command = new Command("check")
     .description("check the database for corruption without modifying it")
     .addHelpText(
@@ -26,12 +26,12 @@ export function adminCheckCommand(io: Io, seats: AdminSeats): Command {
   return command.action(async () => {
     const { config } = readServerConfig(command, io);
     const { dataDir } = config.server;
-    await using seat = await seats.connect(dataDir);
-    if (seat === undefined) {
-      if (!await seats.hasData(dataDir)) throw noData(dataDir);
-      return report(io, await seats.checkOffline(config), { dataDir, running: false });
+    await using connection = await connector.connect(dataDir);
+    if (connection === undefined) {
+      if (!await connector.hasData(dataDir)) throw noData(dataDir);
+      return report(io, await connector.checkOffline(config), { dataDir, running: false });
     }
-    const outcome = await seat.admin.checkDatabase();
+    const outcome = await connection.admin.checkDatabase();
     if (outcome.kind === "failed") throw new CommandFailure(`Cannot check the database: ${outcome.reason}`);
     report(io, { faults: [], check: outcome.check }, { dataDir, running: true });
   });
@@ -50,7 +50,7 @@ function report(
   ];
   const unlisted = (check?.problemCount ?? 0) - (check?.problems.length ?? 0);
   if (unlisted > 0) lines.push(`${unlisted} more rows cannot be read`);
-  if (lines.length > 0) throw new CommandFailure([...lines, wayOut(faults, check, dataDir)]);
+  if (lines.length > 0) throw new CommandFailure([...lines, remedyFor(faults, check, dataDir)]);
   const aside = check?.setAsideCount ?? 0;
   if (aside > 0) {
     io.stdout(
@@ -68,7 +68,7 @@ function countsOf({ rows, counts }: DatabaseCheck): string {
 }
 
 /** Returns the remedy. The server quarantines corrupt rows itself, but cannot repair its identity or the file. */
-function wayOut(faults: readonly string[], check: DatabaseCheck | undefined, dataDir: string): string {
+function remedyFor(faults: readonly string[], check: DatabaseCheck | undefined, dataDir: string): string {
   if (faults.length === 0 && !check?.problems.some(({ row }) => row.startsWith(OWN_ROWS))) {
     return "The server can still start: it quarantines corrupt records and restores them from its peers, if any. " +
       "Corrupt audit log entries are skipped";

@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import type { Admin } from "../admin/mod.ts";
-import { type AtSeat, refusedFields } from "./admin_seat.ts";
+import { invalidFields, type WithAdmin } from "./admin_connection.ts";
 import { collect } from "./collect.ts";
 import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
@@ -12,7 +12,7 @@ type NewUser = Parameters<Admin["createUser"]>[0];
 const ADMIN_ROLE = "00000000-0000-0000-0000-000000000000";
 
 /** `knot admin create-user`: also recovers access when no admin remains. */
-export function adminCreateUserCommand(io: Io, atSeat: AtSeat): Command {
+export function adminCreateUserCommand(io: Io, withAdmin: WithAdmin): Command {
   const command = new Command("create-user")
     .description("create a user; reads the password from a prompt, standard input or KNOT_PASSWORD")
     .argument("<USERNAME>")
@@ -25,8 +25,8 @@ export function adminCreateUserCommand(io: Io, atSeat: AtSeat): Command {
     async (username: string, email: string, options: { admin?: true; role?: string[]; new?: true }) => {
       const roles = [...options.admin ? [ADMIN_ROLE] : [], ...options.role ?? []];
       const password = await readNewPassword(io);
-      await atSeat(command, (admin) => create(admin, { username, email, password, roles }), {
-        mayBegin: options.new,
+      await withAdmin(command, (admin) => create(admin, { username, email, password, roles }), {
+        mayCreate: options.new,
       });
     },
   );
@@ -45,7 +45,7 @@ async function create(admin: Admin, user: NewUser): Promise<string> {
       return `Created ${outcome.admin ? "admin" : "user"} ${user.username}, who signs in as ${user.email}.`;
     case "invalid":
     case "name_taken":
-      throw new CommandFailure(refusedFields(tried, outcome.fields));
+      throw new CommandFailure(invalidFields(tried, outcome.fields));
     case "joining":
       throw new CommandFailure(`${tried}: the server has no data yet and is still joining its cluster`);
     case "failed":

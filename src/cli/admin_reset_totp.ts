@@ -1,15 +1,15 @@
 import { Command } from "commander";
 import type { Admin } from "../admin/mod.ts";
-import type { AtSeat } from "./admin_seat.ts";
+import type { WithAdmin } from "./admin_connection.ts";
 import { CommandFailure } from "./failure.ts";
 
 /** `knot admin reset-totp`: recovers from a lost authenticator. */
-export function adminResetTotpCommand(atSeat: AtSeat): Command {
+export function adminResetTotpCommand(withAdmin: WithAdmin): Command {
   const command = new Command("reset-totp")
     .description("reset a user's two-factor authentication; they enroll again at the next sign-in")
     .argument("<USER>", "email or username")
     .addHelpText("after", "\nExample:\n  knot admin reset-totp ann@example.com");
-  return command.action((user: string) => atSeat(command, (admin) => resetTotp(admin, user)));
+  return command.action((user: string) => withAdmin(command, (admin) => resetTotp(admin, user)));
 }
 
 async function resetTotp(admin: Admin, user: string): Promise<string> {

@@ -1,12 +1,12 @@
 import { Command } from "commander";
 import type { Admin } from "../admin/mod.ts";
-import { type AtSeat, refusedFields } from "./admin_seat.ts";
+import { invalidFields, type WithAdmin } from "./admin_connection.ts";
 import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { readNewPassword } from "./password.ts";
 
 /** `knot admin set-password`: recovers from a lost password. */
-export function adminSetPasswordCommand(io: Io, atSeat: AtSeat): Command {
+export function adminSetPasswordCommand(io: Io, withAdmin: WithAdmin): Command {
   const command = new Command("set-password")
     .description("set a user's password; reads it from a prompt, standard input or KNOT_PASSWORD")
     .argument("<USER>", "email or username")
@@ -16,7 +16,7 @@ export function adminSetPasswordCommand(io: Io, atSeat: AtSeat): Command {
     );
   return command.action(async (user: string) => {
     const password = await readNewPassword(io);
-    await atSeat(command, (admin) => setPassword(admin, { user, password }));
+    await withAdmin(command, (admin) => setPassword(admin, { user, password }));
   });
 }
 
@@ -29,7 +29,7 @@ async function setPassword(admin: Admin, change: { user: string; password: strin
     case "not_found":
       throw new CommandFailure(`${tried}: no user has this email or username`);
     case "invalid":
-      throw new CommandFailure(refusedFields(tried, outcome.fields));
+      throw new CommandFailure(invalidFields(tried, outcome.fields));
     case "failed":
       throw new CommandFailure(`${tried}: ${outcome.reason}`);
   }

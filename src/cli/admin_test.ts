@@ -1,18 +1,21 @@
 import assert from "node:assert/strict";
 import type { Admin } from "../admin/mod.ts";
-import type { FileFacts } from "../config/mod.ts";
-import type { AdminSeats } from "./admin_seat.ts";
+import type { FileOwnership } from "../config/mod.ts";
+import type { AdminConnector } from "./admin_connection.ts";
 import type { Io } from "./io.ts";
 import { runIn } from "./run_fixture.ts";
 
 /** A place whose admin does as told; notes which data folder it was looked for in, and whether it was given back. */
-function seats(admin: Partial<Admin>, { running = true } = {}) {
+function connector(admin: Partial<Admin>, { running = true } = {}) {
   const log: string[] = [];
-  const seat = { admin: admin as Admin, [Symbol.asyncDispose]: () => (log.push("given back"), Promise.resolve()) };
-  const admins: AdminSeats = {
-    connect: (dataDir) => (log.push(`connect ${dataDir}`), Promise.resolve(running ? seat : undefined)),
+  const connection = {
+    admin: admin as Admin,
+    [Symbol.asyncDispose]: () => (log.push("given back"), Promise.resolve()),
+  };
+  const admins: AdminConnector = {
+    connect: (dataDir) => (log.push(`connect ${dataDir}`), Promise.resolve(running ? connection : undefined)),
     hasData: (dataDir) => Promise.resolve(dataDir !== "/empty"),
-    openOffline: (config) => (log.push(`open ${config.server.dataDir}`), Promise.resolve(seat)),
+    openOffline: (config) => (log.push(`open ${config.server.dataDir}`), Promise.resolve(connection)),
     checkOffline: (config) => (log.push(`check ${config.server.dataDir}`), Promise.resolve({ faults: [] })),
   };
   return { log, admins };
@@ -22,7 +25,7 @@ const piped = (line: string): Partial<Io> => ({ readLine: () => Promise.resolve(
 
 Deno.test("knot admin create-user sends the user to the running server, with the password from the pipe", async () => {
   const asked: unknown[] = [];
-  const { log, admins } = seats({
+  const { log, admins } = connector({
     createUser: (user) => {
       asked.push(user);
       return Promise.resolve({ kind: "created", userId: "u1", admin: true, setUp: false });
@@ -48,7 +51,7 @@ Deno.test("knot admin create-user sends the user to the running server, with the
 });
 
 Deno.test("knot admin opens the store itself where no server runs", async () => {
-  const { log, admins } = seats({
+  const { log, admins } = connector({
     setPassword: () => Promise.resolve({ kind: "updated", username: "ann" }),
     forgetMember: () => Promise.resolve({ kind: "not_found" }),
     leaveCluster: () => Promise.resolve({ kind: "leaving", nodeId: "n1", reached: 1, others: 1 }),
@@ -59,8 +62,8 @@ Deno.test("knot admin opens the store itself where no server runs", async () => 
 });
 
 Deno.test("knot admin talks to a server that was still starting when it looked for it", async () => {
-  const { log, admins } = seats({ resetTotp: () => Promise.resolve({ kind: "updated", username: "ann" }) });
-  const starting: AdminSeats = {
+  const { log, admins } = connector({ resetTotp: () => Promise.resolve({ kind: "updated", username: "ann" }) });
+  const starting: AdminConnector = {
     ...admins,
     connect: (dataDir) => log.includes("locked") ? admins.connect(dataDir) : Promise.resolve(undefined),
     openOffline: () => (log.push("locked"), Promise.reject(new Error("Cannot open data directory"))),
@@ -72,10 +75,10 @@ Deno.test("knot admin talks to a server that was still starting when it looked f
 Deno.test("knot admin and knot cluster refuse a data folder of another user that nobody named", async () => {
   const theirs = { uid: 1001, isOurs: false, mode: 0o700 };
   const shared = { uid: 0, isOurs: true, mode: 0o777 }; // Such as /tmp.
-  const ran = async (around: FileFacts, args: readonly string[], env = {}) => {
-    const { log, admins } = seats({ setPassword: () => Promise.resolve({ kind: "updated", username: "ann" }) });
-    const factsAt = (path: string) => path === "/work/knot-data" ? theirs : path === "/work" ? around : undefined;
-    return { ...await runIn({ admin: admins, io: { ...piped("correct horse"), factsAt, env } }, ...args), log };
+  const ran = async (around: FileOwnership, args: readonly string[], env = {}) => {
+    const { log, admins } = connector({ setPassword: () => Promise.resolve({ kind: "updated", username: "ann" }) });
+    const ownershipOf = (path: string) => path === "/work/knot-data" ? theirs : path === "/work" ? around : undefined;
+    return { ...await runIn({ admin: admins, io: { ...piped("correct horse"), ownershipOf, env } }, ...args), log };
   };
   for (
     const args of [["admin", "set-password", "ann"], ["admin", "check"], ["cluster", "members"], ["cluster", "leave"]]
@@ -97,7 +100,7 @@ Deno.test("knot admin and knot cluster refuse a data folder of another user that
 });
 
 Deno.test("knot admin makes no database in a folder that has none, unless it is asked to", async () => {
-  const { log, admins } = seats({
+  const { log, admins } = connector({
     createUser: () => Promise.resolve({ kind: "created", userId: "u1", admin: true, setUp: true }),
   }, { running: false });
   for (const args of [["set-password", "ann"], ["reset-totp", "ann"], ["create-user", "ann", "ann@example.com"]]) {
@@ -119,7 +122,7 @@ Deno.test("knot admin says what to do in place of commands that only the origina
       [["rename-zone", "au", "gb"], /change server\.zone/],
     ] as const
   ) {
-    const ran = await runIn({ admin: seats({}).admins }, "admin", ...args);
+    const ran = await runIn({ admin: connector({}).admins }, "admin", ...args);
     assert.deepEqual([ran.code, ran.stdout], [2, ""]);
     assert.match(ran.stderr, new RegExp(`^knot: "knot admin ${args[0]}" is not supported: .*\n$`));
     assert.match(ran.stderr, instead);
@@ -129,7 +132,7 @@ Deno.test("knot admin says what to do in place of commands that only the origina
 });
 
 Deno.test("knot admin reset-totp says whose codes it reset, or that there is nobody", async () => {
-  const { admins } = seats({
+  const { admins } = connector({
     resetTotp: (user) => Promise.resolve(user === "ann" ? { kind: "updated", username: "ann" } : { kind: "not_found" }),
   });
   const ann = await runIn({ admin: admins }, "admin", "reset-totp", "ann");
@@ -142,7 +145,7 @@ Deno.test("knot admin reset-totp says whose codes it reset, or that there is nob
 
 Deno.test("knot admin says what was refused, field by field, and gives its place back", async () => {
   const fields = { email: "is taken", password: "is too short" };
-  const { log, admins } = seats({ createUser: () => Promise.resolve({ kind: "invalid", fields }) });
+  const { log, admins } = connector({ createUser: () => Promise.resolve({ kind: "invalid", fields }) });
   const ran = await runIn({ admin: admins, io: piped("x") }, "admin", "create-user", "ann", "ann@example.com");
   assert.equal(ran.code, 1);
   assert.equal(
@@ -153,7 +156,7 @@ Deno.test("knot admin says what was refused, field by field, and gives its place
 });
 
 Deno.test("knot admin set-password says that there is no such user", async () => {
-  const { admins } = seats({ setPassword: () => Promise.resolve({ kind: "not_found" }) });
+  const { admins } = connector({ setPassword: () => Promise.resolve({ kind: "not_found" }) });
   const ran = await runIn({ admin: admins, io: piped("correct horse") }, "admin", "set-password", "bob");
   assert.deepEqual([ran.code, ran.stderr], [
     1,
@@ -163,7 +166,7 @@ Deno.test("knot admin set-password says that there is no such user", async () =>
 
 Deno.test("knot admin takes the password from KNOT_PASSWORD, else the pipe, else twice from the terminal", async () => {
   const passwords: string[] = [];
-  const { admins } = seats({
+  const { admins } = connector({
     setPassword: ({ password }) => {
       passwords.push(password);
       return Promise.resolve({ kind: "updated", username: "ann" });
@@ -219,7 +222,7 @@ const MEMBER = {
 };
 
 function cluster(members: unknown[]) {
-  return seats({ members: () => Promise.resolve({ members } as unknown as Awaited<ReturnType<Admin["members"]>>) });
+  return connector({ members: () => Promise.resolve({ members } as unknown as Awaited<ReturnType<Admin["members"]>>) });
 }
 
 Deno.test("knot cluster members prints a table that another server's escape sequences cannot disturb", async () => {
@@ -311,7 +314,7 @@ Deno.test("knot cluster members --opinions shows a link that works in one direct
     ["au", [alive("gb"), alive("us", { path: "relayed" })]],
     ["gb", [{ id: "au", state: "suspect" }, alive("us", { path: "stream" })]],
   ]);
-  const { admins } = seats({
+  const { admins } = connector({
     members: () => Promise.resolve({ members: ["au", "gb", "us"].map(named) } as never),
     peerViews: () => Promise.resolve(views as never),
   });
@@ -337,7 +340,7 @@ Deno.test("knot cluster members --opinions takes websockets for no trouble with 
     metadata: { ...MEMBER.metadata, address: `wss://${id}/` },
   });
   const alive = { id: "gb", state: "alive", path: "stream", roundTripMs: 1.25, silentMs: 5 };
-  const { admins } = seats({
+  const { admins } = connector({
     members: () => Promise.resolve({ members: ["au", "gb"].map(named) } as never),
     peerViews: () => Promise.resolve(new Map([["au", [alive]]]) as never),
   });
@@ -346,7 +349,7 @@ Deno.test("knot cluster members --opinions takes websockets for no trouble with 
 });
 
 Deno.test("knot cluster members needs a running server, and says which one it looked for", async () => {
-  const { admins } = seats({}, { running: false });
+  const { admins } = connector({}, { running: false });
   const { code, stderr } = await runIn({ admin: admins }, "cluster", "members", "--data-dir", "/d");
   assert.equal(code, 1);
   assert.match(stderr, /^knot: Cannot list the members: no server is running with data directory "\/d"/);
@@ -363,7 +366,7 @@ Deno.test("knot cluster members needs a running server, and says which one it lo
 
 Deno.test("knot admin check asks the running server, and reports counts on standard output", async () => {
   const check = { rows: 3, counts: { group: 1, setting: 2 }, setAsideCount: 0, problemCount: 0, problems: [] };
-  const { log, admins } = seats({ checkDatabase: () => Promise.resolve({ kind: "checked", check }) });
+  const { log, admins } = connector({ checkDatabase: () => Promise.resolve({ kind: "checked", check }) });
   const { code, stdout, stderr } = await runIn({ admin: admins }, "admin", "check", "--data-dir", "/d");
   assert.deepEqual([code, stderr], [0, ""]);
   assert.match(
@@ -374,7 +377,7 @@ Deno.test("knot admin check asks the running server, and reports counts on stand
 });
 
 Deno.test("knot admin check opens the file where no server runs, and fails with each problem and the way out", async () => {
-  const { log, admins } = seats({}, { running: false });
+  const { log, admins } = connector({}, { running: false });
   const found = [
     {
       faults: [],

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import type { AdminSeats, AtServer } from "./admin_seat.ts";
+import type { AdminConnector, WithServer } from "./admin_connection.ts";
 import { clusterForgetCommand } from "./cluster_forget.ts";
 import { clusterKeyCommand, clusterRotateKeyCommand } from "./cluster_key.ts";
 import { clusterLeaveCommand } from "./cluster_leave.ts";
@@ -10,21 +10,21 @@ import type { Io } from "./io.ts";
 import { addConfigOptions, readServerConfig } from "./settings.ts";
 
 /** `knot cluster …`: membership commands that run through the local server. */
-export function clusterCommand(io: Io, seats: AdminSeats): Command {
-  const atServer: AtServer = async (command, task) => {
+export function clusterCommand(io: Io, connector: AdminConnector): Command {
+  const atServer: WithServer = async (command, task) => {
     const { config } = readServerConfig(command, io);
-    await using seat = await seats.connect(config.server.dataDir);
-    if (seat === undefined) {
+    await using connection = await connector.connect(config.server.dataDir);
+    if (connection === undefined) {
       throw new CommandFailure(
         `Cannot reach the server: none is running with data directory "${config.server.dataDir}" (see --data-dir)`,
       );
     }
-    io.stdout(`${await task(seat.admin)}\n`);
+    io.stdout(`${await task(connection.admin)}\n`);
   };
   return new Command("cluster")
     .description("inspect and manage cluster membership through the local server")
     .addHelpText("after", "\nExample:\n  knot cluster members")
-    .addCommand(addConfigOptions(clusterMembersCommand(io, seats), ["server.data_dir"]))
+    .addCommand(addConfigOptions(clusterMembersCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterKeyCommand(atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterRotateKeyCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterForgetCommand(atServer), ["server.data_dir"]))

@@ -1,6 +1,6 @@
 import { Argument, Command } from "commander";
 import type { Admin } from "../admin/mod.ts";
-import type { AtServer } from "./admin_seat.ts";
+import type { WithServer } from "./admin_connection.ts";
 import { CommandFailure } from "./failure.ts";
 import { generateKey } from "./genkey.ts";
 
@@ -8,7 +8,7 @@ type Forgetting = Awaited<ReturnType<Admin["forgetMember"]>>;
 type Removed = Extract<Awaited<ReturnType<Admin["removeStolen"]>>, { kind: "removed" }>;
 
 /** `knot cluster forget NODE`: removes a server that will not come back. */
-export function clusterForgetCommand(atServer: AtServer): Command {
+export function clusterForgetCommand(atServer: WithServer): Command {
   const command = new Command("forget")
     .description("permanently remove a dead server from the cluster")
     .addArgument(new Argument("<node>", "server ID, address, hostname or zone, as listed by knot cluster members"))

@@ -1,16 +1,16 @@
 import { Command } from "commander";
 import type { Admin, MemberStatus as Member } from "../admin/mod.ts";
-import type { AtServer } from "./admin_seat.ts";
+import type { WithServer } from "./admin_connection.ts";
 import { CommandFailure } from "./failure.ts";
 import { generateKey } from "./genkey.ts";
 import type { Io } from "./io.ts";
 
 /** How long to wait for members to confirm the new key. Live members need a second or two. */
 const PROGRESS_MS_MAX = 15_000;
-const PROGRESS_LOOK_MS = 200;
+const PROGRESS_POLL_MS = 200;
 
 /** `knot cluster key`: prints the key that new servers need. */
-export function clusterKeyCommand(atServer: AtServer): Command {
+export function clusterKeyCommand(atServer: WithServer): Command {
   const command = new Command("key")
     .description("print the current cluster key")
     .addHelpText("after", "\nExample:\n  KNOT_CLUSTER_KEY=$(knot cluster key)");
@@ -24,7 +24,7 @@ export function clusterKeyCommand(atServer: AtServer): Command {
 }
 
 /** `knot cluster rotate-key`: replaces the cluster key. */
-export function clusterRotateKeyCommand(io: Io, atServer: AtServer): Command {
+export function clusterRotateKeyCommand(io: Io, atServer: WithServer): Command {
   const command = new Command("rotate-key")
     .description("rotate the cluster key on all servers without downtime")
     .addHelpText(
@@ -62,7 +62,7 @@ async function showProgress(io: Io, admin: Admin, clusterKeyId: string): Promise
     const waiting = members.filter((member) => !has(member));
     const isOver = waiting.every(({ state }) => state !== "alive" && state !== "suspect") || io.nowMs() >= untilMs;
     if (isOver) return waiting;
-    await new Promise((resolve) => setTimeout(resolve, PROGRESS_LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, PROGRESS_POLL_MS));
   }
 }
 

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import type { Admin } from "../admin/mod.ts";
-import type { AdminSeats } from "./admin_seat.ts";
+import type { AdminConnector } from "./admin_connection.ts";
 import { runIn } from "./run_fixture.ts";
 
 /** A running server that answers so. */
-function seats(admin: Partial<Admin>): AdminSeats {
-  const seat = { admin: admin as Admin, [Symbol.asyncDispose]: () => Promise.resolve() };
-  return { connect: () => Promise.resolve(seat) } as unknown as AdminSeats;
+function connector(admin: Partial<Admin>): AdminConnector {
+  const connection = { admin: admin as Admin, [Symbol.asyncDispose]: () => Promise.resolve() };
+  return { connect: () => Promise.resolve(connection) } as unknown as AdminConnector;
 }
 
 Deno.test("knot cluster rotate-key names each server as it gets the key, and who will get it later", async () => {
   const keys: string[] = [];
   let looks = 0;
-  const admin = seats({
+  const admin = connector({
     changeClusterKey(key) {
       keys.push(key);
       return Promise.resolve({ kind: "changed", clusterKeyId: "new" });
@@ -37,13 +37,13 @@ Deno.test("knot cluster rotate-key names each server as it gets the key, and who
 });
 
 Deno.test("knot cluster key prints the key alone, for scripts", async () => {
-  const admin = seats({ clusterKey: () => Promise.resolve({ kind: "key", key: "k".repeat(32) }) });
+  const admin = connector({ clusterKey: () => Promise.resolve({ kind: "key", key: "k".repeat(32) }) });
   assert.equal((await runIn({ admin }, "cluster", "key")).stdout, `${"k".repeat(32)}\n`);
 });
 
 Deno.test("knot cluster forget --stolen changes the key, and lists what is on the disk", async () => {
   const asked: unknown[] = [];
-  const admin = seats({
+  const admin = connector({
     removeStolen({ key, ...options }) {
       asked.push(options);
       assert.match(key, /^[A-Za-z0-9]{32}$/);

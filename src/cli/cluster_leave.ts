@@ -1,10 +1,10 @@
 import { Command } from "commander";
 import type { Admin } from "../admin/mod.ts";
-import type { AtServer } from "./admin_seat.ts";
+import type { WithServer } from "./admin_connection.ts";
 import { CommandFailure } from "./failure.ts";
 
 /** `knot cluster leave`: removes the local server from its cluster and stops it. */
-export function clusterLeaveCommand(atServer: AtServer): Command {
+export function clusterLeaveCommand(atServer: WithServer): Command {
   const command = new Command("leave")
     .description("permanently remove this server from the cluster and stop it")
     .addHelpText(

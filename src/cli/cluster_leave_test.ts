@@ -1,16 +1,18 @@
 import assert from "node:assert/strict";
 import type { Admin } from "../admin/mod.ts";
-import type { AdminSeats } from "./admin_seat.ts";
+import type { AdminConnector } from "./admin_connection.ts";
 import { runIn } from "./run_fixture.ts";
 
 /** A running server that answers so. */
-function seats(admin: Partial<Admin>): { admins: AdminSeats } {
-  const seat = { admin: admin as Admin, [Symbol.asyncDispose]: () => Promise.resolve() };
-  return { admins: { connect: () => Promise.resolve(seat) } as unknown as AdminSeats };
+function connector(admin: Partial<Admin>): { admins: AdminConnector } {
+  const connection = { admin: admin as Admin, [Symbol.asyncDispose]: () => Promise.resolve() };
+  return { admins: { connect: () => Promise.resolve(connection) } as unknown as AdminConnector };
 }
 
 async function leave(reached: number, others: number): Promise<string> {
-  const { admins } = seats({ leaveCluster: () => Promise.resolve({ kind: "leaving", nodeId: "n1", reached, others }) });
+  const { admins } = connector({
+    leaveCluster: () => Promise.resolve({ kind: "leaving", nodeId: "n1", reached, others }),
+  });
   const { code, stdout } = await runIn({ admin: admins }, "cluster", "leave");
   assert.equal(code, 0);
   return stdout;
@@ -25,7 +27,7 @@ Deno.test("knot cluster leave says how many servers heard it, and what to do whe
 
 Deno.test("knot cluster forget says which of several of that name it took", async () => {
   const forgotten = { kind: "forgotten", nodeId: "n1", address: "a:3100", spared: 1 } as const;
-  const { admins } = seats({ forgetMember: () => Promise.resolve(forgotten) });
+  const { admins } = connector({ forgetMember: () => Promise.resolve(forgotten) });
   const { stdout } = await runIn({ admin: admins }, "cluster", "forget", "gb");
   assert.equal(stdout, "Forgot a:3100, id n1; kept one live server with the same name\n");
 });

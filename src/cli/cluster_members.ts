@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { isGone, keyFingerprints, memberPath, type MemberStatus as Member, type PeerViews } from "../admin/mod.ts";
-import type { AdminSeats } from "./admin_seat.ts";
+import type { AdminConnector } from "./admin_connection.ts";
 import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { readServerConfig } from "./settings.ts";
@@ -9,7 +9,7 @@ import { printJson } from "./print_json.ts";
 import { tableOf } from "./table.ts";
 
 /** `knot cluster members`: lists members and their status. */
-export function clusterMembersCommand(io: Io, seats: AdminSeats): Command {
+export function clusterMembersCommand(io: Io, connector: AdminConnector): Command {
   const command = new Command("members")
     .description("list cluster members")
     .option("--opinions", "show each server's view of its peers, to find one-way links")
@@ -20,15 +20,15 @@ export function clusterMembersCommand(io: Io, seats: AdminSeats): Command {
     );
   return command.action(async ({ json, opinions: asked }: { json?: true; opinions?: true }) => {
     const { config } = readServerConfig(command, io);
-    await using seat = await seats.connect(config.server.dataDir);
-    if (seat === undefined) {
+    await using connection = await connector.connect(config.server.dataDir);
+    if (connection === undefined) {
       throw new CommandFailure(
         `Cannot list the members: no server is running with data directory "${config.server.dataDir}" (see ` +
           "--data-dir)",
       );
     }
-    const { members } = await seat.admin.members();
-    const views = asked ? await seat.admin.peerViews() : undefined;
+    const { members } = await connection.admin.members();
+    const views = asked ? await connection.admin.peerViews() : undefined;
     if (json) printJson(io, members.map((member) => asJson(member, io.nowMs(), views)));
     else io.stdout(views ? peerViewMatrix(members, views) : asTable(members, io.nowMs()));
   });

@@ -1,18 +1,18 @@
 import type { Command } from "commander";
-import type { AdminSeats } from "./admin_seat.ts";
+import type { AdminConnector } from "./admin_connection.ts";
 import type { Io } from "./io.ts";
-import type { ServerLife, StartServer } from "./server.ts";
+import type { ServerState, StartServer } from "./server.ts";
 
 /** The parts of the server that commands use; tests substitute their own. */
 export interface Backend {
   readonly startServer: StartServer;
-  readonly admin: AdminSeats;
+  readonly admin: AdminConnector;
 }
 
 /** Dependencies available to every command. */
 export interface CommandDeps extends Backend {
   readonly io: Io;
-  readonly life: ServerLife;
+  readonly life: ServerState;
   readonly program: () => Command;
 }
 

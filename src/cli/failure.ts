@@ -11,7 +11,7 @@ export class CommandFailure extends Error {
 }
 
 /** Exits silently with a remote program's exit code. */
-export class ProgramEnded extends Error {
+export class RemoteExit extends Error {
   override readonly name = "ProgramEnded";
 
   constructor(readonly exitCode: number) {

@@ -1,4 +1,4 @@
-import type { Environment, FileFacts, ReadFile } from "../config/mod.ts";
+import type { Environment, FileOwnership, ReadFile } from "../config/mod.ts";
 import type { RawTerminal } from "./raw_terminal.ts";
 
 /** The CLI's interface to the operating system. Tests substitute a fake. */
@@ -8,7 +8,7 @@ export interface Io {
   readonly home: string | undefined;
   readonly readFile: ReadFile;
   /** Returns a path's ownership, or undefined if it is missing or the platform has no UIDs. */
-  readonly factsAt: (path: string) => FileFacts | undefined;
+  readonly ownershipOf: (path: string) => FileOwnership | undefined;
   /** Writes synchronously and ignores a broken pipe. */
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
@@ -53,7 +53,7 @@ export interface Io {
   /** Subscribes to SIGHUP. Returns an unsubscribe function. */
   readonly onReloadSignal: (listener: () => void) => () => void;
   /** Subscribes to uncaught errors, which then do not terminate the process. Returns an unsubscribe function. */
-  readonly onStrayError: (listener: (error: unknown) => void) => () => void;
+  readonly onUncaughtError: (listener: (error: unknown) => void) => () => void;
   /** Exits immediately. */
   readonly exitNow: (code: number) => void;
   /** Milliseconds since the Unix epoch. */

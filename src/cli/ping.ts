@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { Command } from "commander";
 import { CommandFailure } from "./failure.ts";
 import type { Io } from "./io.ts";
-import { ANSWER_TIMEOUT_MS, bearer, byProxy, reached } from "./reach.ts";
+import { bearer, byProxy, RESPONSE_TIMEOUT_MS, sendRequest } from "./request.ts";
 import { addConfigOptions, flagsOf, readConfig } from "./settings.ts";
 
 interface PingOptions {
@@ -46,10 +46,10 @@ function asker(io: Io, server: string, caCerts: readonly string[]) {
   return async (path: string, token?: string): Promise<string> => {
     const headers: Record<string, string> = { Accept: "application/json" };
     if (token) headers.Authorization = bearer(token);
-    const response = await reached(
+    const response = await sendRequest(
       io,
       server,
-      () => io.fetch(`${server}${path}`, { headers, caCerts, timeoutMs: ANSWER_TIMEOUT_MS }),
+      () => io.fetch(`${server}${path}`, { headers, caCerts, timeoutMs: RESPONSE_TIMEOUT_MS }),
     );
     if (response.status === 401) throw new CommandFailure(`${server} rejected the token`);
     if (!response.ok) {

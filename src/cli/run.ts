@@ -1,9 +1,9 @@
 import { Command, CommanderError, Option } from "commander";
 import { logger, rateLimited, systemClock } from "../base/mod.ts";
 import { type Backend, loadCommands } from "./commands.ts";
-import { CommandFailure, EXIT, ProgramEnded, readable } from "./failure.ts";
+import { CommandFailure, EXIT, readable, RemoteExit } from "./failure.ts";
 import type { Io } from "./io.ts";
-import type { ServerLife } from "./server.ts";
+import type { ServerState } from "./server.ts";
 import { VERSION } from "./version.ts";
 
 /** Rate limit for logging uncaught errors, which do not stop the server. */
@@ -16,10 +16,10 @@ const STRAY_ERRORS_LIMIT = { perKeyMs: 10_000, keysMax: 16, clock: systemClock }
  * @returns the exit code: 0 for success, 1 for failure, 2 for a usage or configuration error
  */
 export async function run(args: readonly string[], io: Io, backend: Backend): Promise<number> {
-  const life: ServerLife = { exitCode: EXIT.done };
+  const life: ServerState = { exitCode: EXIT.done };
   const program = createProgram(io);
   const strayErrors = rateLimited(logger("server"), STRAY_ERRORS_LIMIT);
-  const unsubscribe = io.onStrayError((error) => {
+  const unsubscribe = io.onUncaughtError((error) => {
     if (life.running) strayErrors.error("Uncaught error", { error }, readable(error));
     else io.exitNow(reported(error, io));
   });
@@ -94,7 +94,7 @@ function reported(error: unknown, io: Io): number {
   if (error instanceof CommanderError) { // Commander has already printed the error, help or version.
     return error.exitCode === 0 ? EXIT.done : EXIT.usage;
   }
-  if (error instanceof ProgramEnded) return error.exitCode;
+  if (error instanceof RemoteExit) return error.exitCode;
   const lines = error instanceof CommandFailure ? error.message.split("\n") : [readable(error)];
   for (const line of lines) io.stderr(`knot: ${line}\n`);
   if (io.env.KNOT_DEBUG === "1" && error instanceof Error) io.stderr(`${stackOf(error)}\n`);

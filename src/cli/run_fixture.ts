@@ -1,5 +1,5 @@
 import type { KnotConfig } from "../config/mod.ts";
-import type { AdminSeats } from "./admin_seat.ts";
+import type { AdminConnector } from "./admin_connection.ts";
 import type { Io } from "./io.ts";
 import type { Backend } from "./commands.ts";
 import { run } from "./run.ts";
@@ -16,7 +16,7 @@ export interface Ran {
 export interface World {
   readonly io?: Partial<Io>;
   readonly startServer?: Backend["startServer"];
-  readonly admin?: Partial<AdminSeats>;
+  readonly admin?: Partial<AdminConnector>;
   /** By absolute path; the working folder is `/work`. */
   readonly files?: Readonly<Record<string, string>>;
 }
@@ -33,7 +33,7 @@ export async function runIn(world: World, ...args: string[]): Promise<Ran> {
       if (text === undefined) throw new Deno.errors.NotFound("No such file or directory (os error 2)");
       return text;
     },
-    factsAt: () => undefined,
+    ownershipOf: () => undefined,
     stdout: (text) => void out.push(text),
     stderr: (text) => void err.push(text),
     stdoutIsTerminal: false,
@@ -48,7 +48,7 @@ export async function runIn(world: World, ...args: string[]): Promise<Ran> {
     hostname: () => "laptop",
     onStopSignal: () => () => {},
     onReloadSignal: () => () => {},
-    onStrayError: () => () => {},
+    onUncaughtError: () => () => {},
     exitNow: () => {},
     nowMs: () => 0,
     pause: () => Promise.resolve(),

@@ -1,6 +1,6 @@
 import { Command, Option } from "commander";
 import { configureLog, logger } from "../base/mod.ts";
-import { type KnotConfig, ORIGINAL_FLAGS } from "../config/mod.ts";
+import { type KnotConfig, UPSTREAM_FLAGS } from "../config/mod.ts";
 import { CommandFailure, EXIT, readable } from "./failure.ts";
 import type { Io } from "./io.ts";
 import { reload } from "./reload.ts";
@@ -32,20 +32,20 @@ interface StartOptions {
 }
 
 /** Server state shared with the hosting process. */
-export interface ServerLife {
+export interface ServerState {
   /** Set from the end of startup until shutdown completes. */
   running?: RunningServer;
   exitCode: number;
 }
 
 /** `knot server`: runs until it is stopped. */
-export function serverCommand(io: Io, startServer: StartServer, life: ServerLife): Command {
+export function serverCommand(io: Io, startServer: StartServer, life: ServerState): Command {
   const command = new Command("server")
     .description("run a server")
     .addOption(new Option("--adopt", ADOPT_HELP).conflicts("reseed"))
     .addOption(new Option("--reseed", RESEED_HELP))
     .addHelpText("after", EXAMPLES);
-  for (const flag of ORIGINAL_FLAGS) command.addOption(new Option(`--${flag} [VALUE]`).hideHelp());
+  for (const flag of UPSTREAM_FLAGS) command.addOption(new Option(`--${flag} [VALUE]`).hideHelp());
   return addConfigOptions(command).action(async ({ adopt, reseed }: { adopt?: true; reseed?: true }) => {
     const { config, warnings } = readConfig(command, io);
     const fresh = adopt ? "adopt" : reseed ? "reseed" : undefined;
@@ -107,7 +107,7 @@ async function serve({ config, fresh, io, startServer, life }: {
   fresh: StartOptions["fresh"];
   io: Io;
   startServer: StartServer;
-  life: ServerLife;
+  life: ServerState;
 }): Promise<number> {
   const stopping = new AbortController();
   const unsubscribe = io.onStopSignal(() => {

@@ -153,7 +153,7 @@ Deno.test("knot server stops a server that finished starting after the signal", 
 Deno.test("knot server carries on after an error that nobody caught; another command ends with one line", async () => {
   const { io, exits } = signals();
   let stray = (_error: unknown) => {};
-  const listening = { ...io, onStrayError: (listener: typeof stray) => (stray = listener, () => {}) };
+  const listening = { ...io, onUncaughtError: (listener: typeof stray) => (stray = listener, () => {}) };
   const server = fakeServer();
   const ran = runIn({ startServer: server.startServer, io: listening }, "server");
   await server.started;

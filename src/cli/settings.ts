@@ -37,8 +37,8 @@ export function readServerConfig(command: Command, io: Io): { config: KnotConfig
   const found = { config: { ...config, server: { ...config.server, dataDir: path } } };
   const isNamed = flagsOf(command)["data-dir"] !== undefined || Boolean(io.env.KNOT_DATA_DIR);
   if (isNamed || isAbsolute(dataDir)) return found;
-  const folder = io.factsAt(path);
-  const around = io.factsAt(dirname(path));
+  const folder = io.ownershipOf(path);
+  const around = io.ownershipOf(dirname(path));
   const isPlacedByUs = around !== undefined && around.isOurs && (around.mode & OTHERS_WRITE) === 0;
   if (folder === undefined || folder.isOurs || isPlacedByUs) return found;
   throw new CommandFailure(

@@ -2,8 +2,8 @@ import { lookup } from "node:dns/promises";
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
-import { decodeText, directClient, isLoopback, pause, systemClock, TextBytes } from "../base/mod.ts";
-import type { FileFacts, ReadFile } from "../config/mod.ts";
+import { BomTextDecoder, decodeText, directClient, isLoopback, pause, systemClock } from "../base/mod.ts";
+import type { FileOwnership, ReadFile } from "../config/mod.ts";
 import { packFiles, unpackFiles } from "./archives.ts";
 import type { FetchInit, Io } from "./io.ts";
 import { inputInPieces } from "./pieces.ts";
@@ -14,10 +14,10 @@ import { readFirstLine, readSecret } from "./terminal.ts";
 export function systemIo(): Io {
   return {
     env: Deno.env.toObject(),
-    cwd: workingFolder(),
+    cwd: workingDirectory(),
     home: Deno.env.get("HOME") || Deno.env.get("USERPROFILE") || undefined,
     readFile,
-    factsAt,
+    ownershipOf,
     stdout: (text) => writeAll(Deno.stdout, text),
     stderr: (text) => writeAll(Deno.stderr, text),
     writeBytes: (stream, bytes) => writeAll(Deno[stream], bytes),
@@ -44,7 +44,7 @@ export function systemIo(): Io {
     hostname: () => Deno.hostname(),
     onStopSignal,
     onReloadSignal,
-    onStrayError,
+    onUncaughtError,
     exitNow: (code) => Deno.exit(code),
     nowMs: systemClock.wallMs,
     pause: (delayMs) => pause(systemClock, delayMs),
@@ -65,7 +65,7 @@ const readFile: ReadFile = (path, look) => {
   return readAll(file);
 };
 
-function factsAt(path: string): FileFacts | undefined {
+function ownershipOf(path: string): FileOwnership | undefined {
   if (Deno.build.os === "windows") return undefined;
   try {
     return factsOf(Deno.lstatSync(path));
@@ -74,13 +74,13 @@ function factsAt(path: string): FileFacts | undefined {
   }
 }
 
-function factsOf({ uid, mode, isFile, isDirectory }: Deno.FileInfo): FileFacts {
+function factsOf({ uid, mode, isFile, isDirectory }: Deno.FileInfo): FileOwnership {
   const isOurs = uid === 0 || uid === process.geteuid?.();
   return { uid: uid ?? 0, isOurs, mode: isFile || isDirectory ? (mode ?? 0) & 0o777 : 0 };
 }
 
 function readAll(file: Deno.FsFile): string {
-  const decoder = new TextBytes();
+  const decoder = new BomTextDecoder();
   const chunk = new Uint8Array(64 * 1024);
   let text = "";
   for (let count = file.readSync(chunk); count !== null; count = file.readSync(chunk)) {
@@ -91,7 +91,7 @@ function readAll(file: Deno.FsFile): string {
 }
 
 async function readInput(): Promise<string> {
-  const decoder = new TextBytes();
+  const decoder = new BomTextDecoder();
   let text = "";
   for await (const chunk of Deno.stdin.readable) {
     text += decoder.add(chunk);
@@ -145,7 +145,7 @@ function terminalWidth(): number | undefined {
 }
 
 /** Returns the working directory. If it was deleted, only absolute paths work. */
-function workingFolder(): string {
+function workingDirectory(): string {
   try {
     return Deno.cwd();
   } catch {
@@ -185,7 +185,7 @@ function onReloadSignal(listener: () => void): () => void {
   return () => Deno.removeSignalListener("SIGHUP", listener);
 }
 
-function onStrayError(listener: (error: unknown) => void): () => void {
+function onUncaughtError(listener: (error: unknown) => void): () => void {
   const onError = (event: ErrorEvent) => {
     event.preventDefault();
     listener(event.error);

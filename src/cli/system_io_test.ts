@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createReadStream } from "node:fs";
 import { Readable } from "node:stream";
 import { packTar } from "modern-tar";
-import { reached } from "./reach.ts";
+import { sendRequest } from "./request.ts";
 import { systemIo } from "./system_io.ts";
 
 Deno.test("a link is packed as what it leads to, and a device not at all", async () => {
@@ -53,7 +53,7 @@ Deno.test("a file that cannot be read while it is sent is named, not the server"
   const url = `http://127.0.0.1:${server.addr.port}`;
   const body = Readable.toWeb(createReadStream("/none/notes.txt")) as ReadableStream<Uint8Array>;
   const message = 'Cannot read "/none/notes.txt": no such file or directory';
-  await assert.rejects(reached(io, url, () => io.fetch(url, { method: "PUT", body })), { message });
+  await assert.rejects(sendRequest(io, url, () => io.fetch(url, { method: "PUT", body })), { message });
 });
 
 Deno.test("a folder is copied whole under another name, also one that is read-only", async () => {

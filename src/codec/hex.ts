@@ -1,4 +1,4 @@
-import { freshBytes } from "../base/mod.ts";
+import { allocPooled } from "../base/mod.ts";
 
 const DIGITS = new TextEncoder().encode("0123456789abcdef");
 
@@ -14,7 +14,7 @@ export function hexOfBytes(bytes: Uint8Array): string {
 
 /** Decodes lower-case hex without validating it. */
 export function bytesOfHex(hex: string): Uint8Array {
-  const bytes = freshBytes(hex.length / 2);
+  const bytes = allocPooled(hex.length / 2);
   for (let i = 0; i < bytes.length; i++) bytes[i] = digit(hex, 2 * i) << 4 | digit(hex, 2 * i + 1);
   return bytes;
 }

@@ -1,6 +1,6 @@
 import { isLoopback } from "../base/mod.ts";
 import { addressMode, isUnspecified, parseHostPort } from "./address.ts";
-import type { Checked, Findings } from "./findings.ts";
+import type { CheckContext, Findings } from "./findings.ts";
 import { checkTls } from "./check_tls.ts";
 import { CLUSTER_KEY_LENGTH } from "./keys.ts";
 import { weakness } from "./weak_key.ts";
@@ -9,7 +9,7 @@ import { checkAcme } from "./check_acme.ts";
 import { checkOidc } from "./check_oidc.ts";
 
 /** Validates combinations of keys and the files they reference. */
-export function checkTogether(checked: Checked): Findings {
+export function checkConsistency(checked: CheckContext): Findings {
   const findings = [
     checkTls(checked),
     checkAcme(checked),
@@ -29,7 +29,7 @@ export function checkTogether(checked: Checked): Findings {
   };
 }
 
-function checkKeys({ values, name }: Checked): Findings {
+function checkKeys({ values, name }: CheckContext): Findings {
   const warnings = (["server.encrypt", "server.cluster.key"] as const).flatMap((key) => {
     const why = weakness(values[key]);
     return why === undefined ? [] : [`${name(key)} is ${why}: use the output of "knot genkey"`];
@@ -37,14 +37,14 @@ function checkKeys({ values, name }: Checked): Findings {
   return { problems: [], warnings };
 }
 
-function checkWildcardDomain({ values, name }: Checked): Findings {
+function checkWildcardDomain({ values, name }: CheckContext): Findings {
   const isShared = sharesCookieDomain(values["server.wildcard_domain"], values["server.url"]);
   const warning = `${name("server.wildcard_domain")} shares a domain with server.url, so applications in spaces can ` +
     'set cookies for every site in that domain: use a separate domain, such as "*.example-spaces.net"';
   return { problems: [], warnings: isShared ? [warning] : [] };
 }
 
-function checkUrl({ values, name }: Checked): Findings {
+function checkUrl({ values, name }: CheckContext): Findings {
   const path = URL.parse(values["server.url"])?.pathname ?? "/";
   if (path === "/") return { problems: [], warnings: [] };
   const warning = `${name("server.url")} has the path "${path}", but the web UI and API can only be served at "/": ` +
@@ -53,7 +53,7 @@ function checkUrl({ values, name }: Checked): Findings {
 }
 
 /** Warns about cluster settings that have no effect without an advertised address. */
-function checkClusterOff({ values, name }: Checked): Findings {
+function checkClusterOff({ values, name }: CheckContext): Findings {
   const set = (["server.cluster.key", "server.cluster.peers", "server.cluster.bind_addr"] as const)
     .filter((key) => values[key].length > 0);
   const warnings = set.map((key) =>
@@ -62,7 +62,7 @@ function checkClusterOff({ values, name }: Checked): Findings {
   return { problems: [], warnings };
 }
 
-function checkCluster(checked: Checked): Findings {
+function checkCluster(checked: CheckContext): Findings {
   const { values, invalid, name } = checked;
   const problems: string[] = [];
   const warnings: string[] = [];
@@ -73,15 +73,15 @@ function checkCluster(checked: Checked): Findings {
     );
   }
   problems.push(...foreignPeers(checked));
-  warnings.push(...leadsToItself(checked));
+  warnings.push(...checkLoopback(checked));
   const websocket = addressMode(values["server.cluster.advertise_addr"]) === "websocket";
-  if (websocket) warnings.push(...websocketWarnings(checked), ...leadsElsewhere(checked));
+  if (websocket) warnings.push(...websocketWarnings(checked), ...checkAdvertisedUrl(checked));
   else problems.push(...portClash(checked), ...withoutPort(checked));
   return { problems, warnings };
 }
 
 /** All servers of one cluster use one transport, chosen by the form of their addresses. */
-function foreignPeers({ values, name }: Checked): string[] {
+function foreignPeers({ values, name }: CheckContext): string[] {
   const own = values["server.cluster.advertise_addr"];
   const forms = { websocket: "a URL (websocket)", host_port: "host:port (UDP and TCP)", off: "" };
   return values["server.cluster.peers"]
@@ -93,7 +93,7 @@ function foreignPeers({ values, name }: Checked): string[] {
 }
 
 /** Detects an advertised loopback address, which remote peers cannot reach. */
-function leadsToItself({ values, name }: Checked): string[] {
+function checkLoopback({ values, name }: CheckContext): string[] {
   const address = values["server.cluster.advertise_addr"];
   const isHere = (one: string) => isLoopback(parseHostPort(one)?.host ?? URL.parse(one)?.hostname ?? "");
   if (!isHere(address) || values["server.cluster.peers"].every(isHere)) return [];
@@ -103,7 +103,7 @@ function leadsToItself({ values, name }: Checked): string[] {
   ];
 }
 
-function websocketWarnings({ values, name }: Checked): string[] {
+function websocketWarnings({ values, name }: CheckContext): string[] {
   const warnings: string[] = [];
   if (values["server.cluster.bind_addr"] !== "") {
     warnings.push(`${name("server.cluster.bind_addr")} has no effect: the WebSocket transport uses server.listen`);
@@ -119,7 +119,7 @@ function websocketWarnings({ values, name }: Checked): string[] {
 }
 
 /** Warns if the advertised URL's port or TLS differs from `server.listen`, which requires a proxy. */
-function leadsElsewhere({ values, invalid, name }: Checked): string[] {
+function checkAdvertisedUrl({ values, invalid, name }: CheckContext): string[] {
   const address = values["server.cluster.advertise_addr"];
   const url = URL.parse(address);
   const listen = parseHostPort(values["server.listen"]);
@@ -140,7 +140,7 @@ function leadsElsewhere({ values, invalid, name }: Checked): string[] {
 }
 
 /** Requires a bind address if the advertised address is an SRV name. */
-function withoutPort({ values, invalid, name }: Checked): string[] {
+function withoutPort({ values, invalid, name }: CheckContext): string[] {
   const isKnown = !values["server.cluster.advertise_addr"].startsWith("srv+") ||
     values["server.cluster.bind_addr"] !== "" || invalid.has("server.cluster.bind_addr");
   const key = name("server.cluster.advertise_addr");
@@ -148,7 +148,7 @@ function withoutPort({ values, invalid, name }: Checked): string[] {
 }
 
 /** Detects the HTTP and cluster listeners sharing a port. */
-function portClash({ values, invalid, name }: Checked): string[] {
+function portClash({ values, invalid, name }: CheckContext): string[] {
   if (invalid.has("server.listen") || invalid.has("server.cluster.bind_addr")) return [];
   const listen = parseHostPort(values["server.listen"]);
   const bind = parseHostPort(values["server.cluster.bind_addr"]);

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { parseHostPort } from "./address.ts";
-import type { Checked, Findings } from "./findings.ts";
+import type { CheckContext, Findings } from "./findings.ts";
 import type { Values } from "./keys.ts";
 
 /** Returns the names to request a certificate for: the configured ones, or else the server's own TLS host names. */
@@ -12,7 +12,7 @@ export function acmeDomains(values: Values): string[] {
 }
 
 /** Rejects ACME settings that cannot produce a usable certificate. */
-export function checkAcme({ values, invalid, name }: Checked): Findings {
+export function checkAcme({ values, invalid, name }: CheckContext): Findings {
   if (!values["server.acme.enabled"]) return { problems: [], warnings: [] };
   const key = name("server.acme.enabled");
   const problems: string[] = [];

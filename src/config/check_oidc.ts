@@ -1,8 +1,8 @@
 import { isLoopback } from "../base/mod.ts";
-import type { Checked, Findings } from "./findings.ts";
+import type { CheckContext, Findings } from "./findings.ts";
 
 /** Rejects incomplete or insecure single sign-on settings. */
-export function checkOidc({ values, invalid, name }: Checked): Findings {
+export function checkOidc({ values, invalid, name }: CheckContext): Findings {
   const issuer = URL.parse(values["server.oidc.issuer"]);
   if (issuer === null) {
     const orphans = (["server.oidc.client_id", "server.oidc.sso_only"] as const)

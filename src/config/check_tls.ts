@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { resolve } from "node:path";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import type { Checked, Findings } from "./findings.ts";
-import { type FileFacts, tooOpen } from "./file_facts.ts";
+import type { CheckContext, Findings } from "./findings.ts";
+import { type FileOwnership, permissionWarnings } from "./file_ownership.ts";
 import { reasonOf } from "./file_source.ts";
 
 type FileKey = "server.tls.cert_file" | "server.tls.key_file" | "server.tls.ca_file";
@@ -12,7 +12,7 @@ const DAY_MS = 86_400_000;
 const EXPIRES_SOON_DAYS = 14;
 
 /** Validates the `server.tls` files. Only problems that would prevent startup are errors. */
-export function checkTls(checked: Checked): Findings {
+export function checkTls(checked: CheckContext): Findings {
   const { values, name } = checked;
   const problems: string[] = [];
   const warnings = values["tls.skip_verify"]
@@ -27,7 +27,7 @@ export function checkTls(checked: Checked): Findings {
     const file = readPem(checked, key, content);
     if (typeof file === "string") problems.push(file);
     else if (file !== undefined) {
-      warnings.push(...tooOpen(file.facts, { path: values[key], isSecret: content === "PRIVATE KEY" }));
+      warnings.push(...permissionWarnings(file.facts, { path: values[key], isSecret: content === "PRIVATE KEY" }));
       return file.pem;
     }
   };
@@ -49,13 +49,13 @@ export function checkTls(checked: Checked): Findings {
 
 /** Reads a PEM file, returning its contents or an error. Returns undefined if none is configured. */
 function readPem(
-  { values, invalid, name, cwd, readFile }: Checked,
+  { values, invalid, name, cwd, readFile }: CheckContext,
   key: FileKey,
   content: "CERTIFICATE" | "PRIVATE KEY",
-): string | { readonly pem: string; readonly facts: FileFacts | undefined } | undefined {
+): string | { readonly pem: string; readonly facts: FileOwnership | undefined } | undefined {
   const path = values[key];
   if (path === "" || invalid.has(key)) return undefined;
-  let facts: FileFacts | undefined;
+  let facts: FileOwnership | undefined;
   try {
     const pem = readFile(resolve(cwd, path), (file) => facts = file);
     if (/^(?:-----BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED)/m.test(pem)) {
@@ -86,7 +86,7 @@ function refusal(pem: { readonly cert: string; readonly key: string } | { readon
 }
 
 /** Warns about configured hostnames that the certificate does not cover. */
-function otherNames({ values, name }: Checked, pem: string | undefined): string[] {
+function otherNames({ values, name }: CheckContext, pem: string | undefined): string[] {
   const names = pem === undefined ? undefined : certificateIn(pem)?.subjectAltName;
   if (names === undefined || values["server.trusted_proxies"].length > 0) return [];
   const isOther = (address: string) => {
@@ -102,7 +102,7 @@ function otherNames({ values, name }: Checked, pem: string | undefined): string[
 }
 
 /** Warns if the first certificate is not yet valid, expired or about to expire. */
-function validity({ values, name, nowMs }: Checked, key: FileKey, pem: string | undefined): string[] {
+function validity({ values, name, nowMs }: CheckContext, key: FileKey, pem: string | undefined): string[] {
   const dates = pem === undefined ? undefined : datesOf(pem);
   if (dates === undefined) return [];
   const file = `${name(key)}: the certificate in "${values[key]}"`;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { makeCertificates } from "../../tests/e2e/certificates.ts";
-import type { FileFacts } from "./file_facts.ts";
+import type { FileOwnership } from "./file_ownership.ts";
 import { CLUSTER_KEY, loadWith } from "./sources_fixture.ts";
 
 const DAY_MS = 86_400_000;
@@ -21,7 +21,7 @@ async function newCertificate() {
 
 type Certificate = Awaited<ReturnType<typeof newCertificate>>;
 
-function load({ cert, key, ca }: Certificate, { inDays = 0, keyFacts = [] as FileFacts[] } = {}) {
+function load({ cert, key, ca }: Certificate, { inDays = 0, keyFacts = [] as FileOwnership[] } = {}) {
   const files = { "/work/knot.toml": KEYS, "/work/cert.pem": cert, "/work/key.pem": key, "/work/ca.pem": ca };
   const loaded = loadWith({ files, facts: { "/work/key.pem": keyFacts }, nowMs: Date.now() + inDays * DAY_MS });
   return { problems: loaded.kind === "invalid" ? loaded.problems : [], warnings: loaded.warnings };

@@ -18,7 +18,7 @@ export interface Machine {
 /** Longest zone name; a longer hostname is cut when it becomes the zone. */
 const ZONE_LENGTH_MAX = 64;
 
-/** Default values. Empty strings may be filled in by {@link completed}. */
+/** Default values. Empty strings may be filled in by {@link withDerivedDefaults}. */
 export const DEFAULTS: Values = {
   "server.listen": ":3000",
   "server.url": "",
@@ -75,7 +75,7 @@ export const DEFAULTS: Values = {
 };
 
 /** Fills in defaults that depend on other keys or on the host. */
-export function completed(
+export function withDerivedDefaults(
   values: Values,
   machine: Machine,
   env: Readonly<Record<string, string | undefined>> = {},

@@ -1,13 +1,13 @@
 import { join, resolve } from "node:path";
 import { parse, TomlError } from "smol-toml";
-import { type FileFacts, type ReadFile, tooOpen } from "./file_facts.ts";
+import { type FileOwnership, permissionWarnings, type ReadFile } from "./file_ownership.ts";
 import { FileWalk } from "./file_walk.ts";
-import type { Reading } from "./given.ts";
+import type { SourceResult } from "./raw_value.ts";
 import { definitionOf } from "./keys.ts";
 import { tomlLines } from "./toml_lines.ts";
 
 /** Inputs to the configuration file search. */
-export interface Places {
+export interface FileLookup {
   /** The path from `--config` or `KNOT_CONFIG`, which disables the search. */
   readonly named: string | undefined;
   readonly cwd: string;
@@ -17,7 +17,7 @@ export interface Places {
 }
 
 /** The result of reading the configuration file. A missing file is an error only if it was requested. */
-export type FileReading = Reading & {
+export type FileResult = SourceResult & {
   /** The file's display path, if one was found. */
   readonly file?: string;
   /** The file could not be parsed, so missing keys should not be reported. */
@@ -30,13 +30,13 @@ const FILE_LENGTH_MAX = 1024 * 1024;
 const SYSTEM_FILE = "/etc/knot/knot.toml";
 
 /** Returns the default configuration paths in search order. */
-export function lookupPaths({ cwd, home }: Pick<Places, "cwd" | "home">): string[] {
+export function lookupPaths({ cwd, home }: Pick<FileLookup, "cwd" | "home">): string[] {
   const folders = home ? [cwd, home, join(home, ".config", "knot")] : [cwd];
   return [...folders.map((folder) => join(folder, "knot.toml")), SYSTEM_FILE];
 }
 
 /** Finds, reads and parses the configuration file. */
-export function readConfigFile(places: Places): FileReading {
+export function readConfigFile(places: FileLookup): FileResult {
   const { named, cwd, readFile } = places;
   if (named !== undefined) {
     const content = attempt(readFile, resolve(cwd, named));
@@ -54,19 +54,19 @@ export function readConfigFile(places: Places): FileReading {
 }
 
 /** Rejects another user's file. One planted in a shared directory could redirect passwords to another server. */
-function refuseForeign({ uid, isOurs }: FileFacts, file: string): void {
+function refuseForeign({ uid, isOurs }: FileOwnership, file: string): void {
   if (isOurs) return;
   throw new Error(`it is owned by another user (uid ${uid}). To use it anyway, pass --config "${file}"`);
 }
 
 type Content =
-  | { readonly kind: "read"; readonly text: string; readonly facts: FileFacts | undefined }
+  | { readonly kind: "read"; readonly text: string; readonly facts: FileOwnership | undefined }
   | { readonly kind: "missing" }
   /** `isHidden`: the directory is inaccessible, so the file may not exist. */
   | { readonly kind: "unreadable"; readonly reason: string; readonly isHidden: boolean };
 
-function attempt(readFile: ReadFile, path: string, check: (file: FileFacts) => void = () => {}): Content {
-  let facts: FileFacts | undefined;
+function attempt(readFile: ReadFile, path: string, check: (file: FileOwnership) => void = () => {}): Content {
+  let facts: FileOwnership | undefined;
   try {
     const text = readFile(path, (file) => {
       check(file);
@@ -89,7 +89,7 @@ export function reasonOf(error: unknown): string {
   return message.split("\n")[0].replace(/: (open|readfile|l?stat) '.*'$/, "");
 }
 
-function takenIn(file: string, content: Exclude<Content, { kind: "missing" }>): FileReading {
+function takenIn(file: string, content: Exclude<Content, { kind: "missing" }>): FileResult {
   if (content.kind === "unreadable") return failed(file, `Cannot read config "${file}": ${content.reason}`);
   const text = content.text.replace(/^\uFEFF/, "");
   if (text.length > FILE_LENGTH_MAX) {
@@ -99,7 +99,7 @@ function takenIn(file: string, content: Exclude<Content, { kind: "missing" }>): 
     const walk = new FileWalk(file, tomlLines(text));
     walk.table("", parse(text));
     const isSecret = walk.given.some(({ key, value }) => definitionOf(key).secret && value !== "");
-    const warnings = [...tooOpen(content.facts, { path: file, isSecret }), ...walk.warnings];
+    const warnings = [...permissionWarnings(content.facts, { path: file, isSecret }), ...walk.warnings];
     return { file, given: walk.given, problems: walk.problems, warnings, unreadable: false };
   } catch (error) {
     const place = error instanceof TomlError ? `${file}:${error.line}:${error.column}` : file;
@@ -107,7 +107,7 @@ function takenIn(file: string, content: Exclude<Content, { kind: "missing" }>): 
   }
 }
 
-function failed(file: string, problem: string): FileReading {
+function failed(file: string, problem: string): FileResult {
   return { file, given: [], problems: [problem], warnings: [], unreadable: true };
 }
 

@@ -1,7 +1,7 @@
-import { type Given, shown } from "./given.ts";
+import { type RawValue, shown } from "./raw_value.ts";
 import { isSection, keyNamed } from "./keys.ts";
-import { meantKey } from "./meant_key.ts";
-import { insteadOf, isOriginal } from "./original.ts";
+import { suggestKey } from "./suggest_key.ts";
+import { alternativeTo, isUpstreamOnly } from "./upstream.ts";
 import { lineOf } from "./toml_lines.ts";
 
 /** Limits reported unknown keys, because computing suggestions is slow. */
@@ -9,7 +9,7 @@ const UNKNOWN_KEYS_MAX = 50;
 
 /** Classifies a file's keys as supported, upstream-only or unknown. */
 export class FileWalk {
-  readonly given: Given[] = [];
+  readonly given: RawValue[] = [];
   readonly problems: string[] = [];
   readonly warnings: string[] = [];
   #unknownCount = 0;
@@ -27,14 +27,14 @@ export class FileWalk {
       const full = section === "" ? name : `${section}.${name}`;
       const key = keyNamed(full);
       if (key !== undefined) this.#give(key, value, full);
-      else if (isOriginal(full)) this.warnings.push(`${this.#place(full)}: ${passedOver(full, value)}`);
+      else if (isUpstreamOnly(full)) this.warnings.push(`${this.#place(full)}: ${ignoredWarning(full, value)}`);
       else if (!isSection(full)) this.#unknown(section, name, value);
       else if (isTable(value)) this.table(full, value);
       else this.problems.push(`${this.#place(full)}: ${full} must be a section, as in [${full}], not ${shown(value)}`);
     }
   }
 
-  #give(key: Given["key"], value: unknown, full: string): void {
+  #give(key: RawValue["key"], value: unknown, full: string): void {
     const origin = this.#place(full);
     const twice = this.given.some((given) => given.key === key);
     if (twice) this.problems.push(`${origin}: ${full} is set twice, here and under its alias`);
@@ -46,7 +46,7 @@ export class FileWalk {
     const full = section === "" ? name : `${section}.${name}`;
     if (this.#unknownCount <= UNKNOWN_KEYS_MAX) {
       const what = isTable(value) ? "unknown section" : "unknown key";
-      const meant = meantKey(section, name);
+      const meant = suggestKey(section, name);
       const hint = meant === undefined ? "" : `: did you mean "${meant}"?`;
       this.problems.push(`${this.#place(full)}: ${what} ${shown(full)}${hint}`);
     } else if (this.#unknownCount === UNKNOWN_KEYS_MAX + 1) {
@@ -65,15 +65,15 @@ function isTable(value: unknown): value is object {
 }
 
 /** Maximum keys listed in the warning for an ignored section. */
-const PASSED_OVER_NAMES_MAX = 12;
+const IGNORED_NAMES_MAX = 12;
 
-function passedOver(full: string, value: unknown): string {
-  const instead = insteadOf(full);
+function ignoredWarning(full: string, value: unknown): string {
+  const instead = alternativeTo(full);
   if (instead !== "") return `"${full}" is unsupported and ignored: ${instead}`;
   const names = isTable(value) ? Object.keys(value) : [];
   if (names.length === 0) return `"${full}" is unsupported and ignored`;
-  const keys = names.slice(0, PASSED_OVER_NAMES_MAX).map((name) => `${full}.${bareOrQuoted(name)}`);
-  const more = names.length > PASSED_OVER_NAMES_MAX ? ", …" : "";
+  const keys = names.slice(0, IGNORED_NAMES_MAX).map((name) => `${full}.${bareOrQuoted(name)}`);
+  const more = names.length > IGNORED_NAMES_MAX ? ", …" : "";
   return `section "${full}" is unsupported and ignored (${keys.join(", ")}${more})`;
 }
 

@@ -1,8 +1,8 @@
-import type { ReadFile } from "./file_facts.ts";
+import type { ReadFile } from "./file_ownership.ts";
 import type { Key, Values } from "./keys.ts";
 
 /** Input to cross-key validation. */
-export interface Checked {
+export interface CheckContext {
   /** Individually valid values, with defaults in place of invalid ones. */
   readonly values: Values;
   /** Keys that failed their own validation and are skipped here. */

@@ -1,11 +1,11 @@
 import { z } from "zod";
-import { checkTogether } from "./check.ts";
+import { checkConsistency } from "./check.ts";
 import type { KnotConfig } from "./config.ts";
-import { completed, DEFAULTS, type Machine, thisMachine } from "./defaults.ts";
+import { DEFAULTS, type Machine, thisMachine, withDerivedDefaults } from "./defaults.ts";
 import { engineConfig } from "./engine_keys.ts";
-import type { ReadFile } from "./file_facts.ts";
+import type { ReadFile } from "./file_ownership.ts";
 import { readConfigFile } from "./file_source.ts";
-import { type Given, shown } from "./given.ts";
+import { type RawValue, shown } from "./raw_value.ts";
 import { definitionOf, type Key, KEY_NAMES, type Values } from "./keys.ts";
 import { type Environment, type Flags, readEnvironment, readFlags } from "./text_sources.ts";
 import { isInHome } from "./value.ts";
@@ -15,7 +15,7 @@ import { acmeConfig } from "./acme_keys.ts";
 import { oidcConfig } from "./oidc_keys.ts";
 
 /** The inputs to {@link loadConfig}. */
-export interface Sources {
+export interface ConfigSources {
   /** By long name without dashes; `config` names the file. */
   readonly flags: Flags;
   readonly env: Environment;
@@ -30,7 +30,7 @@ export interface Sources {
 }
 
 /** A configuration or its errors. Messages are printable and contain no secrets. */
-export type Loaded =
+export type LoadResult =
   | {
     readonly kind: "loaded";
     readonly config: KnotConfig;
@@ -41,7 +41,7 @@ export type Loaded =
   | { readonly kind: "invalid"; readonly problems: readonly string[]; readonly warnings: readonly string[] };
 
 /** Loads the file, environment and flags, in increasing precedence, and reports all errors together. */
-export function loadConfig(sources: Sources): Loaded {
+export function loadConfig(sources: ConfigSources): LoadResult {
   const { flags, env, cwd, home, readFile, machine = thisMachine(), nowMs = Date.now() } = sources;
   const named = typeof flags.config === "string" ? flags.config : env.KNOT_CONFIG || undefined;
   const file = readConfigFile({ named: named && fromHome(named, home), cwd, home, readFile });
@@ -55,14 +55,14 @@ export function loadConfig(sources: Sources): Loaded {
   warnings.push(...checked.warnings);
   if (!file.unreadable) { // Otherwise keys in the unreadable file would be reported as missing.
     const name = (key: Key) => given.has(key) ? `${given.get(key)!.origin}: ${key}` : key;
-    const found = checkTogether({ values: checked.values, invalid: checked.invalid, name, cwd, readFile, nowMs });
+    const found = checkConsistency({ values: checked.values, invalid: checked.invalid, name, cwd, readFile, nowMs });
     problems.push(...found.problems);
     warnings.push(...found.warnings);
   }
   if (problems.length > 0) return { kind: "invalid", problems: inOrder(problems), warnings: inOrder(warnings) };
   return {
     kind: "loaded",
-    config: toConfig(completed(checked.values, machine, env)),
+    config: toConfig(withDerivedDefaults(checked.values, machine, env)),
     file: file.file,
     warnings: inOrder(warnings),
   };
@@ -75,11 +75,11 @@ function inOrder(messages: readonly string[]): string[] {
 }
 
 /** Keeps the highest-precedence value of each key. Overridden values are not validated. */
-function lastOfEach(given: readonly Given[]): ReadonlyMap<Key, Given> {
+function lastOfEach(given: readonly RawValue[]): ReadonlyMap<Key, RawValue> {
   return new Map(given.map((one) => [one.key, one]));
 }
 
-function located(one: Given, home: string | undefined): Given {
+function located(one: RawValue, home: string | undefined): RawValue {
   const isPath = definitionOf(one.key).form === "path" && typeof one.value === "string";
   return isPath ? { ...one, value: fromHome(String(one.value), home) } : one;
 }
@@ -88,7 +88,7 @@ function fromHome(path: string, home: string | undefined): string {
   return home !== undefined && isInHome(path) ? home + path.slice(1) : path;
 }
 
-function checkEach(given: ReadonlyMap<Key, Given>) {
+function checkEach(given: ReadonlyMap<Key, RawValue>) {
   const accepted: Partial<Record<Key, unknown>> = {};
   const invalid = new Set<Key>();
   const problems: string[] = [];
@@ -118,12 +118,12 @@ function validEntries(value: readonly unknown[], error: z.ZodError): unknown[] {
 }
 
 /** Maps upstream's two log levels above `error` to `error`. */
-function translated({ key, value, origin }: Given): { value: unknown; warning?: string } {
+function translated({ key, value, origin }: RawValue): { value: unknown; warning?: string } {
   if (key !== "log.level" || (value !== "fatal" && value !== "panic")) return { value };
   return { value: "error", warning: `${origin}: log.level ${shown(value)} is treated as "error"` };
 }
 
-function issueLines(one: Given, error: z.ZodError): string[] {
+function issueLines(one: RawValue, error: z.ZodError): string[] {
   const { key, value, origin } = one;
   return error.issues.map((issue) => {
     const place = issue.path.map((step) => typeof step === "number" ? `[${step + 1}]` : `.${String(step)}`).join("");
@@ -135,7 +135,7 @@ function characters(count: number): string {
   return count === 1 ? "1 character" : `${count} characters`;
 }
 
-function notThis({ key, origin }: Given, value: unknown): string {
+function notThis({ key, origin }: RawValue, value: unknown): string {
   const { secret, form } = definitionOf(key);
   if (secret) {
     if (typeof value !== "string") return "";

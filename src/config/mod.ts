@@ -5,12 +5,12 @@
 export { type ClusterMode, type HostPort, parseHostPort } from "./address.ts";
 export { clusterMode, type KnotConfig } from "./config.ts";
 export { type Machine } from "./defaults.ts";
-export { type FileFacts, type ReadFile } from "./file_facts.ts";
+export { type FileOwnership, type ReadFile } from "./file_ownership.ts";
 export { lookupPaths } from "./file_source.ts";
 export { definitionOf, type Key, KEY_NAMES, type KeyDefinition } from "./keys.ts";
 export { CLUSTER_KEY_LENGTH } from "./keys.ts";
-export { loadConfig, type Loaded, type Sources } from "./load.ts";
-export { ORIGINAL_FLAGS } from "./original.ts";
+export { type ConfigSources, loadConfig, type LoadResult } from "./load.ts";
+export { UPSTREAM_FLAGS } from "./upstream.ts";
 export { scaffold } from "./scaffold.ts";
 export { type Environment, type Flags } from "./text_sources.ts";
 export type { BackupConfig } from "./backup_keys.ts";

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { KnotConfig } from "./config.ts";
-import type { Loaded } from "./load.ts";
+import type { LoadResult } from "./load.ts";
 import { CLUSTER_KEY, loadWith } from "./sources_fixture.ts";
 
-function valid(loaded: Loaded): KnotConfig {
+function valid(loaded: LoadResult): KnotConfig {
   if (loaded.kind === "invalid") throw new Error(loaded.problems.join("\n"));
   return loaded.config;
 }

@@ -1,5 +1,5 @@
-import type { FileFacts } from "./file_facts.ts";
-import { loadConfig, type Loaded, type Sources } from "./load.ts";
+import type { FileOwnership } from "./file_ownership.ts";
+import { type ConfigSources, loadConfig, type LoadResult } from "./load.ts";
 
 /** A key as `knot genkey` makes it. */
 export const CLUSTER_KEY = "sQ7mXw2KcRzV9bTn4HdLpY6fJgA1uE8N";
@@ -11,9 +11,9 @@ export const CLUSTER_KEY = "sQ7mXw2KcRzV9bTn4HdLpY6fJgA1uE8N";
  */
 export function loadWith(
   { files = {}, facts = {}, closed = [], ...sources }:
-    & { files?: Record<string, string>; facts?: Record<string, readonly FileFacts[]>; closed?: readonly string[] }
-    & Partial<Omit<Sources, "readFile">>,
-): Loaded {
+    & { files?: Record<string, string>; facts?: Record<string, readonly FileOwnership[]>; closed?: readonly string[] }
+    & Partial<Omit<ConfigSources, "readFile">>,
+): LoadResult {
   return loadConfig({
     flags: {},
     env: {},
@@ -33,12 +33,12 @@ export function loadWith(
 }
 
 /** The problems of a `knot.toml` with this text; none where it is valid. */
-export function problemsOf(toml: string, sources: Partial<Sources> = {}): readonly string[] {
+export function problemsOf(toml: string, sources: Partial<ConfigSources> = {}): readonly string[] {
   const loaded = loadWith({ files: { "/work/knot.toml": toml }, ...sources });
   return loaded.kind === "invalid" ? loaded.problems : [];
 }
 
 /** The warnings of a `knot.toml` with this text. */
-export function warningsOf(toml: string, sources: Partial<Sources> = {}): readonly string[] {
+export function warningsOf(toml: string, sources: Partial<ConfigSources> = {}): readonly string[] {
   return loadWith({ files: { "/work/knot.toml": toml }, ...sources }).warnings;
 }

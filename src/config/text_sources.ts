@@ -1,7 +1,7 @@
-import { closest } from "../base/mod.ts";
-import type { Given, Reading } from "./given.ts";
+import { closestMatch } from "../base/mod.ts";
+import type { RawValue, SourceResult } from "./raw_value.ts";
 import { definitionOf, type Key, KEY_NAMES } from "./keys.ts";
-import { insteadOf, ORIGINAL_FLAGS } from "./original.ts";
+import { alternativeTo, UPSTREAM_FLAGS } from "./upstream.ts";
 
 /** Flags by their long name without dashes; repeatable ones as a list. Absent and undefined are the same. */
 export type Flags = Readonly<Record<string, string | boolean | readonly string[] | undefined>>;
@@ -10,8 +10,8 @@ export type Flags = Readonly<Record<string, string | boolean | readonly string[]
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Reads configuration flags. Ignores command-specific flags and warns about unsupported upstream ones. */
-export function readFlags(flags: Flags): Reading {
-  const given: Given[] = [];
+export function readFlags(flags: Flags): SourceResult {
+  const given: RawValue[] = [];
   for (const key of KEY_NAMES) {
     const { flag } = definitionOf(key);
     const raw = flags[flag];
@@ -23,13 +23,13 @@ export function readFlags(flags: Flags): Reading {
       : raw.flatMap(splitList);
     given.push({ key, value, origin: `--${flag}` });
   }
-  const unused = ORIGINAL_FLAGS.filter((flag) => flags[flag] !== undefined);
-  return { given, problems: [], warnings: unused.map((flag) => passedOver(`--${flag}`, flag)) };
+  const unused = UPSTREAM_FLAGS.filter((flag) => flags[flag] !== undefined);
+  return { given, problems: [], warnings: unused.map((flag) => ignoredWarning(`--${flag}`, flag)) };
 }
 
 /** Formats the warning for an upstream flag, whose first word is its section. */
-function passedOver(origin: string, flag: string): string {
-  const instead = insteadOf(`server.${flag.split("-")[0]}`);
+function ignoredWarning(origin: string, flag: string): string {
+  const instead = alternativeTo(`server.${flag.split("-")[0]}`);
   return `${origin} is unsupported and ignored${instead && `: ${instead}`}`;
 }
 
@@ -40,8 +40,8 @@ const OTHER_VARIABLES = ["KNOT_CONFIG", "KNOT_DEBUG", "KNOT_PASSWORD", "KNOT_SER
  * Reads `KNOT_*` variables. Empty values count as unset, for Compose files and systemd units. Unknown names only warn
  * if they look like typos, because orchestrators add their own (`KNOT_SERVICE_HOST`).
  */
-export function readEnvironment(environment: Environment): Reading {
-  const given: Given[] = [];
+export function readEnvironment(environment: Environment): SourceResult {
+  const given: RawValue[] = [];
   for (const key of KEY_NAMES) {
     const { environment: variable } = definitionOf(key);
     const raw = environment[variable];
@@ -56,8 +56,8 @@ function warningsOf(environment: Environment): string[] {
     .filter((name) => name.startsWith("KNOT_") && !known.includes(name) && !OTHER_VARIABLES.includes(name));
   return unknown.flatMap((name) => {
     const flag = name.slice("KNOT_".length).toLowerCase().replaceAll("_", "-");
-    if (ORIGINAL_FLAGS.includes(flag)) return environment[name] ? [passedOver(name, flag)] : [];
-    const meant = closest(name.slice("KNOT_".length), known.map((variable) => variable.slice("KNOT_".length)));
+    if (UPSTREAM_FLAGS.includes(flag)) return environment[name] ? [ignoredWarning(name, flag)] : [];
+    const meant = closestMatch(name.slice("KNOT_".length), known.map((variable) => variable.slice("KNOT_".length)));
     return meant === undefined ? [] : [`${name}: unknown variable, ignored: did you mean "KNOT_${meant}"?`];
   });
 }

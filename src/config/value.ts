@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { deceptionIn, trimLine } from "../base/mod.ts";
+import { findSpoofing, trimLine } from "../base/mod.ts";
 
 /** Messages complete the sentence "<key> must …". */
 
@@ -24,8 +24,8 @@ export function isInHome(path: string): boolean {
 
 /** Schema for a name or address, normalized like `line` in `base`. */
 export function label(bounds: Parameters<typeof text>[0] = {}) {
-  return text(bounds).overwrite(trimLine).refine((value) => deceptionIn(value) === undefined, {
-    error: ({ input }) => `not contain ${deceptionIn(String(input))}`,
+  return text(bounds).overwrite(trimLine).refine((value) => findSpoofing(value) === undefined, {
+    error: ({ input }) => `not contain ${findSpoofing(String(input))}`,
   });
 }
 

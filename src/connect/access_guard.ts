@@ -1,4 +1,4 @@
-import { type Accounts, eventOf, OPERATOR, Permission, type Principal, withinScopes } from "../accounts/mod.ts";
+import { type Accounts, auditEventOf, OPERATOR, Permission, type Principal, withinScopes } from "../accounts/mod.ts";
 import type { CancelTimer, Clock } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { authorize, type ConnectAction, findSpace, type Space } from "../spaces/mod.ts";
@@ -64,7 +64,7 @@ export class AccessGuard {
       properties: { id: space.space_id, action: name, owner_id: space.user_id },
     };
     this.#deps.accounts.audit.record(
-      principal ? eventOf(principal, event) : { ...event, actor: "", actorType: "User" },
+      principal ? auditEventOf(principal, event) : { ...event, actor: "", actorType: "User" },
     );
   }
 

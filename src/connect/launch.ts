@@ -1,6 +1,6 @@
 /** Starts shells and commands in a space with the environment of a login, and ends them again. */
 import { Buffer } from "node:buffer";
-import { systemClock, within } from "../base/mod.ts";
+import { systemClock, withTimeout } from "../base/mod.ts";
 import { collectStdout, type Command, type OutputChunk, type Process, type TerminalSize } from "../drivers/mod.ts";
 import { SHELLS } from "../spaces/mod.ts";
 import type { ExecRequest } from "./connection.ts";
@@ -201,7 +201,7 @@ export class LaunchedProcess implements Process {
 
   async #hangUp(): Promise<void> {
     if (this.#searchBytesLeft > 0) void this.#skipToBanner();
-    const banner = this.#hasExited ? undefined : await within(systemClock, BANNER_TIMEOUT_MS, this.banner);
+    const banner = this.#hasExited ? undefined : await withTimeout(systemClock, BANNER_TIMEOUT_MS, this.banner);
     this.#process.close();
     // Each exec leads its own process group.
     if (banner !== undefined) {

@@ -32,9 +32,9 @@ Deno.test("an unusable runtime is logged once, as a warning unless it is just no
   });
   registry.start();
   const later = Promise.all(asked.map(({ promise }) => promise));
-  let isAsked = false;
-  void later.then(() => isAsked = true);
-  while (!isAsked) {
+  let isPrompted = false;
+  void later.then(() => isPrompted = true);
+  while (!isPrompted) {
     clock.advance(1_000);
     await new Promise((resolve) => setTimeout(resolve));
   }

@@ -1,4 +1,4 @@
-import { type Accounts, OwnedIds } from "../accounts/mod.ts";
+import { type Accounts, OwnerIndex } from "../accounts/mod.ts";
 import type { Clock, Entropy, Logger } from "../base/mod.ts";
 import {
   AccessGuard,
@@ -99,7 +99,7 @@ export function createSpaces(deps: SpacesDeps): Spaces {
     onConnect: () => reconciler.resync(),
     onInstanceChange: (spaceId) => reconciler.enqueue(spaceId),
   });
-  const owned = new OwnedIds(node, "space");
+  const owned = new OwnerIndex(node, "space");
   const ledger = new VolumeLedger(node);
   const policies = new RunPolicies({ ...deps, owned, timezone });
   const { gitKeys } = deps.resources;

@@ -1,6 +1,6 @@
 /** Establishes links: directly, by dial-back or through a relay, whichever succeeds first. */
 
-import { type Clock, type Entropy, type Logger, within } from "../base/mod.ts";
+import { type Clock, type Entropy, type Logger, withTimeout } from "../base/mod.ts";
 import { type ByteStream, type IncomingChannel, pipe, StreamError } from "../channels/mod.ts";
 import { type NodeId, supportsProtocol3 } from "../cluster/mod.ts";
 import type { MemberStatus, Node } from "../node/mod.ts";
@@ -136,7 +136,7 @@ export class Connector implements EndpointListener {
         for (const relay of relays.splice(0, RELAYS_PER_ROUND)) this.#inBackground(this.#dialThrough(relay, member));
       }
       const staggerMs = Math.min(STAGGER_BASE_MS + STAGGER_ROUND_TRIPS * (member.roundTripMs ?? 0), STAGGER_MS_MAX);
-      await within(clock, staggerMs, this.#nextChange(id));
+      await withTimeout(clock, staggerMs, this.#nextChange(id));
       const link = this.#existing(id, allowRelay);
       if (link) return link;
     }

@@ -1,6 +1,6 @@
 /** The handshake and record layer of a link. They run over any byte stream, so a relay sees only ciphertext. */
 
-import { type Clock, freshBytes } from "../base/mod.ts";
+import { allocPooled, type Clock } from "../base/mod.ts";
 import { type ByteStream, ExactReader, StreamError } from "../channels/mod.ts";
 import {
   type Handshakes,
@@ -96,7 +96,7 @@ class EncryptedStream implements ByteStream {
   async write(chunk: Uint8Array): Promise<void> {
     const rekeys = this.#clock.monotonicMs() - this.#rekeyedMs >= REKEY_INTERVAL_MS;
     const count = Math.ceil(chunk.length / PLAINTEXT_BYTES_MAX) + (rekeys ? 1 : 0);
-    const records = freshBytes(chunk.length + count * (LENGTH_BYTES + TAG_BYTES));
+    const records = allocPooled(chunk.length + count * (LENGTH_BYTES + TAG_BYTES));
     for (let index = 0, offset = 0; index < count; index++) {
       const plaintext = chunk.subarray(index * PLAINTEXT_BYTES_MAX, (index + 1) * PLAINTEXT_BYTES_MAX);
       const length = plaintext.length + TAG_BYTES;

@@ -21,7 +21,7 @@ const metadata = (bootId: string, startedAtMs = 0): NodeMetadata => ({
 });
 
 /** A server with boot id `mine`, at incarnation 5. */
-function bench(mine = "55", startedAtMs = 0) {
+function fixture(mine = "55", startedAtMs = 0) {
   const env = new TestEnv<MembershipEffect>();
   const place = new SelfMonitor(env);
   const own: Member = {
@@ -37,7 +37,7 @@ function bench(mine = "55", startedAtMs = 0) {
 }
 
 Deno.test("SelfMonitor refutes who believes us gone, unless we are", () => {
-  const { judge } = bench();
+  const { judge } = fixture();
   assert.equal(judge({ incarnation: 5, state: "suspect" }), "refute");
   assert.equal(judge({ incarnation: 7, state: "dead" }), "refute");
   assert.equal(judge({ incarnation: 4, state: "dead" }), "ignore");
@@ -45,7 +45,7 @@ Deno.test("SelfMonitor refutes who believes us gone, unless we are", () => {
 });
 
 Deno.test("SelfMonitor gives up its place when it was removed, once", () => {
-  const { judge, own, expelled } = bench();
+  const { judge, own, expelled } = fixture();
   assert.equal(judge({ incarnation: 5, state: "left" }), "apply");
   own.state = "left";
   assert.equal(judge({ incarnation: 5, state: "left" }), "ignore");
@@ -58,20 +58,20 @@ Deno.test("SelfMonitor refutes a former start, and gives way to a living one", (
     state: "alive" as const,
     metadata: metadata(bootId),
   });
-  const { judge, expelled } = bench("55");
+  const { judge, expelled } = fixture("55");
   assert.equal(judge(other(6, "11")), "refute");
   assert.equal(judge(other(7, "11")), "refute");
   assert.deepEqual(expelled, []);
   judge(other(8, "11"));
   assert.equal(expelled.length, 1);
-  const winner = bench("55");
+  const winner = fixture("55");
   for (const incarnation of [6, 7, 8, 9]) winner.judge(other(incarnation, "99"));
   assert.deepEqual(winner.expelled, []);
 });
 
 Deno.test("SelfMonitor gives way to the one that started earlier", () => {
   const gives = (mine: [string, number], theirs: [string, number]) => {
-    const { place, own, expelled } = bench(...mine);
+    const { place, own, expelled } = fixture(...mine);
     place.met(metadata(...theirs), own);
     return expelled.length === 1;
   };

@@ -5,7 +5,7 @@ import { defaultMembershipConfig as config } from "./preset.ts";
 import { Suspicions } from "./suspicion.ts";
 
 /** Suspicions in a cluster of 10, and the members whose end, or last call before it, has come. */
-function bench() {
+function fixture() {
   const expired: string[] = [];
   const lastCalls: string[] = [];
   const env = new TestEnv<MembershipEffect>((kind, id) => (kind === "suspicion_end" ? expired : lastCalls).push(id));
@@ -17,7 +17,7 @@ const LEAST_MS = config.suspicionFactor * config.probePeriodMs;
 const GREATEST_MS = LEAST_MS * config.suspicionMaxFactor;
 
 Deno.test("Suspicions lets a lone accuser wait the longest", () => {
-  const { suspicions, expired, advance } = bench();
+  const { suspicions, expired, advance } = fixture();
   suspicions.accuse("a", "x");
   advance(GREATEST_MS - 1);
   assert.deepEqual(expired, []);
@@ -26,7 +26,7 @@ Deno.test("Suspicions lets a lone accuser wait the longest", () => {
 });
 
 Deno.test("Suspicions ends sooner with more accusers, and counts each once", () => {
-  const { suspicions, expired, advance } = bench();
+  const { suspicions, expired, advance } = fixture();
   assert(suspicions.accuse("a", "x"));
   assert(!suspicions.accuse("a", "x"));
   for (const accuser of ["y", "z", "w"]) assert(suspicions.accuse("a", accuser));
@@ -36,7 +36,7 @@ Deno.test("Suspicions ends sooner with more accusers, and counts each once", () 
 });
 
 Deno.test("Suspicions does not expire once it is cleared", () => {
-  const { suspicions, expired, advance } = bench();
+  const { suspicions, expired, advance } = fixture();
   suspicions.accuse("a", "x");
   suspicions.clear("a");
   advance(GREATEST_MS);
@@ -44,7 +44,7 @@ Deno.test("Suspicions does not expire once it is cleared", () => {
 });
 
 Deno.test("Suspicions gives the suspected the time that this process slept", () => {
-  const { suspicions, expired, advance } = bench();
+  const { suspicions, expired, advance } = fixture();
   suspicions.accuse("a", "x");
   suspicions.resumedAfterPause(30_000);
   advance(GREATEST_MS + 29_999);
@@ -54,7 +54,7 @@ Deno.test("Suspicions gives the suspected the time that this process slept", () 
 });
 
 Deno.test("Suspicions calls for a last look before it ends", () => {
-  const { suspicions, lastCalls, advance } = bench();
+  const { suspicions, lastCalls, advance } = fixture();
   suspicions.accuse("a", "x");
   suspicions.accuse("b", "x");
   suspicions.clear("b");
@@ -65,7 +65,7 @@ Deno.test("Suspicions calls for a last look before it ends", () => {
 });
 
 Deno.test("Suspicions begins anew when the suspected answers a probe", () => {
-  const { suspicions, expired, advance } = bench();
+  const { suspicions, expired, advance } = fixture();
   suspicions.accuse("a", "x");
   advance(1_000);
   suspicions.answered("a");

@@ -2,16 +2,16 @@
 
 import { z } from "zod";
 import {
+  auditEventOf,
   type AuditService,
-  eventOf,
   OPERATOR,
   type Principal,
-  type Refusal,
+  type Rejection,
   type Replicated,
   updated,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
-import { bytesText, check, type Clock, type Entropy, within } from "../base/mod.ts";
+import { check, type Clock, type Entropy, formatBytes, withTimeout } from "../base/mod.ts";
 import { mixedVersionError, type Node, type Value } from "../node/mod.ts";
 import type { Resources } from "../resources/mod.ts";
 import {
@@ -85,7 +85,7 @@ export class MoveService {
     principal: Principal,
     space: Space,
     input: unknown,
-  ): Promise<{ kind: "planned"; plan: MovePlan } | Refusal> {
+  ): Promise<{ kind: "planned"; plan: MovePlan } | Rejection> {
     const target = this.#admit(principal, space, input);
     if ("kind" in target) return target;
     const volumes = await this.inventory(space) ?? null;
@@ -97,7 +97,7 @@ export class MoveService {
     principal: Principal,
     space: Space,
     input: unknown,
-  ): Promise<({ kind: "requested"; id: string } & Replicated) | Refusal> {
+  ): Promise<({ kind: "requested"; id: string } & Replicated) | Rejection> {
     const target = this.#admit(principal, space, input);
     if ("kind" in target) return target;
     const move = { id: this.#deps.entropy(MOVE_ID_BYTES).toHex(), from: space.node_id, to: target.node_id };
@@ -140,7 +140,7 @@ export class MoveService {
     );
   }
 
-  #admit(principal: Principal, space: Space, input: unknown): Host | Refusal {
+  #admit(principal: Principal, space: Space, input: unknown): Host | Rejection {
     const { node } = this.#deps;
     const access = authorize(node, principal, space, "manage");
     if (access.kind !== "allowed") return access;
@@ -157,8 +157,8 @@ export class MoveService {
     return rejectWhileMoving(space) ?? this.#chooseTarget(space, checked.value);
   }
 
-  #chooseTarget(space: Space, { zone, node_id: server }: z.output<typeof MoveInput>): Host | Refusal {
-    const invalid = (problem: string): Refusal => ({
+  #chooseTarget(space: Space, { zone, node_id: server }: z.output<typeof MoveInput>): Host | Rejection {
+    const invalid = (problem: string): Rejection => ({
       kind: "invalid",
       fields: { [server ? "node_id" : "zone"]: problem },
     });
@@ -187,7 +187,7 @@ export class MoveService {
     entry: { event: string; details: string },
   ): Promise<UpdateOutcome> {
     const outcome = updated(await this.#deps.node.write([{ op: "update", kind: "space", id, fields }]));
-    if (outcome.kind === "updated") this.#deps.audit.record(eventOf(principal, { ...entry, properties: { id } }));
+    if (outcome.kind === "updated") this.#deps.audit.record(auditEventOf(principal, { ...entry, properties: { id } }));
     return outcome;
   }
 
@@ -196,7 +196,7 @@ export class MoveService {
     const response = space.node_id === nodeId
       ? Promise.resolve(local())
       : links.call(space.node_id, service, space.space_id) as Promise<T>;
-    return within(clock, timeoutMs, response.catch(() => undefined));
+    return withTimeout(clock, timeoutMs, response.catch(() => undefined));
   }
 
   #server(id: string): MoveServer {
@@ -210,8 +210,8 @@ function describeMove({ phase, reason, from, to, progress }: Omit<MoveReport, "m
     const { step, done_bytes: done, total_bytes: total } = progress;
     const activity =
       { pulling: "Pulling the image on", copying: "Copying volumes to", verifying: "Verifying the copy on" }[step];
-    return `${activity} ${to.hostname}: ${bytesText(done)}${
-      total > 0 ? ` of ${bytesText(Math.max(done, total))}` : ""
+    return `${activity} ${to.hostname}: ${formatBytes(done)}${
+      total > 0 ? ` of ${formatBytes(Math.max(done, total))}` : ""
     }`;
   }
   return {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import type { MemberStatus } from "./contract.ts";
 import { mixedVersionError } from "./mixed_versions.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { printableStatus } from "./printable_status.ts";
 
 Deno.test("printableStatus() leaves nothing that another server chose as it could trick a reader", () => {

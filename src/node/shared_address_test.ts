@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { withSharedAddresses } from "./shared_address.ts";
 
 const at = (zone: string, address: string, more: object = {}) => {

@@ -3,7 +3,7 @@ import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
 import { type StoreState, StoreWatch } from "./store_watch.ts";
 
 /** A watch over a disk that is `full` or not. */
-function bench() {
+function fixture() {
   const clock = new VirtualClock();
   const disk = { full: true, trials: 0 };
   const told: StoreState["kind"][] = [];
@@ -22,7 +22,7 @@ function bench() {
 const settled = () => new Promise((resolve) => setTimeout(resolve));
 
 Deno.test("StoreWatch says that the store refuses when a trial fails, too, and since when", async () => {
-  const { clock, told, watch } = bench();
+  const { clock, told, watch } = fixture();
   watch.failed();
   await settled();
   assert.deepEqual(watch.state, { kind: "refusing", reason: "database or disk is full", sinceMs: clock.wallMs() });
@@ -30,7 +30,7 @@ Deno.test("StoreWatch says that the store refuses when a trial fails, too, and s
 });
 
 Deno.test("StoreWatch takes a commit that failed by itself for no fault of the disk", async () => {
-  const { disk, told, watch } = bench();
+  const { disk, told, watch } = fixture();
   disk.full = false;
   watch.failed();
   await settled();
@@ -39,7 +39,7 @@ Deno.test("StoreWatch takes a commit that failed by itself for no fault of the d
 });
 
 Deno.test("StoreWatch notices by itself that there is room again, with one trial each 5 s", async () => {
-  const { clock, disk, told, watch } = bench();
+  const { clock, disk, told, watch } = fixture();
   for (let write = 0; write < 100; write++) watch.failed();
   await settled();
   clock.advance(5_000);
@@ -56,7 +56,7 @@ Deno.test("StoreWatch notices by itself that there is room again, with one trial
 });
 
 Deno.test("StoreWatch needs no trial where a commit got through, and tries nothing after the stop", async () => {
-  const { clock, disk, watch } = bench();
+  const { clock, disk, watch } = fixture();
   watch.failed();
   await settled();
   watch.succeeded();

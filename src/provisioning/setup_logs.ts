@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type Clock, timeText } from "../base/mod.ts";
+import { type Clock, formatRfc3339 } from "../base/mod.ts";
 import type { LogLine, OutputChunk } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { SETUP_STEPS, type SetupStep } from "../spaces/mod.ts";
@@ -40,7 +40,11 @@ export class StepOutput {
   }
 
   add(text: string): void {
-    this.#lines.push({ sequence: ++this.#sequence, time: timeText(this.#clock.wallMs()), text: text.toWellFormed() });
+    this.#lines.push({
+      sequence: ++this.#sequence,
+      time: formatRfc3339(this.#clock.wallMs()),
+      text: text.toWellFormed(),
+    });
     this.#characters += text.length;
     while (this.#lines.length > 2 && (this.#characters > STEP_CHARACTERS_MAX || this.#lines.length > STEP_LINES_MAX)) {
       this.#characters -= this.#lines.splice(1, 1)[0].text.length;

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { extendSpace, findSpace, idleStatusOf } from "../spaces/mod.ts";
 import { IdleTimers } from "./idle_timers.ts";
 
 /** A running space with a timeout of 30 minutes. `events` lists warnings and stops by minute. */
 async function idleSpace() {
-  const bench = await accountsBench();
-  const { node, clock, log } = bench;
+  const fixture = await accountsFixture();
+  const { node, clock, log } = fixture;
   const wanted = { run: true, request: "1", restart: false, renew: false };
   const state = { server: "host", request: "1", phase: "running" };
   await node.write([
@@ -24,7 +24,7 @@ async function idleSpace() {
   node.onChange(() => queueMicrotask(check));
   check();
   return {
-    ...bench,
+    ...fixture,
     space,
     timers,
     events,

@@ -1,4 +1,4 @@
-import { type CancelTimer, type Clock, within } from "../base/mod.ts";
+import { type CancelTimer, type Clock, withTimeout } from "../base/mod.ts";
 
 /** Options of {@link WorkQueue}. */
 export interface WorkQueueOptions {
@@ -54,7 +54,7 @@ export class WorkQueue {
     this.#isClosed = true;
     this.#queued.clear();
     for (const cancelTimer of this.#timers.values()) cancelTimer();
-    await within(this.#options.clock, timeoutMs, Promise.all(this.#active.values()));
+    await withTimeout(this.#options.clock, timeoutMs, Promise.all(this.#active.values()));
   }
 
   #dispatch(): void {

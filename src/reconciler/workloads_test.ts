@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { uiBench } from "../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../tests/fakes/ui_fixture.ts";
 import { until } from "../../tests/e2e/deadline.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import type { Value } from "../node/mod.ts";
@@ -13,9 +13,9 @@ environment:
 `;
 
 Deno.test("an update is offered exactly while the rendered job differs, and a transfer recreates the container", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const { node, clock, engine, spaces: { service } } = bench;
-  const userId = await bench.user("ann");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const { node, clock, engine, spaces: { service } } = fixture;
+  const userId = await fixture.user("ann");
   await node.write([
     { op: "create", kind: "template_variable", id: "v", fields: { name: "proxy", value: "a" } },
     { op: "create", kind: "template", id: "t", fields: { name: "box", platform: "container", job: JOB, active: true } },
@@ -41,7 +41,7 @@ Deno.test("an update is offered exactly while the rendered job differs, and a tr
   await change("user", userId, { email: "new@example.com" }, true);
 
   const [before] = await engine.containers({});
-  const newOwner = await bench.user("ben");
+  const newOwner = await fixture.user("ben");
   await change("space", "s", { user_id: newOwner }, false);
   await eventually("the new owner has a container", () => detailsOf(space())?.user_id === newOwner);
   assert.equal(await engine.container(before.id), undefined);

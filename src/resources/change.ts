@@ -55,6 +55,6 @@ export function definedIn(values: Readonly<Record<string, Value | undefined>>): 
 }
 
 /** Checks whether a field is unchanged since the record was created. */
-export function isAsMade(record: RecordView, field: string): boolean {
+export function isUnchangedSinceCreation(record: RecordView, field: string): boolean {
   return timestampMs(record.timestampOf(field)) === record.createdAtMs;
 }

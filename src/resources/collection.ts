@@ -1,12 +1,12 @@
 import {
+  auditEventOf,
   created,
   type CreateOutcome,
   deleted,
   type DeleteOutcome,
-  eventOf,
   permissionName,
   type Principal,
-  type Refusal,
+  type Rejection,
   updated,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
@@ -14,14 +14,14 @@ import { check } from "../base/mod.ts";
 import type { WriteOptions } from "../node/mod.ts";
 import { ADMIN_ROLE_ID, kindDefinition, recordId, type RecordView } from "../records/mod.ts";
 import { added, type Change, definedIn, type Stored, textsIn, type Values } from "./change.ts";
-import type { Common, Kind, KindOf, Rules } from "./definition.ts";
-import { changesIn, contestedFields, type Read } from "./edit_base.ts";
+import type { Kind, KindOf, ResourceMetadata, Rules } from "./definition.ts";
+import { changedFields, conflictingFields, type EditBase } from "./edit_base.ts";
 import { type InputSchema, inputSchema } from "./input_schema.ts";
-import type { ResourceParts } from "./parts.ts";
+import type { ResourceDeps } from "./deps.ts";
 import { RecordList } from "./record_list.ts";
 
 /** Retry limit for optimistic updates. Each retry means that a competing update succeeded. */
-const TRIES_MAX = 20;
+const ATTEMPTS_MAX = 20;
 
 const TASKS = { create: "Create", update: "Update", delete: "Delete" } as const;
 
@@ -46,17 +46,17 @@ export interface UpdateOptions extends ChangeOptions {
    * The base for a three-way merge: the values that the caller last read. Fields that both sides changed are rejected
    * as `contested`. Without a base, the last write wins.
    */
-  readonly read?: Read;
+  readonly read?: EditBase;
 }
 
 /** CRUD operations for one resource kind, with authorization, validation, edit merging and auditing. */
-export class Collection<T extends Common = Common> extends RecordList<T> {
+export class Collection<T extends ResourceMetadata = ResourceMetadata> extends RecordList<T> {
   readonly #newInput: InputSchema;
   readonly #changedInput: InputSchema;
   readonly #defaults: Values;
 
-  private constructor(kind: Kind, rules: Rules, parts: ResourceParts) {
-    super(kind, rules, parts);
+  private constructor(kind: Kind, rules: Rules, deps: ResourceDeps) {
+    super(kind, rules, deps);
     this.#newInput = inputSchema(kind, "create");
     this.#changedInput = inputSchema(kind, "edit");
     const fields = Object.entries(kind.fields).filter(([, field]) => field.only !== "edit");
@@ -66,18 +66,18 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
   /** Creates the collection for `kind`. */
   static of<Fields extends Values, Inputs extends Values, Computed extends Values>(
     kind: KindOf<Fields, Inputs, Computed>,
-    parts: ResourceParts,
-  ): Collection<Readonly<Fields> & Readonly<Computed> & Common> {
-    return new Collection(kind, kind.rules?.(parts) ?? {}, parts);
+    deps: ResourceDeps,
+  ): Collection<Readonly<Fields> & Readonly<Computed> & ResourceMetadata> {
+    return new Collection(kind, kind.rules?.(deps) ?? {}, deps);
   }
 
   /** Validates `input` and creates a record. */
   async create(principal: Principal, input: unknown, options: CreateOptions = {}): Promise<CreateOutcome> {
     const { key = "", isKeyStrict, write } = options;
-    const { isMadeOf, renewed } = this.rules;
+    const { matchesRequest, renewed } = this.rules;
     return await this.parts.creations.make({ principal, kinds: this.kind.records, key, input, isKeyStrict, write }, {
       create: (id) => this.#create(principal, input, options, id),
-      isMadeOf: isMadeOf && ((record) => isMadeOf(record, input)),
+      matchesRequest: matchesRequest && ((record) => matchesRequest(record, input)),
       renewed,
     });
   }
@@ -91,7 +91,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
   ): Promise<UpdateOutcome> {
     for (let tries = 1;; tries++) {
       const outcome = await this.#update(principal, idOrName, input, options);
-      if (outcome.kind !== "changed" || tries === TRIES_MAX) return outcome;
+      if (outcome.kind !== "changed" || tries === ATTEMPTS_MAX) return outcome;
     }
   }
 
@@ -102,11 +102,11 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     { write, by }: ChangeOptions = {},
   ): Promise<DeleteOutcome> {
     const record = this.#changeable(principal, "delete", idOrName);
-    if (isRefusal(record)) return record;
+    if (isRejection(record)) return record;
     const { id, kind, sets } = record;
     const change: Change = { task: "delete", principal, id, record, given: {}, sets };
-    const refused = this.rules.refuse?.(change);
-    if (refused) return refused;
+    const rejected = this.rules.refuse?.(change);
+    if (rejected) return rejected;
     const name = this.nameOf(id);
     const outcome = await this.#commit(
       change,
@@ -114,7 +114,7 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     );
     if (outcome.kind !== "deleted") return outcome;
     await this.rules.committed?.(change);
-    this.#note(change, { name, by });
+    this.#audit(change, { name, by });
     return outcome;
   }
 
@@ -124,8 +124,8 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     { write, by }: CreateOptions,
     wantedId?: string,
   ): Promise<CreateOutcome> {
-    const refused = this.#refusal(principal, "create");
-    if (refused) return refused;
+    const rejected = this.#authorize(principal, "create");
+    if (rejected) return rejected;
     const checked = check(this.#newInput, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const { node, clock, entropy } = this.parts;
@@ -133,13 +133,13 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     const given = { ...this.#defaults, ...definedIn(checked.value) };
     const change: Change = { task: "create", principal, id, record: undefined, given, sets: {} };
     const stored = await this.#stored(change);
-    if (isRefusal(stored)) return stored;
+    if (isRejection(stored)) return stored;
     const { recordKind: kind = this.kind.records[0], secret } = stored;
     const record = { op: "create", kind, id, ...this.#fieldsAndSets(stored) } as const;
     const outcome = created(id, await node.write([record], this.#writeOptions(kind, write)));
     if (outcome.kind !== "created") return outcome;
     await this.rules.committed?.(change);
-    this.#note(change, { by });
+    this.#audit(change, { by });
     return secret === undefined ? outcome : { ...outcome, secret };
   }
 
@@ -150,21 +150,21 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     { read: base, write, by }: UpdateOptions,
   ): Promise<UpdateOutcome> {
     const record = this.#changeable(principal, "update", idOrName);
-    if (isRefusal(record)) return record;
+    if (isRejection(record)) return record;
     const { sets } = this.reader;
     const now = this.reader.whole(record);
     const read = { ...now, ...base };
-    const changes = isFields(input) ? changesIn(input, read, sets) : input;
-    const contested = isFields(changes) ? contestedFields({ changes, read, now, sets }) : [];
+    const changes = isFields(input) ? changedFields(input, read, sets) : input;
+    const contested = isFields(changes) ? conflictingFields({ changes, read, now, sets }) : [];
     if (contested.length > 0) return { kind: "contested", names: contested };
     const checked = check(this.#changedInput, changes);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const known = Object.fromEntries([...sets].map((name) => [name, textsIn(read[name]) ?? record.sets[name] ?? []]));
-    const given = definedIn(changesIn(checked.value, read, sets));
+    const given = definedIn(changedFields(checked.value, read, sets));
     const sent = isFields(input) ? Object.keys(input) : [];
     const change: Change = { task: "update", principal, id: record.id, record, given, sent, sets: known };
     const stored = await this.#stored(change);
-    if (isRefusal(stored)) return stored;
+    if (isRejection(stored)) return stored;
     const edit = {
       op: "update",
       kind: record.kind,
@@ -179,36 +179,36 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
     );
     if (outcome.kind !== "updated") return outcome;
     await this.rules.committed?.(change);
-    if (outcome.version !== record.version) this.#note(change, { changed: Object.keys(given), by });
+    if (outcome.version !== record.version) this.#audit(change, { changed: Object.keys(given), by });
     return outcome;
   }
 
   /** Finds the record and authorizes the change. */
-  #changeable(principal: Principal, task: Change["task"], idOrName: string): RecordView | Refusal {
+  #changeable(principal: Principal, task: Change["task"], idOrName: string): RecordView | Rejection {
     const builtIn = this.builtIn(idOrName);
     const record = builtIn ? undefined : this.find(idOrName);
     // Authorize first to avoid revealing whether the record exists.
-    const refused = this.#refusal(principal, task, record);
-    if (refused) return refused;
+    const rejected = this.#authorize(principal, task, record);
+    if (rejected) return rejected;
     if (builtIn === undefined) return record ?? { kind: "not_found" };
     const { one, nameField } = this.kind;
     const what = `The ${String(builtIn[nameField]).toLowerCase()} ${one}`;
     return { kind: "forbidden", reason: `${what} is built in and cannot be changed or deleted` };
   }
 
-  #refusal(principal: Principal, task: Change["task"], record?: RecordView): Refusal | undefined {
+  #authorize(principal: Principal, task: Change["task"], record?: RecordView): Rejection | undefined {
     if (this.rules.access) return this.rules.access(principal, task, record);
     const { permission } = this.kind;
     if (permission === undefined || principal.can(permission)) return undefined;
     return { kind: "forbidden", reason: `This action requires the ${permissionName(permission)} permission` };
   }
 
-  async #stored(change: Change): Promise<Stored | Refusal> {
-    const refused = this.rules.refuse?.(change) ?? this.#unknownRecords(change) ?? await this.#takenNames(change);
-    return refused ?? await this.rules.store?.(change) ?? { values: change.given };
+  async #stored(change: Change): Promise<Stored | Rejection> {
+    const rejected = this.rules.refuse?.(change) ?? this.#unknownRecords(change) ?? await this.#takenNames(change);
+    return rejected ?? await this.rules.store?.(change) ?? { values: change.given };
   }
 
-  #unknownRecords(change: Change): Refusal | undefined {
+  #unknownRecords(change: Change): Rejection | undefined {
     const { node } = this.parts;
     const fields: Record<string, string> = {};
     for (const [name, { of }] of Object.entries(this.kind.fields)) {
@@ -225,8 +225,8 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
   }
 
   /** Rejects names already in use. The write itself catches races and zone-scoped duplicates. */
-  async #takenNames({ task, id, given }: Change): Promise<Refusal | undefined> {
-    const { records: [kind], nameField, isNameOnceInAnyCase } = this.kind;
+  async #takenNames({ task, id, given }: Change): Promise<Rejection | undefined> {
+    const { records: [kind], nameField, hasCaseInsensitiveName } = this.kind;
     const unique = Object.entries(kindDefinition(kind)?.uniqueNames ?? {}).filter(([, { within, withinEach }]) =>
       within === undefined && withinEach === undefined
     );
@@ -239,13 +239,13 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
       return { kind: "name_taken", fields: Object.fromEntries(taken.map(([name]) => [name, "is taken"])) };
     }
     const name = given[nameField];
-    if (isNameOnceInAnyCase === undefined || typeof name !== "string") return undefined;
+    if (hasCaseInsensitiveName === undefined || typeof name !== "string") return undefined;
     const namesake = await this.namesake({ id, name });
     if (namesake === undefined) return undefined;
     return { kind: "name_taken", fields: { [nameField]: `is taken by "${namesake}"` } };
   }
 
-  #commit<Outcome>(change: Change, write: () => Promise<Outcome>): Promise<Outcome | Refusal> {
+  #commit<Outcome>(change: Change, write: () => Promise<Outcome>): Promise<Outcome | Rejection> {
     return this.rules.commit ? this.rules.commit(change, write) : write();
   }
 
@@ -264,26 +264,26 @@ export class Collection<T extends Common = Common> extends RecordList<T> {
   }
 
   /** Records an audit event such as "Group Create", with field names but never values. */
-  #note({ task, principal, id }: Change, { name = this.nameOf(id) ?? id, changed = [], by }: {
+  #audit({ task, principal, id }: Change, { name = this.nameOf(id) ?? id, changed = [], by }: {
     name?: string;
     changed?: readonly string[];
     by?: string;
   }): void {
     const { one, inputs } = this.kind;
     const word = TASKS[task];
-    const told = changed.filter((field) => inputs[field]?.isProof !== true).join(", ");
-    this.parts.accounts.audit.record(eventOf(principal, {
+    const logged = changed.filter((field) => inputs[field]?.isProof !== true).join(", ");
+    this.parts.accounts.audit.record(auditEventOf(principal, {
       event: `${one.charAt(0).toUpperCase()}${one.slice(1)} ${word}`,
       details: `${word}d ${one} ${name}`,
-      properties: { id, ...(told !== "" && { changed: told }), ...(by !== undefined && { by }) },
+      properties: { id, ...(logged !== "" && { changed: logged }), ...(by !== undefined && { by }) },
     }));
   }
 }
 
-function isRefusal(found: RecordView | Stored | Refusal): found is Refusal {
+function isRejection(found: RecordView | Stored | Rejection): found is Rejection {
   return "kind" in found && !("version" in found);
 }
 
-function isFields(input: unknown): input is Read {
+function isFields(input: unknown): input is EditBase {
   return typeof input === "object" && input !== null && !Array.isArray(input);
 }

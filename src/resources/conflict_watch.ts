@@ -4,10 +4,10 @@ import type { Node } from "../node/mod.ts";
 import type { Kind } from "./definition.ts";
 
 /** Maximum remembered conflicts. An evicted one may be logged again. */
-const TOLD_MAX = 1_000;
+const LOGGED_MAX = 1_000;
 
 /** Debounce delay after a user record changes. */
-const LOOK_AFTER_MS = 1_000;
+const DEBOUNCE_MS = 1_000;
 
 /** Logs name conflicts and the loss of the last admin after a partition heals. Returns a stop function. */
 export function watchConflicts(
@@ -19,7 +19,7 @@ export function watchConflicts(
     kinds: readonly Kind[];
   },
 ): () => void {
-  const told = new BoundedMap<string, true>(TOLD_MAX);
+  const logged = new BoundedMap<string, true>(LOGGED_MAX);
   let cancelLook: (() => void) | undefined;
   let hadAdmin = true;
   const lookForAdmin = () => {
@@ -31,12 +31,12 @@ export function watchConflicts(
     hadAdmin = hasAdmin;
   };
   const unsubscribe = node.onChange(({ kind, id }) => {
-    if (kind === "user") cancelLook ??= clock.after(LOOK_AFTER_MS, lookForAdmin);
+    if (kind === "user") cancelLook ??= clock.after(DEBOUNCE_MS, lookForAdmin);
     const what = kinds.find(({ records: [shared] }) => shared === kind);
     if (what === undefined) return;
-    if (!node.inConflict(kind, id)) return void told.delete(id);
-    if (told.peek(id)) return;
-    told.set(id, true);
+    if (!node.inConflict(kind, id)) return void logged.delete(id);
+    if (logged.peek(id)) return;
+    logged.set(id, true);
     const { email, [what.nameField]: name } = node.get(kind, id)?.fields ?? {};
     const message = `Name conflict: rename or delete the newer ${what.one}`;
     log.warn(message, { id, name, email });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
 import { ADMIN_ROLE_ID } from "../records/mod.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 
 Deno.test("a name that two servers gave is logged once, by its later record", async () => {
-  await using here = await accountsBench();
-  await using there = await accountsBench();
+  await using here = await accountsFixture();
+  await using there = await accountsFixture();
   await here.group("devs");
   there.clock.advance(1_000);
   const later = await there.group("devs");
@@ -18,12 +18,12 @@ Deno.test("a name that two servers gave is logged once, by its later record", as
 });
 
 Deno.test("admins who take each other's role on two servers leave an error in the log, once", async () => {
-  await using here = await accountsBench();
-  await using there = await accountsBench();
+  await using here = await accountsFixture();
+  await using there = await accountsFixture();
   const ids = [await here.user("ann", { roles: [ADMIN_ROLE_ID] }), await here.user("bob", { roles: [ADMIN_ROLE_ID] })];
   there.node.accept(here.node.states.values());
-  for (const [at, bench] of [here, there].entries()) {
-    assert.equal((await bench.resources.users.update(OPERATOR, ids[at], { roles: [] })).kind, "updated");
+  for (const [at, fixture] of [here, there].entries()) {
+    assert.equal((await fixture.resources.users.update(OPERATOR, ids[at], { roles: [] })).kind, "updated");
   }
   here.clock.advance(1_000);
   const errors = () => here.log.lines.filter(({ level }) => level === "error").map(({ message }) => message);

@@ -1,8 +1,8 @@
 import type { z } from "zod";
-import type { PermissionNumber, Principal, Refusal } from "../accounts/mod.ts";
+import type { PermissionNumber, Principal, Rejection } from "../accounts/mod.ts";
 import type { RecordKind, RecordView, Value } from "../records/mod.ts";
 import type { Change, Stored, Values } from "./change.ts";
-import type { ResourceParts } from "./parts.ts";
+import type { ResourceDeps } from "./deps.ts";
 
 /** Default size limit for request bodies and forms. */
 export const BODY_BYTES_MAX = 64 * 1024;
@@ -26,7 +26,7 @@ export type Control =
   | "hidden";
 
 /** A titled form section that groups fields. */
-export interface FormPart {
+export interface FormSection {
   readonly title: string;
   readonly about: string;
 }
@@ -43,7 +43,7 @@ export interface Field<T = Value> {
   /** Required on creation. */
   readonly isRequired?: true;
   /** `null` or "" leaves the value unchanged. */
-  readonly emptyStays?: true;
+  readonly ignoresEmpty?: true;
   /** Restricts the field to creation or to updates. */
   readonly only?: "create" | "edit";
   /** Visible only to users who manage the kind. */
@@ -51,7 +51,7 @@ export interface Field<T = Value> {
   /** Write-only, and never accepted as a command-line argument. */
   readonly isSecret?: true;
   /** The CLI prompts for the value, because arguments are visible to other users. */
-  readonly isAsked?: true;
+  readonly isPrompted?: true;
   /** Re-authenticates the caller and is not stored. */
   readonly isProof?: true;
   /** Stored for upstream clients but has no effect. The web UI neither shows nor changes it. */
@@ -62,7 +62,7 @@ export interface Field<T = Value> {
   readonly of?: "group" | "role" | "permission";
   /** The keys of each of the `rows`. */
   readonly cells?: readonly string[];
-  readonly part?: FormPart;
+  readonly part?: FormSection;
   /** Parses the stored value, whose shape may differ between versions. */
   read?(stored: Value | undefined): T;
   /** Response schema, if `control` does not imply it. */
@@ -70,7 +70,7 @@ export interface Field<T = Value> {
 }
 
 /** Metadata common to all resources. */
-export interface Common {
+export interface ResourceMetadata {
   readonly id: string;
   /** RFC 3339. */
   readonly created_at: string;
@@ -114,7 +114,7 @@ export interface Kind {
   /** Fields that are searched besides the name. */
   readonly searched?: readonly string[];
   /** Names are unique regardless of case. */
-  readonly isNameOnceInAnyCase?: true;
+  readonly hasCaseInsensitiveName?: true;
   /** List columns after the name. Include `id` for the CLI if names are ambiguous. */
   readonly columns: readonly string[];
   /** Shows a count on the dashboard. */
@@ -122,7 +122,7 @@ export interface Kind {
   /** Heading of the user count column, such as "Members". */
   readonly members?: string;
   /** Fields omitted from all responses. `unlisted` fields are omitted from lists only. */
-  readonly untold?: readonly string[];
+  readonly omitted?: readonly string[];
   readonly unlisted?: readonly string[];
   /** Size limit for request bodies and forms. */
   readonly bodyBytesMax: number;
@@ -140,35 +140,35 @@ export interface Rules<
   find?(idOrName: string): RecordView | undefined;
   computed?(record: RecordView, fields: Fields): Computed;
   /** Checks whether the record is visible to a non-manager. */
-  isFor?(principal: Principal, item: Fields & Computed & Common, record: RecordView): boolean;
+  isFor?(principal: Principal, item: Fields & Computed & ResourceMetadata, record: RecordView): boolean;
   /** Immutable built-in items, listed first. */
-  readonly builtIn?: ReadonlyArray<Fields & Computed & Common>;
+  readonly builtIn?: ReadonlyArray<Fields & Computed & ResourceMetadata>;
   /** Lists the records of `owner`, for per-user resources. */
   ownedBy?(principal: Principal, owner: string): RecordView[];
   /** Authorizes an operation. By default, the kind's permission is required. */
-  access?(principal: Principal, task: Change["task"], record: RecordView | undefined): Refusal | undefined;
+  access?(principal: Principal, task: Change["task"], record: RecordView | undefined): Rejection | undefined;
   /** Validates a change beyond its field schemas. */
-  refuse?(change: Change<Fields & Inputs>): Refusal | undefined;
+  refuse?(change: Change<Fields & Inputs>): Rejection | undefined;
   /** Transforms the input into stored values. Defaults to identity. */
-  store?(change: Change<Fields & Inputs>): Stored | Refusal | Promise<Stored | Refusal>;
+  store?(change: Change<Fields & Inputs>): Stored | Rejection | Promise<Stored | Rejection>;
   /** Wraps the write, for example to hold a lock. */
-  commit?<T>(change: Change<Fields & Inputs>, write: () => Promise<T>): Promise<T | Refusal>;
+  commit?<T>(change: Change<Fields & Inputs>, write: () => Promise<T>): Promise<T | Rejection>;
   /** Runs after a successful write. */
   committed?(change: Change<Fields & Inputs>): Promise<void>;
   /** Checks that a retried create request has the same secrets as the record. */
-  isMadeOf?(record: RecordView, input: unknown): boolean | Promise<boolean>;
+  matchesRequest?(record: RecordView, input: unknown): boolean | Promise<boolean>;
   /** Issues a new secret for a retried request, because the first cannot be recovered. */
   renewed?(): Stored;
 }
 
 /** A kind with its rules. */
 export interface KindOf<Fields extends object, Inputs extends object, Computed extends object> extends Kind {
-  rules?(parts: ResourceParts): Rules<Fields, Inputs, Computed>;
+  rules?(deps: ResourceDeps): Rules<Fields, Inputs, Computed>;
 }
 
 /** The item type that readers of a kind receive. */
 export type ItemOf<K> = K extends KindOf<infer Fields, infer _Inputs, infer Computed>
-  ? Readonly<Fields> & Readonly<Computed> & Common
+  ? Readonly<Fields> & Readonly<Computed> & ResourceMetadata
   : never;
 
 type FieldsOf<T extends object> = { readonly [Name in keyof T]: Field<T[Name]> };
@@ -181,7 +181,7 @@ type Definition<Fields extends object, Inputs extends object, Computed extends o
     readonly fields: FieldsOf<Fields>;
     readonly inputs?: FieldsOf<Inputs>;
     readonly computed?: { readonly [Name in keyof Computed]: z.ZodType<Computed[Name]> };
-    rules?(parts: ResourceParts): Rules<NoInfer<Fields>, NoInfer<Inputs>, NoInfer<Computed>>;
+    rules?(deps: ResourceDeps): Rules<NoInfer<Fields>, NoInfer<Inputs>, NoInfer<Computed>>;
   };
 
 /**

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 
 /** The field values that a caller read before editing. Long values may be {@link Hashed}. */
-export type Read = Readonly<Record<string, unknown>>;
+export type EditBase = Readonly<Record<string, unknown>>;
 
 /** A digest that replaces a long base value, so a form does not carry it twice. */
 export interface Hashed {
@@ -9,13 +9,13 @@ export interface Hashed {
 }
 
 /** Normalizes line breaks and NUL characters as a round trip through a browser form does. */
-export function givenBack(text: string): string {
+export function normalizeFormText(text: string): string {
   return text.replace(/\r\n?/g, "\n").replaceAll("\0", "\ufffd");
 }
 
-/** Hashes a value, normalizing strings with {@link givenBack}. */
+/** Hashes a value, normalizing strings with {@link normalizeFormText}. */
 export function hashed(value: unknown): Hashed {
-  const text = typeof value === "string" ? givenBack(value) : JSON.stringify(value) ?? "";
+  const text = typeof value === "string" ? normalizeFormText(value) : JSON.stringify(value) ?? "";
   return { sha256: createHash("sha256").update(text).digest("hex") };
 }
 
@@ -25,9 +25,9 @@ export function isHashed(value: unknown): value is Hashed {
 }
 
 /** Returns the fields of `sent` that differ from the base or are missing from it. */
-export function changesIn<T>(
+export function changedFields<T>(
   sent: Readonly<Record<string, T>>,
-  read: Read,
+  read: EditBase,
   sets: ReadonlySet<string>,
 ): Record<string, T> {
   const isUntouched = (name: string) => Object.hasOwn(read, name) && isSame(sent[name], read[name], sets.has(name));
@@ -38,8 +38,8 @@ export function changesIn<T>(
  * Returns the fields that a concurrent edit set to a different value. Sets merge by element and conflict only if the
  * result is empty, because an empty set means unrestricted.
  */
-export function contestedFields(
-  { changes, read, now, sets }: { changes: Read; read: Read; now: Read; sets: ReadonlySet<string> },
+export function conflictingFields(
+  { changes, read, now, sets }: { changes: EditBase; read: EditBase; now: EditBase; sets: ReadonlySet<string> },
 ): string[] {
   return Object.keys(changes).filter((name) => {
     if (!Object.hasOwn(read, name) || !Object.hasOwn(now, name)) return false;

@@ -33,7 +33,7 @@ export function flagField(label: string, more: More<boolean> = {}): Field<boolea
 /** Defines an enum field that defaults to its first choice. Empty input leaves it unchanged. */
 export function choiceField(label: string, choices: readonly [string, ...string[]], more: More<string> = {}) {
   const field: Field<string> = { control: "choice", label, rule: z.enum(choices), default: choices[0], choices };
-  return { ...field, emptyStays: true, ...more } satisfies Field<string>;
+  return { ...field, ignoresEmpty: true, ...more } satisfies Field<string>;
 }
 
 /** Defines a field that references other records by ID. */
@@ -90,7 +90,7 @@ function shownAs(value: string | number | boolean): z.ZodType {
 }
 
 /** Defines the quota fields. `about` introduces their form section. */
-export function limitFields(about: string) {
+export function quotaFields(about: string) {
   const part = { title: "Quotas", about };
   return {
     max_spaces: numberField("Spaces", { max: 10_000, part }),

@@ -1,8 +1,8 @@
-import { type Accounts, eventOf, type Principal, type Refusal, updated } from "../accounts/mod.ts";
+import { type Accounts, auditEventOf, type Principal, type Rejection, updated } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 
 /** A user's public key in `authorized_keys` format, or the reason why it is unavailable. */
-export type GitKeyOutcome = { readonly kind: "key"; readonly publicKey: string } | Refusal;
+export type GitKeyOutcome = { readonly kind: "key"; readonly publicKey: string } | Rejection;
 
 /** Dependencies of {@link GitKeys}. */
 export interface GitKeysDeps {
@@ -57,7 +57,7 @@ export class GitKeys {
     const outcome = await this.#generate(id);
     if (outcome.kind !== "updated") return outcome;
     const details = `Replaced the Git key of user ${username}`;
-    this.#deps.accounts.audit.record(eventOf(principal, { event: "User Update", details, properties: { id } }));
+    this.#deps.accounts.audit.record(auditEventOf(principal, { event: "User Update", details, properties: { id } }));
     return await this.publicKey(id);
   }
 

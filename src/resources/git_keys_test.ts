@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { createSealer } from "../accounts/sealer.ts";
 import { GitKeys } from "./git_keys.ts";
 
 Deno.test("a Git key is generated once, stored encrypted, and replaced only by rotation", async () => {
-  await using bench = await accountsBench();
-  const { node, accounts: { audit } } = bench;
+  await using fixture = await accountsFixture();
+  const { node, accounts: { audit } } = fixture;
   const entropy = (length: number) => crypto.getRandomValues(new Uint8Array(length));
   const keysWith = (secret: string) =>
     new GitKeys({ node, accounts: { audit, sealer: createSealer(secret, entropy) } });

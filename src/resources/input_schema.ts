@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { orLeftOut, orNull } from "../base/mod.ts";
+import { emptyAsOmitted, nullAsOmitted } from "../base/mod.ts";
 import type { Value } from "../records/mod.ts";
 import type { Field, Kind } from "./definition.ts";
 
@@ -8,10 +8,10 @@ export type InputSchema = z.ZodObject<Record<string, z.ZodType<Value | undefined
 
 /** Builds the schema for a create or update request. */
 export function inputSchema(kind: Kind, task: "create" | "edit"): InputSchema {
-  const schemaOf = ({ rule, isRequired, emptyStays, default: usual }: Field) => {
+  const schemaOf = ({ rule, isRequired, ignoresEmpty, default: usual }: Field) => {
     if (task === "create" && isRequired) return rule;
-    if (emptyStays) return orLeftOut(rule);
-    return Array.isArray(usual) ? rule.optional() : orNull(rule); // For lists, `null` means empty.
+    if (ignoresEmpty) return emptyAsOmitted(rule);
+    return Array.isArray(usual) ? rule.optional() : nullAsOmitted(rule); // For lists, `null` means empty.
   };
   return z.object(Object.fromEntries([...fieldsFor(kind, task)].map(([name, field]) => [name, schemaOf(field)])));
 }

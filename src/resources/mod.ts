@@ -6,21 +6,21 @@ export { Collection, type CreateOptions } from "./collection.ts";
 export {
   apiPath,
   BODY_BYTES_MAX,
-  type Common,
   type Control,
   type Field,
-  type FormPart,
+  type FormSection,
   idName,
   type Kind,
   LONG_BODY_BYTES_MAX,
   longTextLength,
+  type ResourceMetadata,
   valueOf,
 } from "./definition.ts";
-export { changesIn, contestedFields, givenBack, hashed, isHashed, type Read } from "./edit_base.ts";
+export { changedFields, conflictingFields, type EditBase, hashed, isHashed, normalizeFormText } from "./edit_base.ts";
 export { fieldsFor, inputSchema } from "./input_schema.ts";
 export type { Group } from "./kinds/group.ts";
 export type { Role } from "./kinds/role.ts";
-export { isOldLongText, PORT_PROTOCOLS, type Template, whyKept } from "./kinds/template.ts";
+export { deletionBlocker, isLegacyOversizedText, PORT_PROTOCOLS, type Template } from "./kinds/template.ts";
 export type { Token } from "./kinds/token.ts";
 export type { User } from "./kinds/user.ts";
 export type { Variable } from "./kinds/variable.ts";

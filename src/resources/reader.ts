@@ -1,12 +1,12 @@
 import { type Values } from "./change.ts";
-import { timeText } from "../base/mod.ts";
+import { formatRfc3339 } from "../base/mod.ts";
 import type { Principal } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { appliesToNobody, hasAllowlists, kindDefinition, type RecordView, type Value } from "../records/mod.ts";
-import type { Common, Field, Kind, Rules } from "./definition.ts";
+import type { Field, Kind, ResourceMetadata, Rules } from "./definition.ts";
 
 /** A decoded record with its computed fields and metadata. */
-export type Item = Values & Common;
+export type Item = Values & ResourceMetadata;
 
 /** Decodes the records of one kind and applies visibility rules. */
 export class Reader {
@@ -43,7 +43,7 @@ export class Reader {
     return item;
   }
 
-  #read(record: RecordView): Values & Omit<Common, "in_conflict"> {
+  #read(record: RecordView): Values & Omit<ResourceMetadata, "in_conflict"> {
     const fields: Record<string, Value> = {};
     for (const [name, field] of this.#fields) {
       if (this.sets.has(name)) fields[name] = [...record.sets[name] ?? []];
@@ -55,8 +55,8 @@ export class Reader {
       ...this.#rules.computed?.(record, fields),
       ...(appliesToNobody(record) && { applies_to_nobody: true }),
       id: record.id,
-      created_at: timeText(record.createdAtMs),
-      updated_at: timeText(record.updatedAtMs),
+      created_at: formatRfc3339(record.createdAtMs),
+      updated_at: formatRfc3339(record.updatedAtMs),
       version: record.version,
     };
   }

@@ -1,12 +1,12 @@
 import { Buffer } from "node:buffer";
 import type { Principal } from "../accounts/mod.ts";
-import { eachInTurns, lineKey, lookOfLine, searchKey } from "../base/mod.ts";
+import { confusableKey, forEachYielding, lineKey, searchKey } from "../base/mod.ts";
 import type { RecordView } from "../records/mod.ts";
-import type { Common, Kind, Rules } from "./definition.ts";
-import { entryOf, NameList, sortKey } from "./name_list.ts";
-import type { ResourceParts } from "./parts.ts";
+import type { Kind, ResourceMetadata, Rules } from "./definition.ts";
+import { entryOf, NameIndex, sortKey } from "./name_index.ts";
+import type { ResourceDeps } from "./deps.ts";
 import { type Item, Reader } from "./reader.ts";
-import { countBefore, type Entry, type Place, SortedEntries } from "./sorted_entries.ts";
+import { countBefore, type Entry, SortedEntries, type SortPosition } from "./sorted_entries.ts";
 
 /** Pagination, sorting and filtering options. */
 export interface PageQuery<T> {
@@ -42,19 +42,19 @@ export interface Choice {
 }
 
 /** Read access to the records of one kind, filtered by principal. */
-export class RecordList<T extends Common> {
+export class RecordList<T extends ResourceMetadata> {
   readonly kind: Kind;
-  protected readonly parts: ResourceParts;
+  protected readonly parts: ResourceDeps;
   protected readonly rules: Rules;
   protected readonly reader: Reader;
-  readonly #names: NameList;
+  readonly #names: NameIndex;
 
-  constructor(kind: Kind, rules: Rules, parts: ResourceParts) {
+  constructor(kind: Kind, rules: Rules, deps: ResourceDeps) {
     this.kind = kind;
-    this.parts = parts;
+    this.parts = deps;
     this.rules = rules;
-    this.reader = new Reader({ kind, rules, node: parts.node });
-    this.#names = new NameList({ node: parts.node, kind, builtIn: rules.builtIn ?? [] });
+    this.reader = new Reader({ kind, rules, node: deps.node });
+    this.#names = new NameIndex({ node: deps.node, kind, builtIn: rules.builtIn ?? [] });
   }
 
   /** Finds a visible record by ID or name. */
@@ -68,7 +68,7 @@ export class RecordList<T extends Common> {
   async list(principal: Principal, { owner = principal.userId } = {}): Promise<T[]> {
     if (this.rules.ownedBy !== undefined) return this.owned(principal, owner);
     const items: T[] = [];
-    await eachInTurns(await this.#entries(), ({ id }) => {
+    await forEachYielding(await this.#entries(), ({ id }) => {
       const item = this.get(principal, id);
       if (item !== undefined) items.push(item);
     });
@@ -118,10 +118,10 @@ export class RecordList<T extends Common> {
     const { itemsMax, start = 0, after, search = "", descending = false, by, where } = query;
     const wanted = searchKey(search);
     const isRead = by !== undefined || where !== undefined || !this.reader.seesAll(principal);
-    const entries = isRead ? await this.#seen(principal, { by, where }) : await this.#names.entries();
+    const entries = isRead ? await this.#scanVisible(principal, { by, where }) : await this.#names.entries();
     const found = [...entries.matching(wanted)];
     if (descending) found.reverse();
-    const from = after === undefined ? start : countBefore(found, placeIn(after));
+    const from = after === undefined ? start : countBefore(found, parseCursor(after));
     const shown = found.slice(from, from + itemsMax);
     const last = shown.at(-1);
     return {
@@ -159,7 +159,7 @@ export class RecordList<T extends Common> {
   /** Finds another record whose name differs only in case or looks identical. */
   protected async namesake({ id, name }: { id: string; name: string }): Promise<string | undefined> {
     const folded = (text: string) => lineKey(text).toLowerCase();
-    const look = (text: string) => lookOfLine(text).toLowerCase();
+    const look = (text: string) => confusableKey(text).toLowerCase();
     const [ownFolded, ownLook] = [folded(name), look(name)];
     const isNamesake = (entry: Entry) =>
       entry.id !== id && entry.name !== name &&
@@ -188,9 +188,9 @@ export class RecordList<T extends Common> {
   }
 
   /** Scans, filters and sorts all visible records, in time slices. */
-  async #seen(principal: Principal, { by, where }: Pick<PageQuery<T>, "by" | "where">): Promise<SortedEntries> {
+  async #scanVisible(principal: Principal, { by, where }: Pick<PageQuery<T>, "by" | "where">): Promise<SortedEntries> {
     const seen = new SortedEntries();
-    await eachInTurns([...(await this.#names.entries()).matching()], (entry) => {
+    await forEachYielding([...(await this.#names.entries()).matching()], (entry) => {
       const item = this.get(principal, entry.id);
       if (item === undefined || where?.(item) === false) return;
       seen.insert(by === undefined ? entry : { ...entry, key: sortKey(by(item)) });
@@ -209,7 +209,7 @@ function cursorOf({ name, id }: Entry): string {
   return Buffer.from(`${id} ${name}`).toString("base64url");
 }
 
-function placeIn(cursor: string): Place {
+function parseCursor(cursor: string): SortPosition {
   const [id, ...name] = Buffer.from(cursor, "base64url").toString().split(" ");
   return { id, key: sortKey(name.join(" ")) };
 }

@@ -1,4 +1,4 @@
-import type { Refusal } from "../accounts/mod.ts";
+import type { Rejection } from "../accounts/mod.ts";
 import { line } from "../base/mod.ts";
 import { mixedVersionError, type Node } from "../node/mod.ts";
 
@@ -16,7 +16,7 @@ export function repositoryName(url: string): string {
 }
 
 /** Rejects a repository or setup script while a server of the cluster would ignore it. */
-export function checkSetupSupport(node: Pick<Node, "status">, ...given: readonly unknown[]): Refusal | undefined {
+export function checkSetupSupport(node: Pick<Node, "status">, ...given: readonly unknown[]): Rejection | undefined {
   const reason = given.some(Boolean) ? mixedVersionError(node.status(), "Repository setup") : undefined;
   return reason === undefined ? undefined : { kind: "wrong_state", reason };
 }

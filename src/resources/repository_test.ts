@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
-import { memberStatus } from "../../tests/fakes/ui_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
+import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { repositoryName, repositoryUrl } from "./repository.ts";
 
@@ -15,11 +15,11 @@ Deno.test("a repository URL may have a user and a port, but no password", () => 
 });
 
 Deno.test("setup scripts are rejected with the name of a server that runs 0.2", async () => {
-  await using bench = await accountsBench();
+  await using fixture = await accountsFixture();
   const old = memberStatus("gb");
-  bench.node.setStatus({ members: [{ ...old, metadata: { ...old.metadata!, hostname: "old-1", protocolMax: 2 } }] });
+  fixture.node.setStatus({ members: [{ ...old, metadata: { ...old.metadata!, hostname: "old-1", protocolMax: 2 } }] });
   const create = (fields: object) =>
-    bench.resources.templates.create(OPERATOR, { name: "a", platform: "docker", ...fields });
+    fixture.resources.templates.create(OPERATOR, { name: "a", platform: "docker", ...fields });
   assert.match(JSON.stringify(await create({ on_start_script: "make" })), /old-1/);
   assert.equal((await create({})).kind, "created");
 });

@@ -3,7 +3,7 @@ import type { Logger } from "../base/mod.ts";
 import { type JobValues, renderJob, renderNomadJob, YamlReader } from "../templates/mod.ts";
 import { Collection } from "./collection.ts";
 import { watchConflicts } from "./conflict_watch.ts";
-import { Creations } from "./creations.ts";
+import { IdempotentCreator } from "./idempotent_creator.ts";
 import type { Kind } from "./definition.ts";
 import { GitKeys } from "./git_keys.ts";
 import { group } from "./kinds/group.ts";
@@ -12,7 +12,7 @@ import { type Template, template } from "./kinds/template.ts";
 import { token } from "./kinds/token.ts";
 import { user } from "./kinds/user.ts";
 import { variable } from "./kinds/variable.ts";
-import type { ResourceParts } from "./parts.ts";
+import type { ResourceDeps } from "./deps.ts";
 import { TemplateFiles } from "./template_files.ts";
 import { variableValues } from "./variable_values.ts";
 
@@ -30,18 +30,18 @@ export const KINDS = {
 export type KindName = keyof typeof KINDS;
 
 /** Creates all collections and starts watching for name conflicts. */
-export function createResources(given: Omit<ResourceParts, "yaml" | "creations"> & { readonly log: Logger }) {
-  const creations = new Creations({ node: given.node, secret: new ClusterSecret(given) });
-  const parts: ResourceParts = { ...given, creations, yaml: new YamlReader(given.clock) };
+export function createResources(given: Omit<ResourceDeps, "yaml" | "creations"> & { readonly log: Logger }) {
+  const creations = new IdempotentCreator({ node: given.node, secret: new ClusterSecret(given) });
+  const deps: ResourceDeps = { ...given, creations, yaml: new YamlReader(given.clock) };
   const collections = {
-    templates: Collection.of(template, parts),
-    variables: Collection.of(variable, parts),
-    users: Collection.of(user, parts),
-    groups: Collection.of(group, parts),
-    roles: Collection.of(role, parts),
-    tokens: Collection.of(token, parts),
+    templates: Collection.of(template, deps),
+    variables: Collection.of(variable, deps),
+    users: Collection.of(user, deps),
+    groups: Collection.of(group, deps),
+    roles: Collection.of(role, deps),
+    tokens: Collection.of(token, deps),
   } satisfies Readonly<Record<KindName, Collection>>;
-  const variables = () => variableValues({ ...parts, sealer: parts.accounts.sealer });
+  const variables = () => variableValues({ ...deps, sealer: deps.accounts.sealer });
   const all = Object.values<Collection>(collections);
   const stopWatching = watchConflicts({ ...given, kinds: all.map(({ kind }) => kind) });
   return {
@@ -54,15 +54,15 @@ export function createResources(given: Omit<ResourceParts, "yaml" | "creations">
     variableValues: variables,
     /** Renders a template's job and volumes, or returns the errors. */
     renderJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
-      renderJob(template, values, parts.yaml),
+      renderJob(template, values, deps.yaml),
     /** Renders a template whose job is Nomad HCL. */
     renderNomadJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
-      renderNomadJob(template, values, parts.yaml),
-    gitKeys: new GitKeys(parts),
+      renderNomadJob(template, values, deps.yaml),
+    gitKeys: new GitKeys(deps),
     templateFiles: new TemplateFiles({
       ...collections,
-      yaml: parts.yaml,
-      drivers: () => parts.node.status().members.flatMap(({ metadata }) => metadata?.services?.drivers ?? []),
+      yaml: deps.yaml,
+      drivers: () => deps.node.status().members.flatMap(({ metadata }) => metadata?.services?.drivers ?? []),
       variables,
     }),
     close(): void {

@@ -18,7 +18,7 @@ const BLOCK_ENTRIES_MAX = 512;
 const SEPARATOR = "\n\0\n";
 
 /** A sort position: by key, then by ID. */
-export type Place = Pick<Entry, "key" | "id">;
+export type SortPosition = Pick<Entry, "key" | "id">;
 
 interface Block {
   readonly entries: Entry[];
@@ -64,7 +64,7 @@ export class SortedEntries {
   }
 
   /** Returns the index of the block for a position. */
-  #blockOf(place: Place): number {
+  #blockOf(place: SortPosition): number {
     const at = countWhile(this.#blocks, ({ entries }) => isBefore(entries[entries.length - 1], place));
     return Math.min(at, Math.max(0, this.#blocks.length - 1));
   }
@@ -82,11 +82,11 @@ function* entriesWith(text: string, block: Block): Generator<Entry> {
 }
 
 /** Counts the entries at or before a position. */
-export function countBefore(sorted: readonly Place[], place: Place): number {
+export function countBefore(sorted: readonly SortPosition[], place: SortPosition): number {
   return countWhile(sorted, (other) => isBefore(other, place) || other.id === place.id);
 }
 
-function isBefore(a: Place, b: Place): boolean {
+function isBefore(a: SortPosition, b: SortPosition): boolean {
   return a.key < b.key || (a.key === b.key && a.id < b.id);
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { searchKey } from "../base/mod.ts";
-import { sortKey } from "./name_list.ts";
+import { sortKey } from "./name_index.ts";
 import { SortedEntries } from "./sorted_entries.ts";
 
 function entry(name: string, id: string) {

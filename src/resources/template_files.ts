@@ -1,7 +1,7 @@
 import { dump } from "js-yaml";
-import type { CreateOutcome, Principal, Refusal, UpdateOutcome } from "../accounts/mod.ts";
+import type { CreateOutcome, Principal, Rejection, UpdateOutcome } from "../accounts/mod.ts";
 import type { WriteOptions } from "../node/mod.ts";
-import { check, closest } from "../base/mod.ts";
+import { check, closestMatch } from "../base/mod.ts";
 import {
   coerceToModel,
   describeIssue,
@@ -89,8 +89,8 @@ export interface TemplateReview {
 
 /** The result of an import. */
 export type ImportOutcome =
-  | (Exclude<CreateOutcome | UpdateOutcome, Refusal> & { readonly id: string } & Pick<TemplateReview, "warnings">)
-  | Refusal;
+  | (Exclude<CreateOutcome | UpdateOutcome, Rejection> & { readonly id: string } & Pick<TemplateReview, "warnings">)
+  | Rejection;
 
 interface TemplateFilesDeps {
   readonly templates: Collection<Template>;
@@ -231,7 +231,7 @@ function reviewKeys(fields: Readonly<Record<string, unknown>>): TemplateReview {
   );
   const errors = misspelledRestrictions(kind, [...unknown, ...nested]);
   const warnings = unknown.filter((key) => !Object.hasOwn(errors, key)).map((field) => {
-    const meant = field === "startup_script" ? "on_start_script" : closest(field, ORDER);
+    const meant = field === "startup_script" ? "on_start_script" : closestMatch(field, ORDER);
     return {
       field,
       message: `is ignored: unknown field${meant === undefined ? "" : `, did you mean "${meant}"?`}`,

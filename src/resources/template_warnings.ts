@@ -1,4 +1,4 @@
-import { closest } from "../base/mod.ts";
+import { closestMatch } from "../base/mod.ts";
 import type { SpecificationIssue, Validation } from "../templates/mod.ts";
 
 type Input = Readonly<Record<string, unknown>>;
@@ -44,7 +44,7 @@ export function undefinedReferences(
   return references.slice(0, REFERENCES_MAX).flatMap(({ field, name }) => {
     const [, group, key] = name.split("."), defined = group === "var" ? variables : custom;
     if (defined === undefined || defined.includes(key)) return [];
-    const meant = closest(key, defined.slice(0, REFERENCES_MAX));
+    const meant = closestMatch(key, defined.slice(0, REFERENCES_MAX));
     const problem = group === "var" ? "is not a variable in this zone" : "is not a custom field of the template";
     return [{
       field,

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { accountsBench, CALLER, PASSWORD } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture, CALLER, PASSWORD } from "../../tests/fakes/accounts_fixture.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 
 Deno.test("names that look the same are one", async () => {
-  await using bench = await accountsBench();
-  const { groups, roles, users } = bench.resources;
+  await using fixture = await accountsFixture();
+  const { groups, roles, users } = fixture.resources;
   await groups.create(OPERATOR, { name: "Admins" });
   for (const name of ["Admins\u200b", "\u202eAdmins", "\u2066Admins\u2069", "Admins\ufeff"]) {
     assert.equal((await groups.create(OPERATOR, { name })).kind, "name_taken", JSON.stringify(name));
@@ -20,16 +20,16 @@ Deno.test("names that look the same are one", async () => {
     assert.equal((await groups.create(OPERATOR, { name })).kind, "name_taken", JSON.stringify(name));
   }
   assert.equal((await groups.create(OPERATOR, { name: "\u0430\u0432\u0441" })).kind, "created", "в is no B");
-  const id = await bench.user("ann\u200b", { email: "ann@example.com" });
+  const id = await fixture.user("ann\u200b", { email: "ann@example.com" });
   assert.equal(users.get(OPERATOR, "ann")?.id, id);
 });
 
 Deno.test("an email lets its owner in however it is typed, and is shown as it was", async () => {
-  await using bench = await accountsBench();
-  const { users } = bench.resources;
-  const { signIn } = bench.accounts;
+  await using fixture = await accountsFixture();
+  const { users } = fixture.resources;
+  const { signIn } = fixture.accounts;
   const email = "jana@müller-straße.example";
-  await bench.user("jana", { email: `${email}\u200b` });
+  await fixture.user("jana", { email: `${email}\u200b` });
   assert.equal(users.get(OPERATOR, "jana")?.email, email);
   for (
     const typed of [email, "jana@xn--mller-strae-46a18a.example", `\u200b${email}\u2069`, "Jana@MÜLLER-straße.example "]
@@ -41,9 +41,9 @@ Deno.test("an email lets its owner in however it is typed, and is shown as it wa
 });
 
 Deno.test("a password is never tidied", async () => {
-  await using bench = await accountsBench();
-  await bench.user("ann", { password: " pass\u200bword\u200b" });
-  const signIn = (password: string) => bench.accounts.signIn.signIn({ email: "ann@example.com", password }, CALLER);
+  await using fixture = await accountsFixture();
+  await fixture.user("ann", { password: " pass\u200bword\u200b" });
+  const signIn = (password: string) => fixture.accounts.signIn.signIn({ email: "ann@example.com", password }, CALLER);
   assert.equal((await signIn("password")).kind, "rejected");
   assert.equal((await signIn(" pass\u200bword\u200b")).kind, "signed_in");
 });

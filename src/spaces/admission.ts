@@ -1,4 +1,4 @@
-import { OPERATOR, type Refusal } from "../accounts/mod.ts";
+import { OPERATOR, type Rejection } from "../accounts/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import type { Template } from "../resources/mod.ts";
 import { rejectWhileMoving } from "./move.ts";
@@ -15,7 +15,7 @@ interface AdmissionDeps extends QuotaDeps {
 }
 
 /** Returns the rejection if a space's status, policy or quota does not allow an action. */
-export function checkAction(deps: AdmissionDeps, space: Space, action: LifecycleAction): Refusal | undefined {
+export function checkAction(deps: AdmissionDeps, space: Space, action: LifecycleAction): Rejection | undefined {
   const { policies, node, resources } = deps;
   const status: SpaceStatus = statusOf(space);
   const isActive = status === "running" || status === "starting";
@@ -51,7 +51,7 @@ export function checkCapacity(
   deps: QuotaDeps,
   userId: string,
   template: Template,
-): Refusal | undefined {
+): Rejection | undefined {
   const { limits, used } = quotaOf(deps, userId);
   if (limits.max_spaces > 0 && used.spaces >= limits.max_spaces) {
     return invalid("user_id", `has reached the limit of ${limits.max_spaces} spaces: delete one first`);
@@ -60,7 +60,7 @@ export function checkCapacity(
 }
 
 /** Returns the rejection if a space cannot switch templates. The units of its current template count as free. */
-export function checkTemplateChange(deps: AdmissionDeps, space: Space, template: Template): Refusal | undefined {
+export function checkTemplateChange(deps: AdmissionDeps, space: Space, template: Template): Rejection | undefined {
   const { node, resources } = deps;
   if (!hostsFor(node, template).some(({ node_id }) => node_id === space.node_id)) {
     return invalid("template_id", "cannot run now on the server of this space: choose another server, too");
@@ -74,7 +74,7 @@ export function checkTemplateChange(deps: AdmissionDeps, space: Space, template:
   return checkStorage(quota, template.storage_units - (before?.storage_units ?? 0));
 }
 
-function checkStorage(quota: Quota, more: number): Refusal | undefined {
+function checkStorage(quota: Quota, more: number): Rejection | undefined {
   const { limits: { storage_units }, used } = quota;
   if (storage_units === 0 || more <= 0 || used.storageUnits + more <= storage_units) return undefined;
   const remedy = more > storage_units ? ASK_ADMIN : "delete a space";
@@ -85,12 +85,12 @@ function checkStorage(quota: Quota, more: number): Refusal | undefined {
 }
 
 /** Returns a validation error for one field. */
-export function invalid(field: string, why: string): Refusal {
+export function invalid(field: string, why: string): Rejection {
   return { kind: "invalid", fields: { [field]: why } };
 }
 
 /** Returns the rejection if the owner may not use a template. */
-export function checkTemplate(template: Template | undefined, owner: RecordView | undefined): Refusal | undefined {
+export function checkTemplate(template: Template | undefined, owner: RecordView | undefined): Rejection | undefined {
   if (template === undefined) return invalid("template_id", "is not a template that you may use");
   if (!template.active) return invalid("template_id", "is a template that is not active");
   const groups = owner?.sets.groups ?? [];
@@ -102,13 +102,13 @@ export function checkTemplate(template: Template | undefined, owner: RecordView 
 export function checkCustomFields(
   template: Template,
   given: readonly { readonly name: string }[],
-): Refusal | undefined {
+): Rejection | undefined {
   const unknown = given.find(({ name }) => !template.custom_fields.some((field) => field.name === name));
   return unknown && invalid("custom_fields", `holds "${unknown.name}", which the template does not declare`);
 }
 
 /** Explains why none of the hosts that can run a template matches the request. */
-export function placementError(hosts: readonly Host[], template: Template, { nodeId }: { nodeId?: string }): Refusal {
+export function placementError(hosts: readonly Host[], template: Template, { nodeId }: { nodeId?: string }): Rejection {
   if (hosts.length === 0) return invalid("template_id", `cannot run anywhere now. ${placementAdvice(template)}`);
   if (nodeId !== undefined) return invalid("selected_node_id", "is not a server that can run this template now");
   const zones = [...new Set(hosts.map(({ zone }) => zone))].join(", ");

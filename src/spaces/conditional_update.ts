@@ -1,6 +1,6 @@
 import type { Principal, UpdateOutcome } from "../accounts/mod.ts";
 import type { WriteOptions } from "../node/mod.ts";
-import { changesIn, contestedFields, type Read } from "../resources/mod.ts";
+import { changedFields, conflictingFields, type EditBase } from "../resources/mod.ts";
 import type { Space } from "./space.ts";
 import type { SpaceService } from "./space_service.ts";
 
@@ -32,7 +32,7 @@ export function editableFields(space: Space) {
 export interface SpaceEdit {
   readonly id: string;
   readonly input: unknown;
-  readonly read?: Read;
+  readonly read?: EditBase;
   readonly write?: WriteOptions;
 }
 
@@ -45,11 +45,11 @@ export async function mergeSpaceEdit(
   if (read === undefined || typeof input !== "object" || input === null || Array.isArray(input)) {
     return await service.update(principal, id, input, { write });
   }
-  const changes = changesIn({ ...input }, read, NO_SETS);
+  const changes = changedFields({ ...input }, read, NO_SETS);
   for (let attempt = 1;; attempt++) {
     const space = service.get(principal, id);
     if (space === undefined) return { kind: "not_found" };
-    const names = contestedFields({ changes, read, now: editableFields(space), sets: NO_SETS });
+    const names = conflictingFields({ changes, read, now: editableFields(space), sets: NO_SETS });
     if (names.length > 0) return { kind: "contested", names };
     const outcome = await service.update(principal, id, changes, { version: space.version, write });
     if (outcome.kind !== "changed" || attempt === ATTEMPTS_MAX) return outcome;

@@ -3,7 +3,7 @@
  * writes `keep_until_ms` to postpone that. Activity itself is never replicated.
  */
 import { z } from "zod";
-import { type AuditService, eventOf, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
+import { auditEventOf, type AuditService, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
 import { check } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { authorize } from "./authorize.ts";
@@ -68,7 +68,7 @@ export async function extendSpace(
   const outcome = updated(await node.write([{ op: "update", kind: "space", id, fields }]));
   if (outcome.kind === "updated") {
     const details = `Postponed the idle stop of space ${name} for ${minutes} minutes`;
-    accounts.audit.record(eventOf(principal, { event: "Space Extend", details, properties: { id } }));
+    accounts.audit.record(auditEventOf(principal, { event: "Space Extend", details, properties: { id } }));
   }
   return outcome;
 }

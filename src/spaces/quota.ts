@@ -1,4 +1,4 @@
-import { OPERATOR, type OwnedIds } from "../accounts/mod.ts";
+import { OPERATOR, type OwnerIndex } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { readFields } from "../records/mod.ts";
 import type { Resources } from "../resources/mod.ts";
@@ -32,7 +32,7 @@ export interface QuotaDeps {
   readonly node: Node;
   readonly resources: Resources;
   /** Space IDs by owner. */
-  readonly owned: OwnedIds;
+  readonly owned: OwnerIndex;
 }
 
 /** Lists a user's spaces in all zones, oldest first. */

@@ -1,4 +1,4 @@
-import { type Accounts, eventOf, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
+import { type Accounts, auditEventOf, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { readFields } from "../records/mod.ts";
 import { authorize } from "./authorize.ts";
@@ -61,7 +61,11 @@ export async function retrySetup(
   );
   if (outcome.kind === "updated") {
     accounts.audit.record(
-      eventOf(principal, { event: "Space Setup", details: `Retried the setup of space ${name}`, properties: { id } }),
+      auditEventOf(principal, {
+        event: "Space Setup",
+        details: `Retried the setup of space ${name}`,
+        properties: { id },
+      }),
     );
   }
   return outcome;

@@ -1,9 +1,9 @@
 import { z } from "zod";
 import {
+  auditEventOf,
   type AuditService,
-  eventOf,
   type Principal,
-  type Refusal,
+  type Rejection,
   updated,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
@@ -126,7 +126,7 @@ export class SpaceSharing {
     return this.#audited(outcome, principal, space, { event: "Space Port Visibility", details });
   }
 
-  #resolve(input: unknown): Share[] | Refusal {
+  #resolve(input: unknown): Share[] | Rejection {
     const checked = check(ShareRequest, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const { shares: users, user_id, groups } = checked.value;
@@ -161,7 +161,7 @@ export class SpaceSharing {
 
   #audited(outcome: UpdateOutcome, principal: Principal, space: Space, entry: { event: string; details: string }) {
     if (outcome.kind === "updated" && outcome.version !== space.version) {
-      this.#audit.record(eventOf(principal, { ...entry, properties: { id: space.space_id } }));
+      this.#audit.record(auditEventOf(principal, { ...entry, properties: { id: space.space_id } }));
     }
     return outcome;
   }

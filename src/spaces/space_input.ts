@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { line, list, orLeftOut, orNull } from "../base/mod.ts";
+import { emptyAsOmitted, line, list, nullAsOmitted } from "../base/mod.ts";
 import { repositoryUrl } from "../resources/mod.ts";
 import { SHELLS } from "./space.ts";
 
@@ -22,22 +22,22 @@ const customField = z.object({ name: line.min(1).max(64), value: z.string().max(
 /** Input of `PUT /api/spaces/{id}` and the edit form. Upstream's other fields are ignored. */
 export const SpaceChange = z.object({
   name,
-  description: orNull(z.string().trim().max(DESCRIPTION_CHARACTERS_MAX)),
-  note: orNull(z.string().max(NOTE_CHARACTERS_MAX)),
+  description: nullAsOmitted(z.string().trim().max(DESCRIPTION_CHARACTERS_MAX)),
+  note: nullAsOmitted(z.string().max(NOTE_CHARACTERS_MAX)),
   template_id: line.min(1).max(64),
-  shell: orLeftOut(z.enum(SHELLS)),
-  icon_url: orNull(line.max(512)),
-  repo: orNull(repositoryUrl),
-  branch: orNull(line.max(255)),
+  shell: emptyAsOmitted(z.enum(SHELLS)),
+  icon_url: nullAsOmitted(line.max(512)),
+  repo: nullAsOmitted(repositoryUrl),
+  branch: nullAsOmitted(line.max(255)),
   custom_fields: list(customField, CUSTOM_FIELDS_MAX),
   /** The host server. Chosen automatically if omitted. */
-  selected_node_id: orLeftOut(line.max(64)),
+  selected_node_id: emptyAsOmitted(line.max(64)),
 }).partial();
 
 /** Input of `POST /api/spaces` and the creation form. */
 export const NewSpace = SpaceChange.required({ name: true, template_id: true }).extend({
   /** The owner's ID or name. Defaults to the caller. */
-  user_id: orLeftOut(line.max(320)),
+  user_id: emptyAsOmitted(line.max(320)),
   /** Defaults to this server's zone, or the nearest one that can run the template. */
-  zone: orLeftOut(line.max(64)),
+  zone: emptyAsOmitted(line.max(64)),
 });

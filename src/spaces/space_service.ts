@@ -1,16 +1,16 @@
 import { Buffer } from "node:buffer";
 import {
   AttemptLimiter,
+  auditEventOf,
   type AuditService,
   created,
   type CreateOutcome,
   deleted,
   type DeleteOutcome,
-  eventOf,
   OPERATOR,
   Permission,
   type Principal,
-  type Refusal,
+  type Rejection,
   updated,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
@@ -208,7 +208,7 @@ export class SpaceService {
     };
     const outcome = created(id, await node.write([{ op: "create", kind: "space", id, fields }], write));
     if (outcome.kind === "created") this.#audit(principal, "Create", { space_id: id, name: given.name });
-    else this.#creations.giveBack(principal.userId);
+    else this.#creations.refund(principal.userId);
     return outcome;
   }
 
@@ -285,7 +285,7 @@ export class SpaceService {
     principal: Principal,
     userId: string | undefined,
     write?: WriteOptions,
-  ): Promise<Refusal | undefined> {
+  ): Promise<Rejection | undefined> {
     if (userId !== principal.userId && !principal.can(Permission.ManageUsers)) {
       return { kind: "forbidden", reason: "Stopping another user's spaces requires the Manage Users permission" };
     }
@@ -406,10 +406,10 @@ export class SpaceService {
   /** Records an audit event under upstream knot's name, such as "Space Start". */
   #audit(principal: Principal, task: string, { space_id: id, name }: Pick<Space, "space_id" | "name">): void {
     const details = `${task} of space ${name}`;
-    this.#deps.audit.record(eventOf(principal, { event: `Space ${task}`, details, properties: { id } }));
+    this.#deps.audit.record(auditEventOf(principal, { event: `Space ${task}`, details, properties: { id } }));
   }
 
-  #authorized(principal: Principal, idOrName: string, action: SpaceAction): Space | Refusal {
+  #authorized(principal: Principal, idOrName: string, action: SpaceAction): Space | Rejection {
     const space = this.get(principal, idOrName);
     if (space === undefined) return { kind: "not_found" };
     const authorization = authorize(this.#deps.node, principal, space, action);
@@ -439,4 +439,4 @@ export class SpaceService {
   }
 }
 
-const NO_PERMISSION: Refusal = { kind: "forbidden", reason: "Creating a space requires the Use Spaces permission" };
+const NO_PERMISSION: Rejection = { kind: "forbidden", reason: "Creating a space requires the Use Spaces permission" };

@@ -1,10 +1,10 @@
 import { z } from "zod";
 import {
+  auditEventOf,
   type AuditService,
-  eventOf,
   OPERATOR,
   type Principal,
-  type Refusal,
+  type Rejection,
   updated,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
@@ -64,12 +64,12 @@ export async function transferSpace(
   if (outcome.kind === "updated") {
     const details = `Transferred space ${space.name} to ${recipient.fields.username}`;
     const properties = { id, user_id: recipient.id, previous_user_id: space.user_id };
-    audit.record(eventOf(principal, { event: "Space Transfer", details, properties }));
+    audit.record(auditEventOf(principal, { event: "Space Transfer", details, properties }));
   }
   return outcome;
 }
 
-function checkSpace({ node, resources }: TransferDeps, space: Space): Refusal | undefined {
+function checkSpace({ node, resources }: TransferDeps, space: Space): Rejection | undefined {
   const mixedVersions = mixedVersionError(node.status(), "Transferring a space");
   if (mixedVersions !== undefined) return { kind: "wrong_state", reason: mixedVersions };
   if (usesCompute(space)) return { kind: "wrong_state", reason: `Stop space "${space.name}" before transferring it` };
@@ -84,7 +84,7 @@ function declaresUserVolume(volumes: string): boolean {
   return volumes.split("\n").some((line) => /^[^#]*\.user\./.test(line) && !/\.space\.(?:id|name)\b/.test(line));
 }
 
-function checkRecipient(deps: TransferDeps, space: Space, recipient: RecordView): Refusal | undefined {
+function checkRecipient(deps: TransferDeps, space: Space, recipient: RecordView): Rejection | undefined {
   if (recipient.id === space.user_id) return invalid("user_id", "already owns this space");
   const template = deps.resources.templates.get(OPERATOR, space.template_id);
   if (template === undefined) return invalid("template_id", "was deleted: choose another template first");

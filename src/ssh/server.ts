@@ -117,7 +117,7 @@ export class SshServer {
       this.#deps.log.debug("SSH client did not authenticate", { ip });
       return "failed";
     }
-    this.#limiter.giveBack(source);
+    this.#limiter.refund(source);
     const fields = {
       ip,
       userId: login.principal.userId,

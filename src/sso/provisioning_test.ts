@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { OIDC_DEFAULTS, oidcConfig } from "../config/oidc_keys.ts";
 import { readIdentity } from "./claims.ts";
@@ -9,7 +9,7 @@ const ANN = { subject: "sub-1", username: "ann", email: "ann@corp.example", grou
 
 async function setUp(settings = {}) {
   const config = { ...oidcConfig(OIDC_DEFAULTS), issuer: "https://id.example", ...settings };
-  const fixture = await accountsBench({ config: { oidc: config } });
+  const fixture = await accountsFixture({ config: { oidc: config } });
   const { node, log, accounts: { audit } } = fixture;
   return Object.assign(fixture, { sso: new Provisioning({ config, node, log, audit, timezone: "UTC" }) });
 }

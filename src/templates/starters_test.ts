@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { OPERATOR } from "../accounts/mod.ts";
-import { accountsBench } from "../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../tests/fakes/accounts_fixture.ts";
 import { JOB_VALUES } from "../../tests/fakes/job_values.ts";
 import { renderJob } from "./render_job.ts";
 import { validateSpecification } from "./specification.ts";
@@ -8,10 +8,10 @@ import { STARTER_TEMPLATES } from "./starters.ts";
 import { YamlReader } from "./yaml_reader.ts";
 
 Deno.test("starter templates can be saved, and give containers with a home of their own", async () => {
-  await using bench = await accountsBench();
-  const yaml = new YamlReader(bench.clock);
+  await using fixture = await accountsFixture();
+  const yaml = new YamlReader(fixture.clock);
   for (const template of STARTER_TEMPLATES) {
-    const { kind } = await bench.resources.templates.create(OPERATOR, template);
+    const { kind } = await fixture.resources.templates.create(OPERATOR, template);
     assert.equal(kind, "created", template.name);
     assert.deepEqual(await validateSpecification(template, { yaml, userId: "ana" }), {
       errors: [],

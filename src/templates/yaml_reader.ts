@@ -1,4 +1,4 @@
-import { type Clock, within } from "../base/mod.ts";
+import { type Clock, withTimeout } from "../base/mod.ts";
 import { type ReadOptions, type ReadResult, readText } from "./read_text.ts";
 
 /** Nearly all jobs are shorter. They parse within 10 ms, which is faster than starting a worker. */
@@ -115,5 +115,5 @@ async function readIn(thread: Worker, { text, options }: Task, clock: Clock): Pr
     reject(new Error(`The YAML worker failed: ${event.message}`));
   };
   thread.postMessage({ text, options } satisfies YamlRequest);
-  return await within(clock, PARSE_TIMEOUT_MS, promise);
+  return await withTimeout(clock, PARSE_TIMEOUT_MS, promise);
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Hono } from "hono";
-import { silentLogger, systemClock, within } from "../base/mod.ts";
+import { silentLogger, systemClock, withTimeout } from "../base/mod.ts";
 import { Acceptor, eventually, Heard } from "../../tests/conformance/transport_suite.ts";
 import { clearAdmission, makeCertificate, websocketWorld } from "../../tests/conformance/websocket_world.ts";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
@@ -158,7 +158,7 @@ Deno.test("a stream that was dialled is closed at once where the peer sends text
   const clock = new VirtualClock(0); // Its time is never up.
   const stream = { clock, log: silentLogger, remote: "", role: "dialled", gone() {}, markAuthenticated() {} } as const;
   new WebsocketStream(new WebSocket(peer.address), stream);
-  assert.equal(await within(systemClock, 2_000, closed.promise), 1000);
+  assert.equal(await withTimeout(systemClock, 2_000, closed.promise), 1000);
 });
 
 Deno.test("websocketTransport() takes no more than 64 unproved connections of one address", async () => {

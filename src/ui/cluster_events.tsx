@@ -19,7 +19,7 @@ const PUSH_INTERVAL_MS = 1_000;
 const REFRESH_INTERVAL_MS = 2_000;
 
 /** How long a rendered snapshot is shared between streams. */
-const LOOK_INTERVAL_MS = 250;
+const SNAPSHOT_TTL_MS = 250;
 
 /** Retry delay once the stream limit is reached. */
 const RETRY_AFTER_S = 15;
@@ -117,14 +117,14 @@ interface Row {
 /** Renders snapshots for all open pages, reusing unchanged rows. */
 class Screen {
   #shown: Shown | undefined;
-  #lookedMs = -Infinity;
+  #renderedMs = -Infinity;
 
   constructor(private readonly site: Site) {}
 
   latest(): Shown {
     const { node, clock, peerViews } = this.site;
-    if (this.#shown !== undefined && clock.monotonicMs() - this.#lookedMs < LOOK_INTERVAL_MS) return this.#shown;
-    this.#lookedMs = clock.monotonicMs();
+    if (this.#shown !== undefined && clock.monotonicMs() - this.#renderedMs < SNAPSHOT_TTL_MS) return this.#shown;
+    this.#renderedMs = clock.monotonicMs();
     const status = node.status();
     const spaces = spacesByServer(node);
     this.#shown = {

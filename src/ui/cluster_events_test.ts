@@ -1,61 +1,61 @@
 import assert from "node:assert/strict";
 import { OPERATOR, Permission } from "../accounts/mod.ts";
-import { memberStatus, type UiBench, uiBench } from "../../tests/fakes/ui_bench.ts";
+import { memberStatus, type UiFixture, uiFixture } from "../../tests/fakes/ui_fixture.ts";
 
 const SELF = memberStatus("au", { self: true });
 
 Deno.test("the stream brings the whole picture first, then only the rows that changed", async () => {
-  await using bench = await uiBench();
-  bench.node.setStatus({ clustered: true, members: [SELF, memberStatus("gb"), memberStatus("us")] });
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  fixture.node.setStatus({ clustered: true, members: [SELF, memberStatus("gb"), memberStatus("us")] });
+  const root = await fixture.visitor("root");
   const events = readEvents(await root.get("/cluster-info/events"));
-  const first = await next(bench, events);
+  const first = await next(fixture, events);
   assert.equal(first.order.length, 3);
   assert.equal(Object.keys(first.rows).length, 3);
   assert.match(first.picture, /^<svg/);
-  bench.node.setStatus({ members: [SELF, memberStatus("gb", { state: "dead" }), memberStatus("us")] });
-  const second = await next(bench, events);
+  fixture.node.setStatus({ members: [SELF, memberStatus("gb", { state: "dead" }), memberStatus("us")] });
+  const second = await next(fixture, events);
   assert.deepEqual(Object.keys(second.rows).length, 1);
   assert.match(Object.values<string>(second.rows)[0], /data-state="dead"/);
   assert.match(second.summary, /knot-gb is unreachable/);
   assert.match(second.picture, /link bad/);
-  bench.node.setStatus({ members: [SELF, memberStatus("gb", { state: "dead" })] });
-  const third = await next(bench, events);
+  fixture.node.setStatus({ members: [SELF, memberStatus("gb", { state: "dead" })] });
+  const third = await next(fixture, events);
   assert.deepEqual([third.order.length, Object.keys(third.rows).length], [2, 0]);
   await events.return?.(undefined);
 });
 
 Deno.test("a visitor who loses the permission is told to go, and the stream ends", async () => {
-  await using bench = await uiBench();
-  bench.node.setStatus({ clustered: true, members: [SELF] });
-  const role = await bench.role("Watchers", [Permission.ViewClusterInfo]);
-  await bench.user("ann", { roles: [role] });
-  const events = readEvents(await (await bench.visitor("ann")).get("/cluster-info/events"));
-  await next(bench, events);
-  await bench.resources.roles.update(OPERATOR, role, { permissions: [] });
-  const last = await moving(bench, events.next());
+  await using fixture = await uiFixture();
+  fixture.node.setStatus({ clustered: true, members: [SELF] });
+  const role = await fixture.role("Watchers", [Permission.ViewClusterInfo]);
+  await fixture.user("ann", { roles: [role] });
+  const events = readEvents(await (await fixture.visitor("ann")).get("/cluster-info/events"));
+  await next(fixture, events);
+  await fixture.resources.roles.update(OPERATOR, role, { permissions: [] });
+  const last = await moving(fixture, events.next());
   assert.equal(last.value?.event, "end");
-  assert.equal((await moving(bench, events.next())).done, true);
+  assert.equal((await moving(fixture, events.next())).done, true);
 });
 
 Deno.test("close() ends every stream and leaves no listener behind", async () => {
-  await using bench = await uiBench();
-  bench.node.setStatus({ clustered: true, members: [SELF] });
-  const before = bench.node.listeners;
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  fixture.node.setStatus({ clustered: true, members: [SELF] });
+  const before = fixture.node.listeners;
+  const root = await fixture.visitor("root");
   const events = readEvents(await root.get("/cluster-info/events"));
-  await next(bench, events);
-  assert.equal(bench.node.listeners, before + 1);
-  bench.ui.close();
-  assert.equal((await moving(bench, events.next())).done, true);
-  assert.equal(bench.node.listeners, before);
+  await next(fixture, events);
+  assert.equal(fixture.node.listeners, before + 1);
+  fixture.ui.close();
+  assert.equal((await moving(fixture, events.next())).done, true);
+  assert.equal(fixture.node.listeners, before);
   assert.equal((await root.get("/cluster-info/events")).status, 503);
 });
 
 Deno.test("more open pages than the limit are refused, and closed ones make room", async () => {
-  await using bench = await uiBench();
-  bench.node.setStatus({ clustered: true, members: [SELF] });
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  fixture.node.setStatus({ clustered: true, members: [SELF] });
+  const root = await fixture.visitor("root");
   const open: Response[] = [];
   let refused: Response | undefined;
   while (refused === undefined && open.length < 1_000) {
@@ -66,7 +66,7 @@ Deno.test("more open pages than the limit are refused, and closed ones make room
   assert.equal(refused?.status, 503);
   assert.equal(open.length, 100);
   await open[0].body?.cancel();
-  const again = await moving(bench, root.get("/cluster-info/events"));
+  const again = await moving(fixture, root.get("/cluster-info/events"));
   assert.equal(again.status, 200);
 });
 
@@ -87,19 +87,19 @@ async function* readEvents(answer: Response): AsyncGenerator<Event, undefined> {
   }
 }
 
-async function next(bench: UiBench, events: AsyncGenerator<Event, undefined>) {
-  const { value } = await moving(bench, events.next());
+async function next(fixture: UiFixture, events: AsyncGenerator<Event, undefined>) {
+  const { value } = await moving(fixture, events.next());
   assert.equal(value?.event, "cluster");
   return JSON.parse(value!.data);
 }
 
 /** Waits for `promise` while the bench's clock runs. */
-async function moving<T>(bench: UiBench, promise: Promise<T>): Promise<T> {
+async function moving<T>(fixture: UiFixture, promise: Promise<T>): Promise<T> {
   let settled = false;
   promise.finally(() => settled = true).catch(() => {});
   for (const deadlineMs = Date.now() + 5_000; !settled && Date.now() < deadlineMs;) {
     await new Promise((resolve) => setTimeout(resolve, 0));
-    if (!settled) bench.clock.advance(100);
+    if (!settled) fixture.clock.advance(100);
   }
   return await promise;
 }

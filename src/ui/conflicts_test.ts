@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
 import { OPERATOR } from "../accounts/mod.ts";
-import { type UiBench, uiBench } from "../../tests/fakes/ui_bench.ts";
+import { type UiFixture, uiFixture } from "../../tests/fakes/ui_fixture.ts";
 
 /** One kind of names: how a record of it is made, where its pages are, and which field is renamed. */
 interface Kind {
   readonly kind: string;
   readonly path: string;
   readonly field: string;
-  readonly make: (bench: UiBench) => Promise<unknown>;
+  readonly make: (fixture: UiFixture) => Promise<unknown>;
 }
 
 const template = { name: "twice", job: "job {}", platform: "manual" };
 
 const KINDS: readonly Kind[] = [
-  { kind: "user", path: "/users", field: "username", make: (bench) => bench.user("twice") },
-  { kind: "group", path: "/groups", field: "name", make: (bench) => bench.group("twice") },
-  { kind: "role", path: "/roles", field: "name", make: (bench) => bench.role("twice", []) },
+  { kind: "user", path: "/users", field: "username", make: (fixture) => fixture.user("twice") },
+  { kind: "group", path: "/groups", field: "name", make: (fixture) => fixture.group("twice") },
+  { kind: "role", path: "/roles", field: "name", make: (fixture) => fixture.role("twice", []) },
   {
     kind: "template",
     path: "/templates",
@@ -32,8 +32,8 @@ const KINDS: readonly Kind[] = [
 
 for (const { kind, path, field, make } of KINDS) {
   Deno.test(`a ${kind} that lost its name is marked in the list, one click from being renamed, which ends it`, async () => {
-    await using here = await uiBench();
-    await using there = await uiBench();
+    await using here = await uiFixture();
+    await using there = await uiFixture();
     await make(here);
     there.clock.advance(1_000);
     await make(there);
@@ -61,8 +61,8 @@ for (const { kind, path, field, make } of KINDS) {
 }
 
 Deno.test("a user whose email alone was given twice gets another one", async () => {
-  await using here = await uiBench();
-  await using there = await uiBench();
+  await using here = await uiFixture();
+  await using there = await uiFixture();
   await here.user("ann", { email: "both@example.com" });
   there.clock.advance(1_000);
   const id = await there.user("bob", { email: "both@example.com" });
@@ -76,7 +76,7 @@ Deno.test("a user whose email alone was given twice gets another one", async () 
   assert.equal(renamed.status, 303);
 });
 
-function isTwice({ node }: UiBench, kind: string, id: string): boolean {
+function isTwice({ node }: UiFixture, kind: string, id: string): boolean {
   const fields = node.get(kind, id)?.fields ?? {};
   return fields.name === "twice" || fields.username === "twice";
 }

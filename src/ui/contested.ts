@@ -1,5 +1,5 @@
 import { type Input, rebased } from "./form_body.ts";
-import type { Complaint } from "./refusal.ts";
+import type { FormErrors } from "./form_errors.ts";
 
 /** Longer values are omitted from the message. */
 const SHOWN_CHARACTERS_MAX = 80;
@@ -9,7 +9,7 @@ const SHOWN_CHARACTERS_MAX = 80;
  */
 export function contested(
   { names, encoded, now }: { names: readonly string[]; encoded: string; now: Input },
-): { readonly complaint: Complaint; readonly base: string } {
+): { readonly complaint: FormErrors; readonly base: string } {
   return {
     complaint: {
       status: 409,

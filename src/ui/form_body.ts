@@ -1,6 +1,6 @@
 import type { Context } from "hono";
 import { trimLine } from "../base/mod.ts";
-import { BODY_BYTES_MAX, givenBack, hashed, isHashed, type Read } from "../resources/mod.ts";
+import { BODY_BYTES_MAX, type EditBase, hashed, isHashed, normalizeFormText } from "../resources/mod.ts";
 import { FormTooLargeError, readFormData } from "./form_bytes.ts";
 
 /** Longer values are hashed in the hidden base, so a form does not carry them twice. Sets are kept for merging. */
@@ -74,7 +74,7 @@ export function numberIn(text: string): number | string {
 export async function readForm(c: Context, { bytesMax = BODY_BYTES_MAX } = {}): Promise<FormBody> {
   try {
     const data = await readFormData(c, bytesMax);
-    c.get("admitAgain")?.(); // Permissions may have changed during a slow upload.
+    c.get("reauthorize")?.(); // Permissions may have changed during a slow upload.
     return new FormBody(data);
   } catch (error) {
     if (error instanceof FormTooLargeError) throw error;
@@ -98,7 +98,7 @@ export function encodeBase(input: Input): string {
  * Splits a submitted form into its changed fields and its merge base. Browser normalization does not count as a change.
  * An invalid base is treated as empty.
  */
-export function applyBase(sent: Input, encoded: string): { readonly changes: Input; readonly read: Read } {
+export function applyBase(sent: Input, encoded: string): { readonly changes: Input; readonly read: EditBase } {
   const read = decodeBase(encoded);
   const isUntouched = ([name, value]: [string, unknown]) => Object.hasOwn(read, name) && isSame(value, read[name]);
   return { changes: Object.fromEntries(Object.entries(sent).filter((field) => !isUntouched(field))), read };
@@ -145,7 +145,7 @@ function isSame(sent: unknown, read: unknown): boolean {
   if (typeof sent !== "string") return JSON.stringify(sent) === JSON.stringify(read);
   if (typeof read !== "string") return false;
   // Trimming a single-line field is not an edit.
-  return givenBack(read) === givenBack(sent) || (!read.includes("\n") && trimLine(read) === sent);
+  return normalizeFormText(read) === normalizeFormText(sent) || (!read.includes("\n") && trimLine(read) === sent);
 }
 
 function unixLines(text: string): string {

@@ -1,8 +1,8 @@
 import type { Context } from "hono";
 import { Buffer } from "node:buffer";
-import { nextTurn } from "../base/mod.ts";
+import { yieldToEventLoop } from "../base/mod.ts";
 import { BODY_BYTES_MAX } from "../resources/mod.ts";
-import { readParts } from "../web/mod.ts";
+import { readChunks } from "../web/mod.ts";
 
 /** Allows the largest form over a slow connection. */
 const LONG_FORM_MS_MAX = 180_000;
@@ -30,7 +30,7 @@ export async function readFormData(c: Context, bytesMax: number): Promise<FormDa
   const known = read.get(c.req.raw);
   if (known !== undefined) return known;
   const bytes = await bytesOf(c, bytesMax);
-  if (bytes.length > BODY_BYTES_MAX) await nextTurn();
+  if (bytes.length > BODY_BYTES_MAX) await yieldToEventLoop();
   const { type, separator } = encodingOf(c.req.header("Content-Type") ?? "");
   if (hasMore(bytes, separator, FORM_FIELDS_MAX)) {
     throw new FormTooLargeError(`The form has more than ${FORM_FIELDS_MAX} fields`);
@@ -46,7 +46,7 @@ async function bytesOf(c: Context, bytesMax: number): Promise<Uint8Array<ArrayBu
   const tooLarge = () => new FormTooLargeError(`The form has more than ${bytesMax} bytes`);
   if (announced > bytesMax) throw tooLarge();
   const parts: Uint8Array[] = [];
-  for await (const part of readParts(c.req.raw.body, { bytesMax, withinMs })) {
+  for await (const part of readChunks(c.req.raw.body, { bytesMax, withinMs })) {
     if (part === "too_long") throw tooLarge();
     if (typeof part === "string") throw new TypeError("The form submission was incomplete or timed out");
     parts.push(part);

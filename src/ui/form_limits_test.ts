@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { OPERATOR } from "../accounts/mod.ts";
 import { largestRecords } from "../../tests/fakes/largest_records.ts";
-import { formFields, uiBench, type Visitor } from "../../tests/fakes/ui_bench.ts";
+import { formFields, uiFixture, type Visitor } from "../../tests/fakes/ui_fixture.ts";
 
 type Fields = Record<string, string | readonly string[]>;
 
@@ -44,9 +44,9 @@ function fieldsOf(record: Readonly<Record<string, unknown>>): Fields {
 
 for (const [words, character] of [["line breaks", "\n"], ["long characters", "一"]] as const) {
   Deno.test(`the largest legal records of ${words} are made and changed on their pages`, async () => {
-    await using bench = await uiBench();
-    const root = await bench.visitor("root");
-    const records = await largestRecords(bench.node, character);
+    await using fixture = await uiFixture();
+    const root = await fixture.visitor("root");
+    const records = await largestRecords(fixture.node, character);
     // Only these fields have more than one line on their page.
     const oneLine = character === "\n" ? { description: "", icon_url: "", health_check_config: "" } : {};
     const postAsPage = (visitor: Visitor, path: string, fields: Fields) => visitor.post(path, fields);
@@ -69,19 +69,19 @@ for (const [words, character] of [["line breaks", "\n"], ["long characters", "�
 }
 
 Deno.test("the profile form takes the largest SSH keys", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
-  const { user: { ssh_public_key } } = await largestRecords(bench.node, "一");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
+  const { user: { ssh_public_key } } = await largestRecords(fixture.node, "一");
   const fields = { email: "root@example.com", ssh_public_key: String(ssh_public_key), preferred_shell: "bash" };
   assert.equal((await postEncoded(root, "/account/profile", fields)).status, 303);
 });
 
 Deno.test("a record with an old long text is shown, checked and changed on its page; only the text wants today's limit", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   const job = "image: debian\r\n".repeat(250_000); // 3.75 MB, as another system wrote it.
   const value = "x\n".repeat(1_700_000);
-  await bench.node.write([
+  await fixture.node.write([
     {
       op: "create",
       kind: "template",
@@ -97,16 +97,16 @@ Deno.test("a record with an old long text is shown, checked and changed on its p
     assert.match(await refused.text(), /can have at most (256 K|1 M)iB/);
   }
   assert.match(await (await root.submit("/templates/t/edit", { intent: "check" })).text(), /No problems found/);
-  const template = bench.resources.templates.get(OPERATOR, "t")!;
+  const template = fixture.resources.templates.get(OPERATOR, "t")!;
   assert.deepEqual([template.job === job, template.zones], [true, ["au"]]);
-  assert.equal(bench.resources.variables.get(OPERATOR, "v")!.value, value);
+  assert.equal(fixture.resources.variables.get(OPERATOR, "v")!.value, value);
 });
 
 Deno.test("how many fields a form has is counted as its parser does", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   const send = (type: string, body: string) =>
-    bench.app.request("http://knot.example:3000/login", {
+    fixture.app.request("http://knot.example:3000/login", {
       method: "POST",
       body,
       headers: { Host: "knot.example:3000", "Sec-Fetch-Site": "same-origin", "Content-Type": type },
@@ -124,7 +124,7 @@ Deno.test("how many fields a form has is counted as its parser does", async () =
 });
 
 Deno.test("only a few long forms of strangers are read at one time", async () => {
-  await using bench = await uiBench();
+  await using fixture = await uiFixture();
   const headers = {
     Host: "knot.example:3000",
     "Sec-Fetch-Site": "same-origin",
@@ -132,7 +132,7 @@ Deno.test("only a few long forms of strangers are read at one time", async () =>
   };
   const clients = Array.from({ length: 30 }, () => new TransformStream<Uint8Array, Uint8Array>());
   const answers = clients.map(({ readable }) =>
-    bench.app.request("http://knot.example:3000/login?kept", { method: "POST", body: readable, headers })
+    fixture.app.request("http://knot.example:3000/login?kept", { method: "POST", body: readable, headers })
   );
   const busy = answers.slice(8);
   assert.deepEqual(new Set((await Promise.all(busy)).map(({ status }) => status)), new Set([503]));

@@ -1,7 +1,7 @@
 import type { Child } from "hono/jsx";
 import { permissionName, type Principal } from "../accounts/mod.ts";
 import { NOBODY } from "../records/mod.ts";
-import { type Collection, type Common, type Field, valueOf } from "../resources/mod.ts";
+import { type Collection, type Field, type ResourceMetadata, valueOf } from "../resources/mod.ts";
 import { lostNames } from "./conflicts.ts";
 import type { Column } from "./listing.ts";
 import { ConflictMark } from "./parts/conflict.tsx";
@@ -12,7 +12,7 @@ import type { Site } from "./site.ts";
 import { textOf, wordsOf } from "./values.ts";
 
 /** Derives a kind's table columns from its definition. */
-export function generalColumns<Item extends Common>(
+export function generalColumns<Item extends ResourceMetadata>(
   site: Site,
   collection: Collection<Item>,
   principal: Principal,
@@ -36,7 +36,7 @@ export function generalColumns<Item extends Common>(
 }
 
 /** A record's name, with edit and conflict links for managers. */
-export function NameCell<Item extends Common>(
+export function NameCell<Item extends ResourceMetadata>(
   { site, collection, item, principal }: {
     site: Site;
     collection: Collection<Item>;
@@ -62,7 +62,11 @@ export function NameCell<Item extends Common>(
   );
 }
 
-function columnOf<Item extends Common>(site: Site, key: string, field: Field | undefined): Column<Item> | undefined {
+function columnOf<Item extends ResourceMetadata>(
+  site: Site,
+  key: string,
+  field: Field | undefined,
+): Column<Item> | undefined {
   if (key === "updated_at") {
     const cell = ({ updated_at }: Item) => <Moment atMs={Date.parse(updated_at)} nowMs={site.clock.wallMs()} />;
     return { key, label: "Changed", value: ({ updated_at }) => updated_at, cell };

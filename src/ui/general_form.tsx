@@ -1,9 +1,9 @@
 import type { Child, FC } from "hono/jsx";
 import { PERMISSIONS } from "../accounts/mod.ts";
 import { NOBODY } from "../records/mod.ts";
-import { type Choice, type Field, fieldsFor, type FormPart, type Kind, valueOf } from "../resources/mod.ts";
+import { type Choice, type Field, fieldsFor, type FormSection, type Kind, valueOf } from "../resources/mod.ts";
 import type { FormBody, Input } from "./form_body.ts";
-import type { FormView } from "./own_pages.ts";
+import type { FormView } from "./page_overrides.ts";
 import { CheckField, CheckGroup, type Errors, Section, SelectField, TextArea, TextField } from "./parts/fields.tsx";
 import { inOrder } from "./parts/zones.tsx";
 import { numberOf, textOf, wordsOf } from "./values.ts";
@@ -79,7 +79,7 @@ export function GeneralForm<Item>(
 }
 
 /** Fields that belong together, below their title. */
-export const TitledPart: FC<{ part: FormPart; children?: Child }> = ({ part: { title, about }, children }) => (
+export const TitledPart: FC<{ part: FormSection; children?: Child }> = ({ part: { title, about }, children }) => (
   <Section title={title}>
     <p class="small quiet">{about}</p>
     <div class="fields">{children}</div>

@@ -1,8 +1,8 @@
 import type { Context } from "hono";
-import type { Collection, Common } from "../resources/mod.ts";
+import type { Collection, ResourceMetadata } from "../resources/mod.ts";
 import { generalColumns } from "./general_columns.tsx";
 import { listing, listQuery } from "./listing.ts";
-import type { OwnPages } from "./own_pages.ts";
+import type { PageOverrides } from "./page_overrides.ts";
 import { Icon } from "./parts/icon.tsx";
 import { page, PageTitle } from "./parts/layout.tsx";
 import { ListTable } from "./parts/table.tsx";
@@ -10,11 +10,11 @@ import type { SignedIn, Site } from "./site.ts";
 import { capitalised } from "./values.ts";
 
 /** The list of one kind of record. */
-export async function listPage<Item extends Common>(
+export async function listPage<Item extends ResourceMetadata>(
   c: Context<SignedIn>,
   site: Site,
   collection: Collection<Item>,
-  own: OwnPages<Item>,
+  own: PageOverrides<Item>,
 ): Promise<Response> {
   const { principal } = c.var;
   const { kind } = collection;

@@ -1,6 +1,6 @@
 import type { Child } from "hono/jsx";
 import type { Principal } from "../accounts/mod.ts";
-import type { Collection, Common } from "../resources/mod.ts";
+import type { Collection, ResourceMetadata } from "../resources/mod.ts";
 
 /** Page size of lists. */
 export const PAGE_ROWS_MAX = 100;
@@ -70,7 +70,7 @@ export function listQuery(url: URL, columns: ReadonlyArray<Column<never>>): List
 }
 
 /** Returns the requested page, clamped to the last one. */
-export async function listing<Row extends Common>(
+export async function listing<Row extends ResourceMetadata>(
   collection: Collection<Row>,
   principal: Principal,
   columns: ReadonlyArray<Column<Row>>,

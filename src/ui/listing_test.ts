@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { uiBench } from "../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../tests/fakes/ui_fixture.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import type { Group } from "../resources/mod.ts";
 import { type Column, listAddress, listing, listQuery, PAGE_ROWS_MAX } from "./listing.ts";
@@ -11,15 +11,15 @@ const COLUMNS: Column<Group>[] = [
 
 /** Makes groups, and tells what a list of them shows. */
 async function listed(sizes: Readonly<Record<string, number>>) {
-  const bench = await uiBench();
-  const { groups } = bench.resources;
+  const fixture = await uiFixture();
+  const { groups } = fixture.resources;
   for (const [name, max_spaces] of Object.entries(sizes)) await groups.create(OPERATOR, { name, max_spaces });
   return {
     names: async (query: string) => {
       const { rows } = await listing(groups, OPERATOR, COLUMNS, listQuery(new URL(`http://x/?${query}`), COLUMNS));
       return rows.map(({ name }) => name);
     },
-    [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
+    [Symbol.asyncDispose]: () => fixture[Symbol.asyncDispose](),
   };
 }
 
@@ -57,9 +57,9 @@ Deno.test("listAddress() keeps what is not changed", () => {
 });
 
 Deno.test("a list page sorts, filters and tells screen readers how", async () => {
-  await using bench = await uiBench();
-  for (const name of ["Alpha", "Beta"]) await bench.group(name);
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  for (const name of ["Alpha", "Beta"]) await fixture.group(name);
+  const root = await fixture.visitor("root");
   const sorted = await (await root.get("/groups?sort=name&dir=desc")).text();
   assert.ok(sorted.indexOf("Beta</a>") < sorted.indexOf("Alpha</a>"));
   assert.match(sorted, /aria-sort="descending"/);

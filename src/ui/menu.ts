@@ -21,7 +21,7 @@ interface MenuRule extends MenuItem {
 }
 
 /** A section of the navigation menu. */
-export interface MenuPart {
+export interface MenuSection {
   readonly title?: string;
   readonly items: readonly MenuItem[];
 }
@@ -79,7 +79,7 @@ const MENU: ReadonlyArray<{ readonly title?: string; readonly items: readonly Me
 ];
 
 /** Returns the menu sections that the user may access. */
-export function menuParts(principal: Principal, { clustered }: { clustered: boolean }): MenuPart[] {
+export function menuSections(principal: Principal, { clustered }: { clustered: boolean }): MenuSection[] {
   const isShown = ({ permission, isFor, clusteredOnly }: MenuRule) =>
     (permission === undefined || principal.can(permission)) && isFor?.(principal) !== false &&
     (clustered || clusteredOnly !== true);

@@ -5,20 +5,20 @@ import type { Node } from "../node/mod.ts";
 export type PeerViews = Awaited<ReturnType<Node["peerViews"]>>;
 
 /** Minimum refresh interval, because each refresh queries every server. */
-const ASK_INTERVAL_MS = 10_000;
+const REFRESH_INTERVAL_MS = 10_000;
 
 /** A cache of peer views, shared by all pages and refreshed on demand. */
 export class PeerViewWatch {
   #views: PeerViews = new Map();
-  #askedMs = -Infinity;
+  #refreshedMs = -Infinity;
 
   constructor(private readonly parts: { readonly node: Node; readonly clock: Clock }) {}
 
   /** Returns the cached views, initially empty, and refreshes them in the background if stale. */
   latest(): PeerViews {
     const nowMs = this.parts.clock.monotonicMs();
-    if (nowMs - this.#askedMs >= ASK_INTERVAL_MS) {
-      this.#askedMs = nowMs;
+    if (nowMs - this.#refreshedMs >= REFRESH_INTERVAL_MS) {
+      this.#refreshedMs = nowMs;
       void this.parts.node.peerViews().then((views) => this.#views = views);
     }
     return this.#views;

@@ -1,20 +1,20 @@
 import { type Context, Hono } from "hono";
-import type { Refusal, Replicated } from "../accounts/mod.ts";
-import { lineKey, nextTurn } from "../base/mod.ts";
-import { BODY_BYTES_MAX, type Collection, type Common, longTextLength } from "../resources/mod.ts";
+import type { Rejection, Replicated } from "../accounts/mod.ts";
+import { lineKey, yieldToEventLoop } from "../base/mod.ts";
+import { BODY_BYTES_MAX, type Collection, longTextLength, type ResourceMetadata } from "../resources/mod.ts";
 import { contested } from "./contested.ts";
 import { setFlash } from "./flash.ts";
 import { applyBase, encodeBase, type FormBody, type Input, readForm } from "./form_body.ts";
 import { FormTooLargeError } from "./form_bytes.ts";
 import { blankOf, inputOf, readInput } from "./general_form.tsx";
 import { listPage } from "./list_page.tsx";
-import type { OwnPages } from "./own_pages.ts";
+import type { PageOverrides } from "./page_overrides.ts";
 import { notFoundPage } from "./pages/not_found.tsx";
 import { createPage, deletePage, editPage, type FormState } from "./parts/record_pages.tsx";
-import { type Complaint, complaintOf, isGone } from "./refusal.ts";
+import { type FormErrors, formErrorsOf, isGone } from "./form_errors.ts";
 import type { SignedIn, Site } from "./site.ts";
 import { textOf, wordsOf } from "./values.ts";
-import { permit } from "./visitor.ts";
+import { permit } from "./auth_middleware.ts";
 
 /** Waits briefly for replication, so that the page can report the number of copies. */
 const SHOWN_COPIES = { copies: "all", waitMs: 300 } as const;
@@ -26,10 +26,10 @@ const ENCODED_BYTES = 2;
 const TEXT_CHARACTERS_MAX = 1.25 * 1024 * 1024;
 
 /** The pages of one kind: list, create, edit, delete. Every write ends in a redirect, or in the form with what is wrong. */
-export function recordPages<Item extends Common>(
+export function recordPages<Item extends ResourceMetadata>(
   site: Site,
   collection: Collection<Item>,
-  own: OwnPages<Item> = {},
+  own: PageOverrides<Item> = {},
 ): Hono<SignedIn> {
   const { kind } = collection;
   const { one, bodyBytesMax, permission = 0 } = kind;
@@ -52,13 +52,13 @@ export function recordPages<Item extends Common>(
     kind.records.some((record) => site.node.ids(record).includes(c.req.param("id") ?? ""));
   const isCheck = (form: FormBody) => own.check !== undefined && form.text("intent") === "check";
   /** Maps a rejection to the form's field names. */
-  const complaintAbout = (refusal: Refusal): Complaint => {
-    const complaint = complaintOf(refusal, one);
+  const complaintAbout = (refusal: Rejection): FormErrors => {
+    const complaint = formErrorsOf(refusal, one);
     const errors = Object.entries(complaint.errors)
       .map(([name, why]) => [own.fieldOf?.(name) ?? name.split(".")[0], why]);
     return { ...complaint, errors: Object.fromEntries(errors) };
   };
-  const checked = async (c: Context<SignedIn>, sent: Input, changes: Input): Promise<Complaint> => {
+  const checked = async (c: Context<SignedIn>, sent: Input, changes: Input): Promise<FormErrors> => {
     const errors = await own.check?.(c.var.principal, sent, changes) ?? {};
     const message = Object.keys(errors).length === 0 ? undefined : "Your changes are not saved yet. Please check:";
     return { status: 200, errors, message, checked: true, warnings: await own.warnings?.(c.var.principal, sent) };
@@ -97,7 +97,7 @@ export function recordPages<Item extends Common>(
   routes.get("/:id/edit", async (c) => {
     const item = find(c);
     if (item === undefined) return gone(c);
-    if (longTextLength(kind, item) > BODY_BYTES_MAX) await nextTurn(); // Its page is long, too.
+    if (longTextLength(kind, item) > BODY_BYTES_MAX) await yieldToEventLoop(); // Its page is long, too.
     const values = given(item);
     const errors = await own.check?.(c.var.principal, values, {}) ?? {};
     const complaint = Object.keys(errors).length === 0 ? undefined : storedBefore(one, errors);
@@ -138,7 +138,7 @@ export function recordPages<Item extends Common>(
     if (item === undefined && !isDeleted(c)) return gone(c);
     const name = collection.nameOf(item?.id ?? "");
     const outcome = await collection.delete(c.var.principal, item?.id ?? "", { write: SHOWN_COPIES });
-    if (!isGone(outcome)) return deletePage(c, pages, item!, complaintOf(outcome, one));
+    if (!isGone(outcome)) return deletePage(c, pages, item!, formErrorsOf(outcome, one));
     if (outcome.kind === "deleted") setFlash(c, `Deleted ${one} “${name}”.`, { detail: copiesText(outcome) });
     else setFlash(c, `This ${one} has been deleted.`); // Probably a duplicate submission.
     return c.redirect(path, 303);
@@ -173,12 +173,12 @@ function refuseLongTexts(input: Input, charactersMax: number): void {
 }
 
 /** Builds the notice for stored values that predate the validation rules. */
-function storedBefore(one: string, errors: Complaint["errors"]): Complaint {
+function storedBefore(one: string, errors: FormErrors["errors"]): FormErrors {
   const message = `This ${one} fails current validation. You can keep the invalid values and still edit other fields.`;
   return { status: 200, errors, message };
 }
 
-function deletedMeanwhile(one: string): Complaint {
+function deletedMeanwhile(one: string): FormErrors {
   const message = `Nothing was saved: this ${one} was deleted while you were editing. You can recreate it.`;
   return { status: 409, errors: {}, message };
 }

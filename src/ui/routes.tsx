@@ -3,7 +3,7 @@ import { Permission } from "../accounts/mod.ts";
 import { AUTHORIZE_PATH } from "../proxy/mod.ts";
 import { loadAssets } from "./assets.ts";
 import { clusterEvents } from "./cluster_events.tsx";
-import { askedPath, isCrossSite } from "../web/mod.ts";
+import { isCrossSite, normalizedPath } from "../web/mod.ts";
 import { setFlash } from "./flash.ts";
 import { FormTooLargeError } from "./form_bytes.ts";
 import { accountRoutes } from "./pages/account.tsx";
@@ -27,14 +27,14 @@ import { accessRoutes, userPages } from "./pages/users.tsx";
 import { variablePages } from "./pages/variables.tsx";
 import { unusedVolumeRoutes } from "./pages/unused_volumes.tsx";
 import { PeerViewWatch } from "./peer_view_watch.ts";
-import { complaintText } from "./refusal.ts";
+import { rejectionText } from "./form_errors.ts";
 import { addStarterTemplate } from "./pages/starter_templates.tsx";
 import { recordPages } from "./record_pages.ts";
 import { securityHeaders } from "./security_headers.ts";
-import type { SignedIn, Site, UiParts } from "./site.ts";
+import type { SignedIn, Site, UiDeps } from "./site.ts";
 import { spaceRoutes } from "./space_routes.ts";
 import { createSpaceProbes } from "./space_probes.ts";
-import { permit, signedIn } from "./visitor.ts";
+import { permit, signedIn } from "./auth_middleware.ts";
 import { ssoRoutes } from "./pages/sso.tsx";
 
 /** The web UI's routes and lifecycle. */
@@ -50,11 +50,11 @@ export interface Ui {
  *
  * @throws {Error} if the static files are not found
  */
-export function uiRoutes(parts: UiParts): Ui {
+export function uiRoutes(parts: UiDeps): Ui {
   const probes = createSpaceProbes({ ...parts, ...parts.spaces });
   const site: Site = { ...parts, assets: loadAssets(), peerViews: new PeerViewWatch(parts), probes };
   const events = clusterEvents(site);
-  const app = new Hono({ getPath: askedPath });
+  const app = new Hono({ getPath: normalizedPath });
   app.use("*", securityHeaders);
   app.route("/static", site.assets.routes);
   app.use(
@@ -115,7 +115,7 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
     const id = c.req.param("id");
     const outcome = await site.accounts.access.resetTotp(c.var.principal, id);
     if (outcome.kind === "updated") setFlash(c, "Reset two-factor authentication.");
-    else setFlash(c, complaintText(outcome, "user"), { problem: true });
+    else setFlash(c, rejectionText(outcome, "user"), { problem: true });
     return c.redirect(`/users/${encodeURIComponent(id)}/edit`, 303);
   });
   app.use("/users/:id/:part{sessions|tokens}/*", permit(site, Permission.ManageUsers));

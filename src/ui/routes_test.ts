@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { OPERATOR, Permission } from "../accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../records/mod.ts";
 import { SESSION_COOKIE } from "../web/mod.ts";
-import { memberStatus, uiBench, type Visitor } from "../../tests/fakes/ui_bench.ts";
+import { memberStatus, uiFixture, type Visitor } from "../../tests/fakes/ui_fixture.ts";
 
 const PAGES_BY_PERMISSION = [
   ["/users", Permission.ManageUsers],
@@ -21,37 +21,37 @@ const PAGES_BY_PERMISSION = [
 ] as const;
 
 Deno.test("who is thrown out while a form is on its way changes nothing more by it", async () => {
-  await using bench = await uiBench();
-  await bench.user("boss", { roles: [ADMIN_ROLE_ID] });
+  await using fixture = await uiFixture();
+  await fixture.user("boss", { roles: [ADMIN_ROLE_ID] });
   const changes = [{ path: "/groups/create", change: { active: false } }, {
     path: "/account/tokens",
     change: { active: true, password: "a new one for boss" },
   }];
   for (const { path, change } of changes) {
     const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
-    const answer = bench.app.request(`http://knot.example:3000${path}`, {
+    const answer = fixture.app.request(`http://knot.example:3000${path}`, {
       method: "POST",
       body: readable,
       headers: {
-        Cookie: `${SESSION_COOKIE}=${(await bench.signIn("boss")).sessionToken}`,
+        Cookie: `${SESSION_COOKIE}=${(await fixture.signIn("boss")).sessionToken}`,
         "Content-Type": "application/x-www-form-urlencoded",
         "Sec-Fetch-Site": "same-origin",
       },
     });
     const writer = writable.getWriter();
     await writer.write(new TextEncoder().encode("name="));
-    await bench.resources.users.update(OPERATOR, "boss", change);
+    await fixture.resources.users.update(OPERATOR, "boss", change);
     await writer.write(new TextEncoder().encode("late"));
     await writer.close();
     assert.equal((await answer).status, 403, path);
-    await bench.resources.users.update(OPERATOR, "boss", { active: true });
+    await fixture.resources.users.update(OPERATOR, "boss", { active: true });
   }
-  assert.deepEqual([bench.node.count("group"), bench.node.count("api_token")], [0, 0]);
+  assert.deepEqual([fixture.node.count("group"), fixture.node.count("api_token")], [0, 0]);
 });
 
 Deno.test("no page answers a stranger; reading comes back after signing in, writing does not", async () => {
-  await using bench = await uiBench();
-  const stranger = await bench.visitor();
+  await using fixture = await uiFixture();
+  const stranger = await fixture.visitor();
   for (const path of ["/", "/account", "/templates", ...PAGES_BY_PERMISSION.map(([path]) => path)]) {
     const answer = await stranger.get(path);
     assert.equal(answer.status, 303, path);
@@ -63,17 +63,17 @@ Deno.test("no page answers a stranger; reading comes back after signing in, writ
 });
 
 Deno.test("every page refuses a user without its permission, and serves one with it", async () => {
-  await using bench = await uiBench();
-  bench.node.setStatus({ clustered: true, members: [memberStatus("au", { self: true })] });
-  const role = await bench.role("changing", []);
-  await bench.user("ann", { roles: [role] });
-  const ann = await bench.visitor("ann");
+  await using fixture = await uiFixture();
+  fixture.node.setStatus({ clustered: true, members: [memberStatus("au", { self: true })] });
+  const role = await fixture.role("changing", []);
+  await fixture.user("ann", { roles: [role] });
+  const ann = await fixture.visitor("ann");
   for (const [path, permission] of PAGES_BY_PERMISSION) {
     const others = Object.values(Permission).filter((other) => other !== permission);
-    await bench.resources.roles.update(OPERATOR, role, { permissions: others });
+    await fixture.resources.roles.update(OPERATOR, role, { permissions: others });
     assert.equal((await ann.get(path)).status, 403, path);
     if (path.endsWith("/create")) assert.equal((await ann.post(path, { name: "x" })).status, 403, path);
-    await bench.resources.roles.update(OPERATOR, role, { permissions: [permission] });
+    await fixture.resources.roles.update(OPERATOR, role, { permissions: [permission] });
     const answer = await ann.get(path);
     assert.equal(answer.status, 200, path);
     await answer.body?.cancel();
@@ -81,19 +81,19 @@ Deno.test("every page refuses a user without its permission, and serves one with
 });
 
 Deno.test("the menu shows Cluster Info only in cluster mode and with its permission", async () => {
-  await using bench = await uiBench();
-  await bench.user("ann");
-  const [root, ann] = [await bench.visitor("root"), await bench.visitor("ann")];
+  await using fixture = await uiFixture();
+  await fixture.user("ann");
+  const [root, ann] = [await fixture.visitor("root"), await fixture.visitor("ann")];
   assert.ok(!(await (await root.get("/")).text()).includes("/cluster-info"));
   assert.equal((await root.get("/cluster-info")).status, 404);
-  bench.node.setStatus({ clustered: true, members: [memberStatus("au", { self: true })] });
+  fixture.node.setStatus({ clustered: true, members: [memberStatus("au", { self: true })] });
   assert.ok((await (await root.get("/")).text()).includes('href="/cluster-info"'));
   assert.ok(!(await (await ann.get("/")).text()).includes("/cluster-info"));
 });
 
 Deno.test("every page forbids inline code, other origins, frames and caches", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   for (const path of ["/", "/login", "/users", "/templates/create", "/account", "/nowhere"]) {
     const answer = await root.get(path);
     const policy = answer.headers.get("Content-Security-Policy")!;
@@ -108,21 +108,21 @@ Deno.test("every page forbids inline code, other origins, frames and caches", as
 });
 
 Deno.test("a form sent by another site is refused, by either header", async () => {
-  await using bench = await uiBench({ url: "https://knot.public" });
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture({ url: "https://knot.public" });
+  const root = await fixture.visitor("root");
   const send = async (headers: Record<string, string>) =>
     (await root.post("/groups/create", { name: "g" }, headers)).status;
   assert.equal(await send({ "Sec-Fetch-Site": "cross-site" }), 403);
   assert.equal(await send({ "Sec-Fetch-Site": "same-site", Origin: "http://evil.example" }), 403);
   assert.equal(await send({ "Sec-Fetch-Site": "", Origin: "null" }), 403);
-  assert.equal((await bench.resources.groups.list(OPERATOR)).length, 0);
+  assert.equal((await fixture.resources.groups.list(OPERATOR)).length, 0);
   assert.equal(await send({ "Sec-Fetch-Site": "same-origin" }), 303);
 });
 
 Deno.test("while the server joins, every address says so and asks to come again", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
-  bench.node.setReadiness({
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
+  fixture.node.setReadiness({
     kind: "joining",
     tried: [{ address: "knot2.internal:3100", result: "refused <b>" }],
   });
@@ -138,8 +138,8 @@ Deno.test("while the server joins, every address says so and asks to come again"
 });
 
 Deno.test("an address with a slash at its end leads to the page", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   for (const path of ["/users/?q=ann", "//users"]) { // No redirect: behind a proxy, we would name it without its https.
     const answer = await root.get(path);
     assert.equal(answer.status, 200, path);
@@ -148,36 +148,36 @@ Deno.test("an address with a slash at its end leads to the page", async () => {
 });
 
 Deno.test("an unknown address and an unknown record have a 404 page", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   for (const path of ["/nowhere", "/users/nobody/edit", "/groups/none/delete", "/static/none.css"]) {
     assert.equal((await root.get(path)).status, 404, path);
   }
-  assert.match(await (await (await bench.visitor()).get("/nowhere")).text(), /This page does not exist/);
+  assert.match(await (await (await fixture.visitor()).get("/nowhere")).text(), /This page does not exist/);
 });
 
 Deno.test("a failure inside a page is logged, and the page says no word of its cause", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
-  bench.resources.users.page = () => {
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
+  fixture.resources.users.page = () => {
     throw new Error("secret cause");
   };
   const answer = await root.get("/users");
   assert.equal(answer.status, 500);
   assert.ok(!(await answer.text()).includes("secret cause"));
-  assert.ok(bench.log.lines.some((line) => line.level === "error" && line.message === "Page request failed"));
+  assert.ok(fixture.log.lines.some((line) => line.level === "error" && line.message === "Page request failed"));
 });
 
 Deno.test("a form over the limit is refused before it is read", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   const answer = await root.post("/groups/create", { name: "x" }, { "Content-Length": String(1024 ** 3) });
   assert.equal(answer.status, 413);
 });
 
 Deno.test("nobody sends more than their form can hold, in bytes or in fields, whatever length they announce", async () => {
-  await using bench = await uiBench();
-  const [root, stranger] = [await bench.visitor("root"), await bench.visitor()];
+  await using fixture = await uiFixture();
+  const [root, stranger] = [await fixture.visitor("root"), await fixture.visitor()];
   const post = (visitor: Visitor, path: string, body: string) => visitor.postRaw(path, body);
   const long = `password=${"x".repeat(64 * 1024)}`;
   const many = "a=&".repeat(2_001);

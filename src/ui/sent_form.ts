@@ -17,7 +17,7 @@ const READING_MAX = 8;
 let readingCount = 0;
 
 /** Reads an unauthenticated form, or returns undefined at the concurrency limit. */
-export async function readStrangers<T>(read: () => Promise<T>): Promise<T | undefined> {
+export async function readUnauthenticated<T>(read: () => Promise<T>): Promise<T | undefined> {
   if (readingCount >= READING_MAX) return undefined;
   readingCount++;
   try {
@@ -37,7 +37,7 @@ const PASSWORDS = new Set(["password", "password_again", "current_password", "to
 export async function sentForm(c: Context): Promise<SentForm | undefined> {
   if (c.req.method !== "POST") return undefined;
   // Incomplete or not a form.
-  const data = await readStrangers(() => readFormData(c, SENT_BYTES_MAX)).catch(() => undefined);
+  const data = await readUnauthenticated(() => readFormData(c, SENT_BYTES_MAX)).catch(() => undefined);
   const fields = [...data ?? []].filter((field): field is [string, string] => typeof field[1] === "string")
     .filter(([name]) => !PASSWORDS.has(name));
   const multipart = /^multipart\//i.test(c.req.header("Content-Type") ?? "");

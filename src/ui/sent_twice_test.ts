@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { OPERATOR } from "../accounts/mod.ts";
-import { formFields, uiBench } from "../../tests/fakes/ui_bench.ts";
+import { formFields, uiFixture } from "../../tests/fakes/ui_fixture.ts";
 
 const FORMS: ReadonlyArray<readonly [path: string, fields: Record<string, string>]> = [
   ["/users", { username: "ann", email: "ann@example.com", password: "correct horse" }],
@@ -14,8 +14,8 @@ const FORMS: ReadonlyArray<readonly [path: string, fields: Record<string, string
 Deno.test("a form that is sent twice makes one record, and both answers say so", async () => {
   for (const [path, fields] of FORMS) {
     for (const together of [true, false]) {
-      await using bench = await uiBench();
-      const root = await bench.visitor("root");
+      await using fixture = await uiFixture();
+      const root = await fixture.visitor("root");
       const filled = { ...formFields(await (await root.get(`${path}/create`)).text()), ...fields };
       const send = () => root.post(`${path}/create`, filled);
       const answers = together ? await Promise.all([send(), send()]) : [await send(), await send()];
@@ -26,20 +26,20 @@ Deno.test("a form that is sent twice makes one record, and both answers say so",
 });
 
 Deno.test("a form that is changed and sent again after Back makes another record, or says why not", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   const filled = formFields(await (await root.get("/groups/create")).text());
   await root.post("/groups/create", { ...filled, name: "one" });
   await root.post("/groups/create", { ...filled, name: "two" });
-  assert.deepEqual((await bench.resources.groups.list(OPERATOR)).map(({ name }) => name), ["one", "two"]);
+  assert.deepEqual((await fixture.resources.groups.list(OPERATOR)).map(({ name }) => name), ["one", "two"]);
   assert.equal((await root.post("/groups/create", { ...filled, name: "one", max_spaces: "3" })).status, 409);
-  await bench.resources.groups.delete(OPERATOR, "one");
+  await fixture.resources.groups.delete(OPERATOR, "one");
   assert.equal(
     (await root.post("/groups/create", { ...filled, name: "one" })).status,
     303,
     "deleted, and wanted again",
   );
-  assert.ok(bench.resources.groups.get(OPERATOR, "one"));
+  assert.ok(fixture.resources.groups.get(OPERATOR, "one"));
   const user = {
     ...formFields(await (await root.get("/users/create")).text()),
     username: "ann",
@@ -50,9 +50,9 @@ Deno.test("a form that is changed and sent again after Back makes another record
 });
 
 Deno.test("deleting, a new password and a new token can be sent twice as well", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
-  const id = await bench.group("old");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
+  const id = await fixture.group("old");
   const send = () => root.post(`/groups/${id}/delete`);
   for (const answer of [...await Promise.all([send(), send()]), await send()]) {
     assert.equal(answer.headers.get("Location"), "/groups");
@@ -61,7 +61,7 @@ Deno.test("deleting, a new password and a new token can be sent twice as well", 
   const create = async () => await (await root.post("/account/tokens", token)).text();
   const shown = [await create(), await create()];
   const bearer = /knot_[\w-]+/.exec(shown[1])![0];
-  assert.ok(bench.accounts.signIn.authenticate({ bearer, ip: "", userAgent: "" }), "the one that is seen works");
+  assert.ok(fixture.accounts.signIn.authenticate({ bearer, ip: "", userAgent: "" }), "the one that is seen works");
   assert.deepEqual(shown.map((html) => /shown earlier is no longer valid/.test(html)), [false, true]);
   assert.equal((await (await root.get("/account")).text()).match(/Delete token backup/g)?.length, 1);
   const password = { current_password: "correct horse", password: "battery staple", password_again: "battery staple" };
@@ -71,10 +71,10 @@ Deno.test("deleting, a new password and a new token can be sent twice as well", 
 const CODES = { totp: { enabled: true, window: 1, issuer: "Knot" } };
 
 Deno.test("taking one-time codes away, and signing out, can be sent twice", async () => {
-  await using bench = await uiBench({ config: CODES });
-  const root = await bench.visitor("root");
-  const id = await bench.user("ann");
-  await bench.signIn("ann");
+  await using fixture = await uiFixture({ config: CODES });
+  const root = await fixture.visitor("root");
+  const id = await fixture.user("ann");
+  await fixture.signIn("ann");
   for (let click = 0; click < 2; click++) {
     await root.post(`/users/${id}/reset-totp`);
     assert.match(
@@ -89,22 +89,22 @@ Deno.test("taking one-time codes away, and signing out, can be sent twice", asyn
 });
 
 Deno.test("either of two clicks shows the first administrator the secret of their one-time codes", async () => {
-  await using bench = await uiBench({ ready: false, config: CODES });
-  const token = await until(() => Deno.readTextFile(`${bench.dataDir}/setup-token`).catch(() => ""));
+  await using fixture = await uiFixture({ ready: false, config: CODES });
+  const token = await until(() => Deno.readTextFile(`${fixture.dataDir}/setup-token`).catch(() => ""));
   const password = "correct horse";
   const filled = { token, username: "root", email: "root@example.com", password, password_again: password };
-  const send = async () => (await (await bench.visitor()).post("/setup", filled)).text();
+  const send = async () => (await (await fixture.visitor()).post("/setup", filled)).text();
   const secrets = (await Promise.all([send(), send()])).map((html) => /class="secret">(\w+)/.exec(html)?.[1]);
   assert.ok(secrets[0] !== undefined && secrets[0] === secrets[1], String(secrets));
 });
 
 Deno.test("the first administrator is signed in by either of two clicks", async () => {
-  await using bench = await uiBench({ ready: false });
-  const token = await until(() => Deno.readTextFile(`${bench.dataDir}/setup-token`).catch(() => ""));
+  await using fixture = await uiFixture({ ready: false });
+  const token = await until(() => Deno.readTextFile(`${fixture.dataDir}/setup-token`).catch(() => ""));
   const password = "correct horse";
   const filled = { token, username: "root", email: "root@example.com", password, password_again: password };
   for (const click of [1, 2]) {
-    const visitor = await bench.visitor();
+    const visitor = await fixture.visitor();
     assert.equal((await visitor.post("/setup", filled)).headers.get("Location"), "/", `click ${click}`);
     assert.equal((await visitor.get("/users")).status, 200);
   }

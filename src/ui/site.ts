@@ -11,7 +11,7 @@ import type { SpaceProbes } from "./space_probes.ts";
 import type { SingleSignOn } from "../sso/mod.ts";
 
 /** Dependencies of the web UI. */
-export interface UiParts {
+export interface UiDeps {
   readonly node: Node;
   /** Absent if the routes are served without a network. */
   readonly links?: Links;
@@ -33,7 +33,7 @@ export interface UiParts {
 }
 
 /** The context passed to every page. */
-export interface Site extends UiParts {
+export interface Site extends UiDeps {
   readonly assets: Assets;
   readonly peerViews: PeerViewWatch;
   readonly probes: SpaceProbes;
@@ -44,6 +44,6 @@ export interface SignedIn {
   Variables: {
     principal: Principal;
     /** Re-authenticates after reading a form, because permissions may have changed. */
-    admitAgain: () => void;
+    reauthorize: () => void;
   };
 }

@@ -1,5 +1,5 @@
 import type { Principal } from "../accounts/mod.ts";
-import { type Clock, within } from "../base/mod.ts";
+import { type Clock, withTimeout } from "../base/mod.ts";
 import { ConnectError, type Connector, type SpaceConnection } from "../connect/mod.ts";
 import type { ConnectAction, Space } from "../spaces/mod.ts";
 
@@ -49,7 +49,7 @@ class Probe<T> {
   /** Waits up to `waitMs` for a new reading, and otherwise returns the last one. */
   async fresh(principal: Principal, space: Space, waitMs: number): Promise<Reading<T>> {
     const entry = this.#refresh(principal, space);
-    if (entry.pending !== undefined) await within(this.#deps.clock, waitMs, entry.pending);
+    if (entry.pending !== undefined) await withTimeout(this.#deps.clock, waitMs, entry.pending);
     return entry.reading;
   }
 

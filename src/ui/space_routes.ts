@@ -20,7 +20,7 @@ import {
 } from "./pages/space_sharing.tsx";
 import { spacesPage } from "./pages/spaces.tsx";
 import { submitExtension } from "./parts/idle_notice.tsx";
-import { asSentence, complaintOf, complaintText, isGone } from "./refusal.ts";
+import { asSentence, formErrorsOf, isGone, rejectionText } from "./form_errors.ts";
 import type { SignedIn, Site } from "./site.ts";
 import { type SpaceView, spaceViewer } from "./space_view.ts";
 
@@ -83,20 +83,20 @@ function lifecycleHandler(action: Exclude<LifecycleAction, "update">): SpaceHand
     // After a double click, the space is already in the requested state.
     const isRepeated = outcome.kind === "wrong_state" && action !== "restart" &&
       (action === "stop" || service.get(c.var.principal, space.space_id)?.wanted.run === true);
-    if (outcome.kind !== "updated" && !isRepeated) setFlash(c, complaintText(outcome, "space"), { problem: true });
+    if (outcome.kind !== "updated" && !isRepeated) setFlash(c, rejectionText(outcome, "space"), { problem: true });
     return c.redirect(pageBefore(c), 303);
   };
 }
 
 const runSetup: SpaceHandler = async (c, site, { space, path }) => {
   const outcome = await retrySetup(site, c.var.principal, space);
-  if (outcome.kind !== "updated") setFlash(c, complaintText(outcome, "space"), { problem: true });
+  if (outcome.kind !== "updated") setFlash(c, rejectionText(outcome, "space"), { problem: true });
   return c.redirect(path, 303);
 };
 
 const updateSpace: SpaceHandler = async (c, site, view) => {
   const outcome = await site.spaces.service.act(c.var.principal, view.space.space_id, "update");
-  if (outcome.kind !== "updated") return await updateSpacePage(c, site, view, complaintOf(outcome, "space"));
+  if (outcome.kind !== "updated") return await updateSpacePage(c, site, view, formErrorsOf(outcome, "space"));
   return c.redirect(view.path, 303);
 };
 
@@ -110,7 +110,7 @@ async function deleteSpace(c: Context<SignedIn>, site: Site, id: string): Promis
   if (space === undefined && !site.node.ids("space").includes(id)) return await notFoundPage(c, site);
   const outcome = await site.spaces.service.delete(principal, id, { force: true });
   if (!isGone(outcome)) {
-    return await deleteSpacePage(c, site, spaceViewer(site, principal)(space!), complaintOf(outcome, "space"));
+    return await deleteSpacePage(c, site, spaceViewer(site, principal)(space!), formErrorsOf(outcome, "space"));
   }
   setFlash(c, space === undefined ? "This space is deleted." : `Deleted space “${space.name}”.`);
   return c.redirect("/spaces", 303);
@@ -120,6 +120,6 @@ async function deleteSpace(c: Context<SignedIn>, site: Site, id: string): Promis
 async function restoreSpace(c: Context<SignedIn>, site: Site, id: string): Promise<Response> {
   const outcome = await site.spaces.service.undelete(c.var.principal, id);
   if (outcome.kind === "created") setFlash(c, "Restored the space with its volumes.");
-  else if (outcome.kind !== "not_found") setFlash(c, complaintText(outcome, "space"), { problem: true });
+  else if (outcome.kind !== "not_found") setFlash(c, rejectionText(outcome, "space"), { problem: true });
   return c.redirect("/spaces", 303);
 }

@@ -1,18 +1,18 @@
-import { type Clock, systemClock, within } from "../base/mod.ts";
+import { type Clock, systemClock, withTimeout } from "../base/mod.ts";
 
 /** Bodies up to this `Content-Length` are read in one call. The runtime enforces the declared length. */
-export const WHOLE_BYTES_MAX = 64 * 1024;
+export const SMALL_BODY_BYTES_MAX = 64 * 1024;
 
 /** Reads a small body without the overhead of a stream, or reports a timeout or disconnect. */
-export async function readWhole(
+export async function readSmallBody(
   request: Pick<Request, "bytes">,
   { withinMs, clock = systemClock }: { withinMs: number; clock?: Clock },
 ): Promise<Uint8Array<ArrayBuffer> | "late" | "broken_off"> {
-  return await within(clock, withinMs, request.bytes().catch(() => "broken_off" as const)) ?? "late";
+  return await withTimeout(clock, withinMs, request.bytes().catch(() => "broken_off" as const)) ?? "late";
 }
 
 /** Yields body chunks. The last item reports an exceeded `bytesMax`, a timeout or a disconnect. */
-export async function* readParts(
+export async function* readChunks(
   body: ReadableStream<Uint8Array> | null,
   { bytesMax, withinMs, clock = systemClock }: { bytesMax: number; withinMs: number; clock?: Clock },
 ): AsyncGenerator<Uint8Array | "too_long" | "late" | "broken_off"> {

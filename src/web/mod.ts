@@ -1,8 +1,8 @@
 /**
  * HTTP infrastructure shared by the API and web UI: listeners, client addresses, body limits, cookies and CSRF checks.
  */
-export { askedPath } from "./asked_path.ts";
-export { readParts, readWhole, WHOLE_BYTES_MAX } from "./body_bytes.ts";
+export { normalizedPath } from "./normalized_path.ts";
+export { readChunks, readSmallBody, SMALL_BODY_BYTES_MAX } from "./body_bytes.ts";
 export { callerOf } from "./caller.ts";
 export {
   clearSessionCookie,

@@ -1,6 +1,6 @@
 import type { Hono } from "hono";
-import { type Clock, decodeText, isLoopback, type Logger, within } from "../base/mod.ts";
-import { openDoor } from "./door.ts";
+import { type Clock, decodeText, isLoopback, type Logger, withTimeout } from "../base/mod.ts";
+import { createRequestFilter } from "./request_filter.ts";
 import { Listener } from "./listener.ts";
 
 /** Grace period for in-flight requests, which keeps the whole shutdown under 5 s. */
@@ -57,7 +57,7 @@ export function serveWeb(
   { listen, configKey = "server.listen", host, port, tls, trustedProxies, clock, log }: WebOptions,
 ): WebServer {
   let warned = false;
-  const door = openDoor({
+  const filter = createRequestFilter({
     trustedProxies,
     onUntrusted(peer) {
       if (warned) return;
@@ -75,7 +75,7 @@ export function serveWeb(
   let app = first;
   let virtualHosts: VirtualHosts | undefined;
   const answer: Deno.ServeHandler<Deno.NetAddr> = (request, { remoteAddr }) => {
-    const entered = door.enter(request, remoteAddr.hostname);
+    const entered = filter.enter(request, remoteAddr.hostname);
     if (typeof entered !== "string") return entered;
     return virtualHosts?.handle(request, entered) ?? app.fetch(request, {
       remoteAddr: { ...remoteAddr, hostname: entered },
@@ -110,7 +110,7 @@ export function serveWeb(
       return true;
     },
     async shutdown() {
-      await within(clock, SHUTDOWN_MS_MAX, Promise.all(listeners.map((listener) => listener.shutdown())));
+      await withTimeout(clock, SHUTDOWN_MS_MAX, Promise.all(listeners.map((listener) => listener.shutdown())));
     },
   };
 }

@@ -1,6 +1,6 @@
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { inflateSync } from "fflate";
-import { freshBytes } from "../base/mod.ts";
+import { allocPooled } from "../base/mod.ts";
 import { FormatError } from "../codec/mod.ts";
 
 /** Messages below this stay as they are: deflate gains little on them and costs far more than sealing. */
@@ -49,7 +49,7 @@ export function packMessage(message: Uint8Array, { compression }: { readonly com
       return packed;
     }
   }
-  const packed = freshBytes(FORM_BYTES + message.length);
+  const packed = allocPooled(FORM_BYTES + message.length);
   packed[0] = PLAIN;
   packed.set(message, FORM_BYTES);
   return packed;

@@ -1,5 +1,5 @@
 import { bytesToHex, concatBytes } from "@noble/hashes/utils.js";
-import { assert, BoundedMap, freshBytes } from "../base/mod.ts";
+import { allocPooled, assert, BoundedMap } from "../base/mod.ts";
 import type { NodeId } from "../cluster/mod.ts";
 import { TAG_BYTES } from "./cipher.ts";
 import { COUNTER_BYTES, readCounter, writeCounter } from "./counter.ts";
@@ -304,7 +304,7 @@ export class PacketSessions {
 }
 
 function box({ theirNumber, transport: { send } }: Session, payload: Uint8Array): Uint8Array {
-  const packet = freshBytes(payload.length + PACKET_OVERHEAD_BYTES);
+  const packet = allocPooled(payload.length + PACKET_OVERHEAD_BYTES);
   packet.set(SEALED_HEADER);
   packet.set(bytesOfNumber(theirNumber), HEADER_BYTES);
   writeCounter(packet, COUNTER_AT, send.counter);

@@ -1,5 +1,5 @@
 import { concatBytes } from "@noble/hashes/utils.js";
-import { assert, freshBytes } from "../base/mod.ts";
+import { allocPooled, assert } from "../base/mod.ts";
 import { FormatError } from "../codec/mod.ts";
 import { ByteQueue } from "./byte_queue.ts";
 import { TAG_BYTES } from "./cipher.ts";
@@ -119,7 +119,7 @@ export class StreamSession {
     const { messageBytesMax } = this.#limits;
     assert(message.length <= messageBytesMax, `Cannot seal message: ${message.length} bytes, ${messageBytesMax} fit`);
     const packed = packMessage(message, { compression: this.#compression });
-    const plaintext = freshBytes(LENGTH_BYTES + packed.length);
+    const plaintext = allocPooled(LENGTH_BYTES + packed.length);
     writeLength(plaintext, packed.length);
     plaintext.set(packed, LENGTH_BYTES);
     const frames = sealFrames(transport, plaintext);
@@ -220,7 +220,7 @@ export class StreamSession {
 /** `plaintext` in as few frames as it takes, at least one. */
 function sealFrames({ send }: NoiseTransport, plaintext: Uint8Array): Uint8Array {
   const count = Math.max(1, Math.ceil(plaintext.length / FRAME_PLAINTEXT_BYTES_MAX));
-  const frames = freshBytes(plaintext.length + count * (FRAME_LENGTH_BYTES + TAG_BYTES));
+  const frames = allocPooled(plaintext.length + count * (FRAME_LENGTH_BYTES + TAG_BYTES));
   for (let i = 0, to = 0; i < count; i++) {
     const part = plaintext.subarray(i * FRAME_PLAINTEXT_BYTES_MAX, (i + 1) * FRAME_PLAINTEXT_BYTES_MAX);
     writeFrameLength(frames, to, part.length + TAG_BYTES);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Browser, Page } from "playwright-core";
-import { PASSWORD } from "../fakes/accounts_bench.ts";
+import { PASSWORD } from "../fakes/accounts_fixture.ts";
 import { openBrowser } from "./browser.ts";
 import { browserIsInstalled } from "./chromium.ts";
 import { clickAgain, CLICKS, fill, press, type Typed } from "./clicks.ts";

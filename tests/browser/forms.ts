@@ -2,7 +2,7 @@ import type { Page } from "playwright-core";
 import { OPERATOR, type Principal } from "../../src/accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../../src/records/mod.ts";
 import { SESSION_COOKIE } from "../../src/web/mod.ts";
-import { CALLER, PASSWORD } from "../fakes/accounts_bench.ts";
+import { CALLER, PASSWORD } from "../fakes/accounts_fixture.ts";
 import type { UiServer } from "./ui_server.ts";
 
 /** Somebody who sends a form, and a name that nothing has yet. */

@@ -1,6 +1,6 @@
 import type { Page } from "playwright-core";
 import { ADMIN_ROLE_ID } from "../../src/records/mod.ts";
-import { PASSWORD } from "../fakes/accounts_bench.ts";
+import { PASSWORD } from "../fakes/accounts_fixture.ts";
 import { serveUi } from "./ui_server.ts";
 
 const CODES = { totp: { enabled: true, window: 1, issuer: "Knot" } } as const;

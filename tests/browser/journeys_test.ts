@@ -3,7 +3,7 @@ import { TOTP } from "otpauth";
 import type { Browser, Locator, Page } from "playwright-core";
 import { OPERATOR } from "../../src/accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../../src/records/mod.ts";
-import { PASSWORD } from "../fakes/accounts_bench.ts";
+import { PASSWORD } from "../fakes/accounts_fixture.ts";
 import { accessibilityProblems, openBrowser, problemsAt } from "./browser.ts";
 import { browserIsInstalled } from "./chromium.ts";
 import { clickAgain, CLICKS, fill, press } from "./clicks.ts";

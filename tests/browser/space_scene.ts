@@ -1,5 +1,5 @@
 import { OPERATOR, Permission, type Principal } from "../../src/accounts/mod.ts";
-import { memberStatus } from "../fakes/ui_bench.ts";
+import { memberStatus } from "../fakes/ui_fixture.ts";
 import { serveUi, type UiServer } from "./ui_server.ts";
 
 const MINUTE_MS = 60_000, HOUR_MS = 60 * MINUTE_MS;

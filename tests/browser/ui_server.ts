@@ -1,19 +1,19 @@
 import { apiRoutes } from "../../src/api/mod.ts";
-import { type UiBench, uiBench } from "../fakes/ui_bench.ts";
+import { type UiFixture, uiFixture } from "../fakes/ui_fixture.ts";
 
 /** How often the clock of the pages moves on, in ms. */
 const TICK_MS = 100;
 
 /** Pages and API over a memory node, at an address for browsers. Its disk can be full, and its time passes. */
-export interface UiServer extends UiBench {
+export interface UiServer extends UiFixture {
   readonly url: string;
   /** Answers the forms that are sent, where a test has its own way; `answer` does it as ever. */
   onForm: ((answer: () => Promise<Response>) => Promise<Response>) | undefined;
 }
 
 /** Serves on a free port until it is disposed of. */
-export async function serveUi(options: Parameters<typeof uiBench>[0] = {}): Promise<UiServer> {
-  const bench = await uiBench(options);
+export async function serveUi(options: Parameters<typeof uiFixture>[0] = {}): Promise<UiServer> {
+  const bench = await uiFixture(options);
   const api = apiRoutes({ ...bench, version: "1.2.3", zone: "au", url: "" });
   const app = api.app.route("/", bench.app);
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request, { remoteAddr }) => {

@@ -3,13 +3,13 @@ import { OPERATOR, Permission, type Principal } from "../../src/accounts/mod.ts"
 import type { ConnectOptions } from "../../src/connect/mod.ts";
 import type { SpacesDeps } from "../../src/hosting/mod.ts";
 import { type ConnectAction, shareElement } from "../../src/spaces/mod.ts";
-import { accountsBench } from "./accounts_bench.ts";
+import { accountsFixture } from "./accounts_fixture.ts";
 import { idleSpaces } from "./idle_spaces.ts";
 import { runningSpace, simulatedEngine } from "./running_space.ts";
 
 /** Creates Ann's running space "web-shop" on a simulated engine, shared with Ben. Both are signed in. */
 export async function connectFixture(deps: Partial<SpacesDeps> = {}) {
-  const bench = await accountsBench();
+  const bench = await accountsFixture();
   const { node, clock, log, resources, accounts } = bench;
   const engine = simulatedEngine(clock);
   const spaces = idleSpaces({ node, resources, accounts, clock, log, engines: [engine], ...deps });

@@ -9,7 +9,7 @@ import { findSpace, shareElement } from "../../src/spaces/mod.ts";
 import { deriveHostKey } from "../../src/ssh/host_key.ts";
 import type { Login } from "../../src/ssh/login.ts";
 import { SshServer } from "../../src/ssh/mod.ts";
-import { accountsBench } from "./accounts_bench.ts";
+import { accountsFixture } from "./accounts_fixture.ts";
 
 /** Generates an Ed25519 key pair. */
 export function newKey(): { publicKey: string; privateKey: string } {
@@ -21,7 +21,7 @@ export function newKey(): { publicKey: string; privateKey: string } {
  * 64 MiB and never read. Starting a space exceeds the quota.
  */
 export async function sshServerFixture() {
-  const bench = await accountsBench();
+  const bench = await accountsFixture();
   const { node } = bench;
   /** `USER in SPACE_ID` for each admitted connection. */
   const admitted: string[] = [];

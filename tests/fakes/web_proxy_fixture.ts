@@ -5,7 +5,7 @@ import { fromConn } from "../../src/channels/mod.ts";
 import { ConnectError, type SpaceConnection } from "../../src/connect/mod.ts";
 import type { Value } from "../../src/node/mod.ts";
 import { createWebProxy } from "../../src/proxy/mod.ts";
-import { accountsBench } from "./accounts_bench.ts";
+import { accountsFixture } from "./accounts_fixture.ts";
 import { idleSpaces } from "./idle_spaces.ts";
 
 export const SPACE_ID = "01920000-0000-7000-8000-00000000abcd";
@@ -22,7 +22,7 @@ export async function webProxyFixture(
   tls?: Deno.TlsCertifiedKeyPem,
 ) {
   await using stack = new AsyncDisposableStack();
-  const bench = stack.use(await accountsBench());
+  const bench = stack.use(await accountsFixture());
   const { node, resources, accounts } = bench;
   const roles = [await bench.role("developer", [Permission.UseSpaces, Permission.UseCodeServer])];
   const user_id = await bench.user("ana", { roles });

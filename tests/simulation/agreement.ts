@@ -1,4 +1,4 @@
-import { isOfAge } from "../../src/accounts/session_store.ts";
+import { isWithinLifetime } from "../../src/accounts/session_store.ts";
 import { allEqual } from "./checks.ts";
 import type { SimulatedServer } from "./simulated_server.ts";
 import { claimOf, type RecordState, type Timestamp, uniqueNames } from "../../src/records/mod.ts";
@@ -90,7 +90,7 @@ function ownersOf(records: Iterable<RecordState>): Map<string, { id: string; tim
 /** Sessions that are over are forgotten by one server after the other. */
 function liveOf(disks: DiskWatch, server: SimulatedServer, wallMs: number): Map<string, RecordState> {
   const records = [...disks.recordsOf(server)].filter(([, { kind, id, deletedAt }]) =>
-    deletedAt === undefined && (kind !== "session" || isOfAge(id, wallMs))
+    deletedAt === undefined && (kind !== "session" || isWithinLifetime(id, wallMs))
   );
   return new Map(records);
 }

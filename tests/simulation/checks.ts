@@ -1,4 +1,4 @@
-import { isOfAge } from "../../src/accounts/session_store.ts";
+import { isWithinLifetime } from "../../src/accounts/session_store.ts";
 import type { ClusterNode } from "../../src/node/mod.ts";
 import type { RecordKind, RecordView } from "../../src/records/mod.ts";
 import type { SimulatedServer } from "./simulated_server.ts";
@@ -21,7 +21,7 @@ export function allEqual(servers: readonly SimulatedServer[]): boolean {
 
 function shownBy(node: ClusterNode, kind: RecordKind, wallMs: number): RecordView[] {
   const records = node.list(kind);
-  return kind === "session" ? records.filter(({ id }) => isOfAge(id, wallMs)) : records;
+  return kind === "session" ? records.filter(({ id }) => isWithinLifetime(id, wallMs)) : records;
 }
 
 function isSame(a: RecordView, b: RecordView): boolean {

@@ -1,5 +1,5 @@
 import { type Random, shuffled } from "../../src/base/mod.ts";
-import { isOfAge } from "../../src/accounts/session_store.ts";
+import { isWithinLifetime } from "../../src/accounts/session_store.ts";
 import { checkAgreement, disagreement } from "./agreement.ts";
 import { allEqual } from "./checks.ts";
 import { DiskWatch } from "./disk_watch.ts";
@@ -287,7 +287,7 @@ class Run {
   #checkSessions(): void {
     for (const id of this.#ledger.endedSessions) {
       for (const { name, node } of this.simulation.servers) {
-        if (node!.get("session", id) === undefined || !isOfAge(id, node!.agreedWallMs())) continue;
+        if (node!.get("session", id) === undefined || !isWithinLifetime(id, node!.agreedWallMs())) continue;
         this.verdict.fail(`${name} lets session ${id} in, which was ended`);
       }
     }

@@ -3,14 +3,14 @@ import { Buffer } from "node:buffer";
 import { type Context, Hono } from "hono";
 import { z } from "zod";
 import { Permission } from "../../accounts/mod.ts";
-import { check, type Clock, within } from "../../base/mod.ts";
+import { check, type Clock, withTimeout } from "../../base/mod.ts";
 import { type ByteStream, chunksOf, StreamError } from "../../channels/mod.ts";
 import { ConnectError, readFile, type SpaceConnection, writeFile } from "../../connect/mod.ts";
 import type { LogLine } from "../../drivers/mod.ts";
 import type { ConnectAction } from "../../spaces/mod.ts";
-import { BODY_VALUES_MAX, JsonParts } from "../body_values.ts";
-import type { Gate } from "../gate.ts";
-import type { ApiParts, SignedIn } from "../parts.ts";
+import { BODY_VALUES_MAX, JsonChunks } from "../body_values.ts";
+import type { AuthMiddleware } from "../auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "../deps.ts";
 import { withConnection } from "../space_connection.ts";
 import type { Sockets } from "./sockets.ts";
 
@@ -36,19 +36,19 @@ const CopyRequest = z.discriminatedUnion("direction", [
 type Protocol = (socket: ByteStream, space: SpaceConnection, clock: Clock) => Promise<void>;
 
 /** Builds the routes. */
-export function messageRoutes(parts: ApiParts, gate: Gate, sockets: Sockets): Hono<SignedIn> {
+export function messageRoutes(deps: ApiDeps, auth: AuthMiddleware, sockets: Sockets): Hono<SignedIn> {
   const serve = (action: ConnectAction, protocol: Protocol) => (c: Context<SignedIn>) =>
     withConnection(
       c,
-      parts,
+      deps,
       action,
       (connection) =>
-        sockets.upgrade(c, { connection, text: true }, (socket) => protocol(socket, connection, parts.clock)),
+        sockets.upgrade(c, { connection, text: true }, (socket) => protocol(socket, connection, deps.clock)),
     );
   return new Hono<SignedIn>()
-    .get("/logs/:id/stream", gate.permit(Permission.ViewLogs), serve("logs", streamLogs))
-    .get("/space-io/:id/run", gate.permit(Permission.RunCommands, { secret: true }), serve("exec", runCommand))
-    .get("/space-io/:id/copy", gate.permit(Permission.CopyFiles, { secret: true }), serve("files", copyFile));
+    .get("/logs/:id/stream", auth.permit(Permission.ViewLogs), serve("logs", streamLogs))
+    .get("/space-io/:id/run", auth.permit(Permission.RunCommands, { secret: true }), serve("exec", runCommand))
+    .get("/space-io/:id/copy", auth.permit(Permission.CopyFiles, { secret: true }), serve("files", copyFile));
 }
 
 /** Sends the past lines, END, and then new lines. */
@@ -80,7 +80,7 @@ async function runCommand(socket: ByteStream, space: SpaceConnection, clock: Clo
       }
       return { exitCode: await process.exitCode() };
     };
-    const result = await within(clock, (timeout || DEFAULT_TIMEOUT_S) * 1000, run());
+    const result = await withTimeout(clock, (timeout || DEFAULT_TIMEOUT_S) * 1000, run());
     process.close();
     if (!result) await send(socket, "Error: Command timed out\r\n");
     else if (result.exitCode !== 0) await send(socket, `Error: exit status ${result.exitCode ?? "unknown"}\r\n`);
@@ -115,7 +115,7 @@ function send(socket: ByteStream, message: string): Promise<void> {
 
 /** Reads the client's only message. */
 async function receive<T>(socket: ByteStream, schema: z.ZodType<T>): Promise<T> {
-  const json = new JsonParts();
+  const json = new JsonChunks();
   json.add(await socket.read() ?? new Uint8Array());
   void discardInput(socket);
   if (json.values > BODY_VALUES_MAX) throw new ConnectError("rejected", "The request has too many values");

@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import { type ByteStream, closeStream, fromWebSocket } from "../../channels/mod.ts";
 import type { SpaceConnection } from "../../connect/mod.ts";
-import { answer } from "../answer.ts";
+import { respond } from "../respond.ts";
 import { ApiError } from "../api_error.ts";
 
 /** Clients are pinged at half of this, which keeps reverse proxies from closing a quiet connection. */
@@ -26,7 +26,7 @@ export class Sockets {
   upgrade(c: Context, { connection, text }: UpgradeOptions, serve: (stream: ByteStream) => Promise<unknown>): Response {
     using cleanup = new DisposableStack();
     cleanup.use(connection);
-    if (c.req.header("Upgrade")?.toLowerCase() !== "websocket") return answer(c, { status: true });
+    if (c.req.header("Upgrade")?.toLowerCase() !== "websocket") return respond(c, { status: true });
     const { socket, response } = upgradeRequest(c.req.raw);
     const stream = fromWebSocket(socket, { text });
     this.#open.add(stream);

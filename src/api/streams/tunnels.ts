@@ -9,11 +9,11 @@ import { type ByteStream, Multiplexer, pipe } from "../../channels/mod.ts";
 import { authorize } from "../../spaces/mod.ts";
 import { qualifiedName } from "../../ssh/mod.ts";
 import { callerOf } from "../../web/mod.ts";
-import { answer } from "../answer.ts";
+import { respond } from "../respond.ts";
 import { ApiError } from "../api_error.ts";
-import type { Gate } from "../gate.ts";
-import type { ApiParts, SignedIn } from "../parts.ts";
-import { refusalError } from "../refusal_error.ts";
+import type { AuthMiddleware } from "../auth_middleware.ts";
+import type { ApiDeps, SignedIn } from "../deps.ts";
+import { rejectionError } from "../rejection_error.ts";
 import { throwAsApiError, withConnection } from "../space_connection.ts";
 import { spaceIn } from "../spaces.ts";
 import type { Sockets } from "./sockets.ts";
@@ -24,16 +24,16 @@ const MAX_PORT = 65_535;
 type ConnectionHandler = (accept: () => ByteStream) => Promise<void>;
 
 /** Builds the routes behind `knot forward` and `knot ssh-config`. */
-export function tunnelRoutes(parts: ApiParts, gate: Gate, sockets: Sockets): Hono<SignedIn> {
-  const { node, accounts, spaces: { service, ssh } } = parts;
+export function tunnelRoutes(deps: ApiDeps, auth: AuthMiddleware, sockets: Sockets): Hono<SignedIn> {
+  const { node, accounts, spaces: { service, ssh } } = deps;
   const routes = new Hono<SignedIn>();
 
-  routes.get("/api/ssh", gate.permit(Permission.UseSSH), async (c) => {
+  routes.get("/api/ssh", auth.permit(Permission.UseSSH), async (c) => {
     const { principal } = c.var;
     const reachable = service.list(principal).filter((space) =>
       authorize(node, principal, space, "ssh").kind === "allowed"
     );
-    return answer(c, {
+    return respond(c, {
       host_key: (await ssh.hostKey().catch(throwAsApiError)).publicKey,
       spaces: reachable.map((space) => space.user_id === principal.userId ? space.name : qualifiedName(node, space)),
       keys: accounts.sshKeys.list(principal.userId).map(({ problem, ...key }) => ({
@@ -47,11 +47,11 @@ export function tunnelRoutes(parts: ApiParts, gate: Gate, sockets: Sockets): Hon
   routes.on(
     "GET",
     ["/proxy/spaces/:id/ssh", "/proxy/spaces/:id/ssh/"],
-    gate.permit(Permission.UseSSH, { secret: true }),
+    auth.permit(Permission.UseSSH, { secret: true }),
     (c) => {
-      const tunneled = { principal: c.var.principal, space: spaceIn(c, parts) };
+      const tunneled = { principal: c.var.principal, space: spaceIn(c, deps) };
       const access = authorize(node, tunneled.principal, tunneled.space, "ssh");
-      if (access.kind !== "allowed") throw refusalError(access, "space");
+      if (access.kind !== "allowed") throw rejectionError(access, "space");
       const { ip } = callerOf(c);
       return sockets.upgrade(
         c,
@@ -65,12 +65,12 @@ export function tunnelRoutes(parts: ApiParts, gate: Gate, sockets: Sockets): Hon
     },
   );
 
-  routes.get("/proxy/spaces/:id/port/:port", gate.permit(Permission.UseSpaces, { secret: true }), async (c) => {
+  routes.get("/proxy/spaces/:id/port/:port", auth.permit(Permission.UseSpaces, { secret: true }), async (c) => {
     const port = Number(/^\d+$/.exec(c.req.param("port"))?.[0]);
     if (!(port >= 1 && port <= MAX_PORT)) throw new ApiError(400, `The port must be a number from 1 to ${MAX_PORT}`);
     return await withConnection(
       c,
-      parts,
+      deps,
       "forward",
       (connection) =>
         sockets.upgrade(

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { email, FOREIGN_SCOPES, isBcryptHash, Permission, secretHash, username } from "../../accounts/mod.ts";
+import { email, isBcryptHash, Permission, secretHash, UPSTREAM_SCOPES, username } from "../../accounts/mod.ts";
 import { proposeIdentifier } from "../../base/mod.ts";
 import { ADMIN_ROLE_ID, RECORD_ID_ENTROPY_BYTES, recordId, type Value } from "../../records/mod.ts";
 import { KINDS } from "../../resources/mod.ts";
@@ -151,7 +151,7 @@ export function importTokens(importer: Importer, entries: readonly UpstreamEntry
       user_id: data.user_id,
       token_hash: hash,
       // An unknown scope must neither match one of ours nor be dropped, which would leave the token unrestricted.
-      scopes: data.scopes.map((scope) => FOREIGN_SCOPES.includes(scope) ? scope : `upstream:${scope}`),
+      scopes: data.scopes.map((scope) => UPSTREAM_SCOPES.includes(scope) ? scope : `upstream:${scope}`),
       expires_at: expiresAtMs,
     });
   }

@@ -1,4 +1,4 @@
-import { timeText } from "../../base/mod.ts";
+import { formatRfc3339 } from "../../base/mod.ts";
 import { auditRow } from "../../node/mod.ts";
 import { idTimeMs, RECORD_ID_ENTROPY_BYTES, recordId } from "../../records/mod.ts";
 import type { Row } from "../../storage/mod.ts";
@@ -68,7 +68,7 @@ function auditRows(importer: Importer, entries: readonly UpstreamEntry[]): Row[]
       ...Object.fromEntries(
         ["zone", "actor", "actor_type", "event", "details"].map((name) => [name, asText(entry[name])]),
       ),
-      when: timeText(timeMs),
+      when: formatRfc3339(timeMs),
       // Upstream's token IDs are bearer values, which readers of the audit log must not obtain.
       properties: Object.fromEntries(
         Object.entries(entry.properties ?? {}).filter(([name]) => name !== "token_id").map((

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Desk, desk } from "./records_fixture.ts";
+import { type CliFixture, desk } from "../../../tests/fakes/cli_records_fixture.ts";
 import { KINDS } from "./kinds.ts";
 
 /** What one creates and changes of each kind, and what is piped in. */
@@ -25,7 +25,7 @@ const TASKS: Readonly<Record<string, { create: string[]; input?: string; edit: s
   },
 };
 
-const succeed = async ({ run }: Desk, args: readonly string[], input?: string): Promise<string> => {
+const succeed = async ({ run }: CliFixture, args: readonly string[], input?: string): Promise<string> => {
   const { code, stdout, stderr } = await run(args, input);
   assert.equal(code, 0, `${args.join(" ")}: ${stderr}`);
   return stdout;
@@ -44,7 +44,7 @@ for (const kind of KINDS) {
 
     assert.equal(
       await succeed(ann, [command, "edit", "bob", "--set", edit]),
-      `Changed ${one} "bob": ${edit.split("=")[0]}\n`,
+      `Updated ${one} "bob": ${edit.split("=")[0]}\n`,
     );
     assert.match(await succeed(ann, [command, "show", "bob"]), shows);
     assert.equal(await succeed(ann, [command, "edit", "bob", "--set", edit]), "Nothing changed\n");
@@ -91,7 +91,7 @@ Deno.test("wrong fields are refused before anything is asked, with exit code 2",
     ["users", "create", "bob", "--set", "password=correct"],
     /arguments are visible to other users/,
   );
-  await refuses(["variables", "create", "ab", "--set", "value=1"], /Give --secret value/);
+  await refuses(["variables", "create", "ab", "--set", "value=1"], /Use --secret value/);
   assert.deepEqual(ann.asked.filter(({ call }) => /^(PUT|POST) .*(users|groups|vars)/.test(call)), []);
 });
 
@@ -130,7 +130,7 @@ Deno.test("a file's numbers and yes or no are read as those of --set", async () 
   await using ann = await desk();
   const edit = (yaml: string) => ann.run(["users", "edit", "ann", "--file", "-"], yaml);
   assert.match((await edit("max_spaces: 1.000")).stderr, /max_spaces must be a number, such as 1000, not "1\.000"/);
-  assert.equal((await edit("max_spaces: '12'\nactive: on\n")).stdout, 'Changed user "ann": max_spaces\n');
+  assert.equal((await edit("max_spaces: '12'\nactive: on\n")).stdout, 'Updated user "ann": max_spaces\n');
 });
 
 Deno.test("create and edit take the files that show and export print", async () => {

@@ -3,7 +3,7 @@ import { isLoopback, printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { printJson } from "../print_json.ts";
-import { type Connection, keepConnection, keptConnection, readAuthority, serverIn } from "./connection.ts";
+import { type Connection, readCaFile, saveConnection, savedConnection, serverIn } from "./connection.ts";
 import { readText } from "./given_fields.ts";
 import { remoteOf } from "./remote.ts";
 import { signInWithBrowser } from "./browser_sign_in.ts";
@@ -33,14 +33,14 @@ export function connectCommand(io: Io): Command {
     .addHelpText("after", HELP)
     .action(async (url: string, { email, browser, caFile = io.env.KNOT_CA_FILE, json }: ConnectOptions) => {
       const server = serverIn(url);
-      const ca = caFile ? readAuthority(io, caFile) : undefined;
+      const ca = caFile ? readCaFile(io, caFile) : undefined;
       const tried = `Cannot connect to ${server}`;
       const anonymous = remoteOf(io, { server, ca });
       const { using_totp: usesCodes, using_sso: usesSso } = await anonymous.read({
         path: "/api/auth/using-totp",
         tried,
       });
-      if (isOpenToListeners(server)) {
+      if (isUnencrypted(server)) {
         io.stderr(`knot: warning: ${server} does not use TLS, so your password is sent unencrypted\n`);
       }
       const useBrowser = browser || (usesSso === true && email === undefined && io.stdinIsTerminal);
@@ -115,7 +115,7 @@ async function saveToken(io: Io, connection: Connection, tried: string): Promise
     );
   try {
     const previous = earlierToken(io, connection.server);
-    const file = keepConnection(io, connection);
+    const file = saveConnection(io, connection);
     if (previous !== undefined) await revoke(previous);
     return file;
   } catch (error) {
@@ -126,7 +126,7 @@ async function saveToken(io: Io, connection: Connection, tried: string): Promise
 
 function earlierToken(io: Io, server: string): string | undefined {
   try {
-    const kept = keptConnection(io);
+    const kept = savedConnection(io);
     return kept?.server === server ? kept.token : undefined;
   } catch {
     return undefined; // A corrupt file will be overwritten.
@@ -156,7 +156,7 @@ async function ask(io: Io, question: string): Promise<string> {
 }
 
 /** Checks for plain HTTP to a non-loopback host. */
-function isOpenToListeners(server: string): boolean {
+function isUnencrypted(server: string): boolean {
   const { protocol, hostname } = new URL(server);
   return protocol === "http:" && !isLoopback(hostname);
 }

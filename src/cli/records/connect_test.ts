@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Secret, TOTP } from "otpauth";
 import { systemIo } from "../system_io.ts";
-import { CONNECTION, desk } from "./records_fixture.ts";
+import { CONNECTION, desk } from "../../../tests/fakes/cli_records_fixture.ts";
 
 const URL = "http://127.0.0.1:3000";
 

@@ -12,17 +12,17 @@ export interface Connection {
 }
 
 /** Returns the user's knot configuration directory. Throws if there is no home directory. */
-export function userFolder({ home }: Io): string {
+export function configDirectory({ home }: Io): string {
   if (home === undefined) {
     throw new CommandFailure("Cannot find your configuration directory: HOME is not set", "usage");
   }
   return join(home, ".config", "knot");
 }
 
-const fileOf = (io: Io) => join(userFolder(io), "connection.json");
+const fileOf = (io: Io) => join(configDirectory(io), "connection.json");
 
 /** Saves the connection to a private file and returns its path. */
-export function keepConnection(io: Io, connection: Connection): string {
+export function saveConnection(io: Io, connection: Connection): string {
   const file = fileOf(io);
   try {
     io.writePrivateFile(file, `${JSON.stringify(connection, null, 2)}\n`);
@@ -33,7 +33,7 @@ export function keepConnection(io: Io, connection: Connection): string {
 }
 
 /** Loads the connection saved by `knot connect`, if any. Throws if the file is corrupt. */
-export function keptConnection(io: Io): Connection | undefined {
+export function savedConnection(io: Io): Connection | undefined {
   if (io.home === undefined) return undefined;
   const file = fileOf(io);
   let text: string;
@@ -60,8 +60,8 @@ export function keptConnection(io: Io): Connection | undefined {
 export function currentConnection(io: Io): Connection {
   const { KNOT_SERVER, KNOT_TOKEN: token, KNOT_CA_FILE: caFile } = io.env;
   const server = KNOT_SERVER && serverIn(KNOT_SERVER);
-  if (server && token) return { server, token, ca: caFile ? readAuthority(io, caFile) : undefined };
-  const kept = keptConnection(io);
+  if (server && token) return { server, token, ca: caFile ? readCaFile(io, caFile) : undefined };
+  const kept = savedConnection(io);
   if (kept === undefined) {
     throw new CommandFailure("Not connected: run knot connect URL, or set KNOT_SERVER and KNOT_TOKEN", "usage");
   }
@@ -75,7 +75,7 @@ export function currentConnection(io: Io): Connection {
 }
 
 /** Reads a PEM CA file. Throws a `CommandFailure` if it is unreadable. */
-export function readAuthority(io: Io, file: string): string {
+export function readCaFile(io: Io, file: string): string {
   try {
     return io.readFile(resolve(io.cwd, file));
   } catch (error) {

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { dump } from "js-yaml";
 import { CommandFailure, readable } from "../failure.ts";
 import type { Io } from "../io.ts";
-import { userFolder } from "./connection.ts";
+import { configDirectory } from "./connection.ts";
 import type { Fields } from "./remote.ts";
 
 /** An editor session's content and callbacks. */
@@ -32,7 +32,7 @@ const PROBLEM = "# ! ";
 export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
   const { one, name, command, fields, changesIn, send } = edit;
   const editor = io.env.VISUAL || io.env.EDITOR || "vi";
-  const file = join(userFolder(io), "unsent", `${one}-${name.replaceAll(/[^\w.-]/g, "_")}-${io.nowMs()}.yaml`);
+  const file = join(configDirectory(io), "unsent", `${one}-${name.replaceAll(/[^\w.-]/g, "_")}-${io.nowMs()}.yaml`);
   const about =
     `# Editing ${one} "${name}". Save and close to apply your changes. Fields you remove keep their values.\n`;
   let opened = about + yamlOf(fields);

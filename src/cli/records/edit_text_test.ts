@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Io } from "../io.ts";
-import { type Desk, desk } from "./records_fixture.ts";
+import { type CliFixture, desk } from "../../../tests/fakes/cli_records_fixture.ts";
 
 /** Ann's editor: each opening applies the next change to the text. */
-function editor({ files }: Desk, ...changes: Array<(text: string) => string | Promise<string>>): Partial<Io> {
+function editor({ files }: CliFixture, ...changes: Array<(text: string) => string | Promise<string>>): Partial<Io> {
   return {
     stdinIsTerminal: true,
     editFile: async (_editor, path) => {
@@ -15,9 +15,9 @@ function editor({ files }: Desk, ...changes: Array<(text: string) => string | Pr
 }
 
 const EDIT = ["templates", "edit", "debian"];
-const unsent = ({ files }: Desk) => [...files].filter(([path]) => path.includes("/unsent/"));
+const unsent = ({ files }: CliFixture) => [...files].filter(([path]) => path.includes("/unsent/"));
 
-async function deskWithTemplate(): Promise<Desk> {
+async function deskWithTemplate(): Promise<CliFixture> {
   const ann = await desk();
   await ann.run(["templates", "create", "debian", "--set", "platform=docker", "--set", "description=old"]);
   return ann;
@@ -28,7 +28,7 @@ Deno.test("knot templates edit sends only what changed in the editor", async () 
   const change = (text: string) =>
     text.replace("description: old", "description: new").replace("job: ''", "job: |\n  image: x");
   const { code, stdout, stderr } = await ann.run(EDIT, "", editor(ann, change));
-  assert.deepEqual([code, stdout], [0, 'Changed template "debian": description, job\n'], stderr);
+  assert.deepEqual([code, stdout], [0, 'Updated template "debian": description, job\n'], stderr);
   assert.deepEqual(JSON.parse(ann.asked.at(-1)!.body!), { description: "new", job: "image: x\n" });
   assert.deepEqual(unsent(ann), []);
   assert.equal((await ann.run(EDIT, "", editor(ann))).stdout, "Nothing changed\n");

@@ -1,5 +1,5 @@
 import { Command } from "commander";
-import { printable, systemClock, within } from "../../base/mod.ts";
+import { printable, systemClock, withTimeout } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { linesOf } from "../lines.ts";
@@ -7,7 +7,7 @@ import { currentConnection } from "./connection.ts";
 import { remoteOf } from "./remote.ts";
 
 /** Read timeout. The server sends a keep-alive every 15 s. */
-const SILENT_MS_MAX = 45_000;
+const READ_TIMEOUT_MS = 45_000;
 
 /** A change event from the server. */
 interface Change {
@@ -28,7 +28,7 @@ export function eventsCommand(io: Io): Command {
       const { server } = connection;
       const tried = "Cannot stream events";
       const call = remoteOf(io, connection).call({ path: "/api/events", tried, isStream: true });
-      const response = await heard(server, call);
+      const response = await readWithTimeout(server, call);
       for await (const change of changesIn(response.body!, server)) {
         if (change.type === "auth:required") {
           throw new CommandFailure(
@@ -45,8 +45,8 @@ export function eventsCommand(io: Io): Command {
 }
 
 /** Awaits the next read. Throws a `CommandFailure` on timeout or end of stream. */
-async function heard<T>(server: string, work: Promise<T | undefined>): Promise<T> {
-  const came = await within(systemClock, SILENT_MS_MAX, work);
+async function readWithTimeout<T>(server: string, work: Promise<T | undefined>): Promise<T> {
+  const came = await withTimeout(systemClock, READ_TIMEOUT_MS, work);
   if (came === undefined) throw new CommandFailure(`The event stream from ${server} timed out: run the command again`);
   return came;
 }
@@ -55,7 +55,7 @@ async function heard<T>(server: string, work: Promise<T | undefined>): Promise<T
 async function* changesIn(body: ReadableStream<Uint8Array>, server: string): AsyncGenerator<Change> {
   const lines = linesOf(body);
   while (true) {
-    const next = await heard(server, lines.next().catch(() => undefined)); // The connection dropped.
+    const next = await readWithTimeout(server, lines.next().catch(() => undefined)); // The connection dropped.
     if (next.done) return;
     if (!next.value.startsWith("data: ")) continue;
     const change = JSON.parse(next.value.slice("data: ".length));

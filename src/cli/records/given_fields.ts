@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { FAILSAFE_SCHEMA, load } from "js-yaml";
-import { closest } from "../../base/mod.ts";
+import { closestMatch } from "../../base/mod.ts";
 import { CommandFailure, readable } from "../failure.ts";
 import type { Io } from "../io.ts";
 import type { Field, Kind } from "./kinds.ts";
@@ -97,7 +97,7 @@ export function known(name: string, { kind, task, tried }: Task): Field {
     const way = task === "create" ? "can only be set after creation, with edit" : "cannot be changed after creation";
     throw new CommandFailure(`${tried}: ${name} ${way}`, "usage");
   }
-  const meant = closest(name, fields.keys());
+  const meant = closestMatch(name, fields.keys());
   const hint = meant === undefined ? `valid fields are ${[...fields.keys()].join(", ")}` : `did you mean ${meant}?`;
   throw new CommandFailure(`${tried}: unknown field "${name}": ${hint}`, "usage");
 }

@@ -75,14 +75,14 @@ function commandsOf(kind: Defined): Kind {
     ),
     example,
     fields,
-    asked: [...definedFor(kind, "create")].filter(([, { isAsked }]) => isAsked).map(([name]) => name),
+    asked: [...definedFor(kind, "create")].filter(([, { isPrompted }]) => isPrompted).map(([name]) => name),
     isOwned: permission === undefined,
     fieldsFor,
   };
 }
 
-function formOf({ control, of, isSecret, isAsked }: DefinedField): Field {
+function formOf({ control, of, isSecret, isPrompted }: DefinedField): Field {
   if (isSecret) return "secret";
-  if (isAsked) return "private_text";
+  if (isPrompted) return "private_text";
   return of === undefined ? FORMS[control] : REFERENCES[of];
 }

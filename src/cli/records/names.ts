@@ -1,4 +1,4 @@
-import { lookOfLine } from "../../base/mod.ts";
+import { confusableKey } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Field, Reference } from "./kinds.ts";
 import { type Fields, type Remote, rowsOf } from "./remote.ts";
@@ -50,7 +50,7 @@ export function isReference(field: Field | undefined): field is Reference {
 }
 
 function look(name: string): string {
-  return lookOfLine(name).toLowerCase();
+  return confusableKey(name).toLowerCase();
 }
 
 function listed(value: unknown): readonly unknown[] {

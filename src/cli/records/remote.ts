@@ -1,7 +1,7 @@
 import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io.ts";
-import { ANSWER_TIMEOUT_MS, bearer, reached } from "../reach.ts";
+import { bearer, RESPONSE_TIMEOUT_MS, sendRequest } from "../request.ts";
 import { type Connection, currentConnection, serverIn } from "./connection.ts";
 
 /** Record fields by their API names. */
@@ -65,7 +65,7 @@ export function remoteOf(
     }
     const authorization = token === undefined ? undefined : bearer(token);
     const body = bytes?.open() ?? yaml ?? (json === undefined ? undefined : JSON.stringify(json));
-    const response = await reached(io, server, () =>
+    const response = await sendRequest(io, server, () =>
       io.fetch(`${server}${path}`, {
         method,
         headers: {
@@ -76,7 +76,7 @@ export function remoteOf(
         },
         body,
         caCerts: ca === undefined ? [] : [ca],
-        timeoutMs: isStream || bytes ? undefined : ANSWER_TIMEOUT_MS,
+        timeoutMs: isStream || bytes ? undefined : RESPONSE_TIMEOUT_MS,
       }));
     printWarnings(io, response);
     if (response.ok) return { response, server };
@@ -134,7 +134,7 @@ async function refusal(response: Response, { server, hasToken, tried, ifMissing 
     return [`${tried}: ${server} no longer accepts the token. Run knot connect ${server}`];
   }
   if (status === 400 && fields) {
-    return Object.entries(fields).map(([field, why]) => printable(`${tried}: ${field} ${why}${wayOut(field)}`));
+    return Object.entries(fields).map(([field, why]) => printable(`${tried}: ${field} ${why}${remedyFor(field)}`));
   }
   const contested = status === 412 && fields ? ` (${Object.keys(fields).join(", ")})` : "";
   const wait = headers.get("Retry-After");
@@ -143,7 +143,7 @@ async function refusal(response: Response, { server, hasToken, tried, ifMissing 
 }
 
 /** Returns a hint for `current_password`, which users rarely expect. */
-function wayOut(field: string): string {
+function remedyFor(field: string): string {
   return field === "current_password" ? ": add --secret current_password" : "";
 }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { systemClock } from "../../base/mod.ts";
-import { desk } from "./records_fixture.ts";
+import { desk } from "../../../tests/fakes/cli_records_fixture.ts";
 
 Deno.test("templates go out to a file and come back; validate says what is wrong", async () => {
   await using ann = await desk();

@@ -12,7 +12,7 @@ import { exportCommand, importCommand } from "./volume_files.ts";
 import { extendCommand } from "./extend.ts";
 import { execCommand } from "./exec.ts";
 import { logsCommand } from "./logs.ts";
-import { undeleteCommand, volumesCommand } from "./left_behind.ts";
+import { undeleteCommand, volumesCommand } from "./retained_volumes.ts";
 import { followSetup, gitKeyCommand, setupCommand } from "./setup.ts";
 import { moveCommand } from "./move.ts";
 import { portsCommand } from "./ports.ts";

@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { basename, dirname, posix, resolve } from "node:path";
 import { printable } from "../../base/mod.ts";
-import { CommandFailure, ProgramEnded, readable } from "../failure.ts";
+import { CommandFailure, readable, RemoteExit } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { inPieces } from "../pieces.ts";
 import { type Call, type Remote, remoteOf } from "../records/remote.ts";
@@ -50,7 +50,7 @@ export function copyCommand(io: Io): Command {
       try {
         await (target === undefined ? download(copy, source!, to) : upload(copy, from, target));
       } catch (error) {
-        if (error instanceof CommandFailure || error instanceof ProgramEnded) throw error;
+        if (error instanceof CommandFailure || error instanceof RemoteExit) throw error;
         throw new CommandFailure(`${tried}: ${readable(error)}`);
       }
     });

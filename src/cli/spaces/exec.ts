@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { Command, Option, type ParseOptionsResult } from "commander";
 import { collect } from "../collect.ts";
-import { CommandFailure, ProgramEnded } from "../failure.ts";
+import { CommandFailure, RemoteExit } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { type Call, remoteOf } from "../records/remote.ts";
 import { BROKEN_PIPE, jsonLines } from "./output.ts";
@@ -53,8 +53,8 @@ export function execCommand(io: Io): Command {
       for await (const { stdout, stderr, exit_code } of jsonLines(response, tried)) {
         if (typeof stdout === "string") io.writeBytes("stdout", Buffer.from(stdout, "base64"));
         if (typeof stderr === "string") io.writeBytes("stderr", Buffer.from(stderr, "base64"));
-        if (io.hasNoReader()) throw new ProgramEnded(BROKEN_PIPE);
-        if (typeof exit_code === "number") throw new ProgramEnded(exit_code < 0 ? 1 : exit_code);
+        if (io.hasNoReader()) throw new RemoteExit(BROKEN_PIPE);
+        if (typeof exit_code === "number") throw new RemoteExit(exit_code < 0 ? 1 : exit_code);
       }
       throw new CommandFailure(`${tried}: the server closed the connection`);
     });

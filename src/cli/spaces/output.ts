@@ -1,5 +1,5 @@
 import { printable } from "../../base/mod.ts";
-import { CommandFailure, ProgramEnded } from "../failure.ts";
+import { CommandFailure, RemoteExit } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { linesOf } from "../lines.ts";
 import type { Fields } from "../records/remote.ts";
@@ -7,11 +7,11 @@ import type { Fields } from "../records/remote.ts";
 /** The exit code that shells report for SIGPIPE. */
 export const BROKEN_PIPE = 141;
 
-/** Copies a stream to standard output. @throws {ProgramEnded} once nothing reads it */
+/** Copies a stream to standard output. @throws {RemoteExit} once nothing reads it */
 export async function printBytes(io: Io, bytes: ReadableStream<Uint8Array>): Promise<void> {
   for await (const chunk of bytes) {
     io.writeBytes("stdout", chunk);
-    if (io.hasNoReader()) throw new ProgramEnded(BROKEN_PIPE);
+    if (io.hasNoReader()) throw new RemoteExit(BROKEN_PIPE);
   }
 }
 

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { TerminalClient } from "../../../static/terminal_client.js";
 import type { TerminalEnd } from "../../../static/terminal_protocol.js";
 import { printable } from "../../base/mod.ts";
-import { CommandFailure, ProgramEnded } from "../failure.ts";
+import { CommandFailure, RemoteExit } from "../failure.ts";
 import type { Io } from "../io.ts";
 import type { RawTerminal } from "../raw_terminal.ts";
 import { currentConnection } from "../records/connection.ts";
@@ -43,7 +43,7 @@ export function shellCommand(io: Io): Command {
         openSocket: (rest) => io.openSocket(`${server.replace(/^http/i, "ws")}${path}/${rest}`, options),
         size: () => terminal.size,
       });
-      throw new ProgramEnded(await runSession(terminal, client, { io, tried, shell }));
+      throw new RemoteExit(await runSession(terminal, client, { io, tried, shell }));
     });
 }
 

@@ -4,7 +4,7 @@ import type { Io } from "../io.ts";
 import type { Fields, Remote } from "../records/remote.ts";
 
 /** Status polling interval. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** Allows pulling a multi-gigabyte image over a slow connection. */
 const WAIT_MS_MAX = 60 * 60_000;
 
@@ -30,7 +30,7 @@ export async function settled(
       if (!isLost) throw error;
     });
     if (space === undefined) {
-      await io.pause(LOOK_MS);
+      await io.pause(POLL_MS);
       continue;
     }
     seenMs = io.nowMs();
@@ -44,7 +44,7 @@ export async function settled(
       : `${space.state}${reason && `: ${reason}`}`;
     if (news !== told && io.stdoutIsTerminal) io.stderr(`${printable(news)} …\n`);
     told = news;
-    await io.pause(LOOK_MS);
+    await io.pause(POLL_MS);
   }
   throw new CommandFailure(`${tried}: timed out after an hour. Check its status with knot spaces show ${name}`);
 }

@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { resolve } from "node:path";
-import { CommandFailure, ProgramEnded, readable } from "../failure.ts";
+import { CommandFailure, readable, RemoteExit } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { remoteOf } from "../records/remote.ts";
 import { extractRequest } from "./copy.ts";
@@ -25,7 +25,7 @@ export function exportCommand(io: Io): Command {
         if (file === "-") await printBytes(io, counted);
         else await io.saveFile(resolve(io.cwd, file), counted);
       } catch (error) {
-        if (error instanceof ProgramEnded) throw error;
+        if (error instanceof RemoteExit) throw error;
         throw new CommandFailure(`${tried} to "${file}": ${readable(error)}`);
       }
       const tell = file === "-" ? io.stderr : io.stdout;

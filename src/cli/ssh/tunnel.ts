@@ -2,7 +2,7 @@ import { printable } from "../../base/mod.ts";
 import { type ByteStream, fromWebSocket, Multiplexer, StreamError } from "../../channels/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io.ts";
-import { bearer } from "../reach.ts";
+import { bearer } from "../request.ts";
 import { currentConnection } from "../records/connection.ts";
 import { remoteOf } from "../records/remote.ts";
 

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { type Clock, type Entropy, within } from "../../base/mod.ts";
+import { type Clock, type Entropy, withTimeout } from "../../base/mod.ts";
 import type { AccessGuard } from "../access_guard.ts";
 import type { ActivitySink } from "../activity.ts";
 import { ConnectError, type ConnectRequest, type TerminalAttachment, type TerminalRequest } from "../connection.ts";
@@ -64,7 +64,7 @@ export class TerminalSessions {
 
   /** Ends all sessions without a final event, so that clients reconnect once the server is back. */
   async close(): Promise<void> {
-    await within(
+    await withTimeout(
       this.#deps.clock,
       CLOSE_TIMEOUT_MS,
       Promise.all([...this.#sessions.keys()].map((session) => session.end())),

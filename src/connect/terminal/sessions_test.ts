@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type ConnectFixture, connectFixture } from "../../../tests/fakes/connect_fixture.ts";
-import { nextTurn } from "../../base/mod.ts";
+import { yieldToEventLoop } from "../../base/mod.ts";
 import type { TerminalEvent, TerminalRequest } from "../connection.ts";
 
 const MINUTE_MS = 60_000;
@@ -105,7 +105,7 @@ Deno.test("a stalled client pauses the output until another one attaches", async
   await using fixture = await connectFixture();
   const stalled = await attach(fixture);
   for (const letter of "abc") stalled.type(letter);
-  await nextTurn();
+  await yieldToEventLoop();
   await (await attach(fixture, { name: stalled.name })).expect("abc");
   assert.equal((await stalled.rest()).filter((event) => event instanceof Uint8Array).length, 1);
 });

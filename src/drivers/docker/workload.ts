@@ -1,6 +1,6 @@
 /** Translates between workloads and containers. */
 import { posix } from "node:path";
-import { bytesText } from "../../base/mod.ts";
+import { formatBytes } from "../../base/mod.ts";
 import { type ContainerJob, DriverError, type Instance, type PrepareOptions, type Workload } from "../driver.ts";
 import type { Container, ContainerDetails, Engine, Image } from "./engine.ts";
 import { LABELS, type Labels } from "./labels.ts";
@@ -80,7 +80,7 @@ export function toInstance({ id, state, exitCode, labels, volumes, ports }: Cont
 
 /** Explains an exit code. Engines can miss an OOM kill, so SIGKILL under a memory limit is named as a likely one. */
 export function exitReason({ exitCode, isOomKilled, memoryLimitBytes }: ContainerDetails): string | undefined {
-  const limit = memoryLimitBytes > 0 ? `limit ${bytesText(memoryLimitBytes)}` : "on the host";
+  const limit = memoryLimitBytes > 0 ? `limit ${formatBytes(memoryLimitBytes)}` : "on the host";
   if (isOomKilled) return `out of memory (${limit})`;
   return exitCode === 137 && memoryLimitBytes > 0
     ? `killed, possibly out of memory (${limit})`

@@ -1,4 +1,4 @@
-import { type CancelTimer, type Clock, Mutex, within } from "../../base/mod.ts";
+import { type CancelTimer, type Clock, Mutex, withTimeout } from "../../base/mod.ts";
 import { DriverError, type InstanceRef } from "../driver.ts";
 import type { Command, OutputChunk, Process, TerminalSize } from "../process.ts";
 import { MarkerScanner, RELEASE_SCRIPT, wrapCommand } from "./exec_framing.ts";
@@ -79,7 +79,7 @@ export class ReliableExec implements Disposable {
       argv: ["sh", "-c", RELEASE_SCRIPT, "sh", ...entries],
       tty: false,
     });
-    await within(this.#clock, START_TIMEOUT_MS, channel.output[Symbol.asyncIterator]().next()).finally(() =>
+    await withTimeout(this.#clock, START_TIMEOUT_MS, channel.output[Symbol.asyncIterator]().next()).finally(() =>
       channel.close()
     );
   }
@@ -91,7 +91,7 @@ async function* readEvents(channel: ExecChannel, nonce: string, clock: Clock): A
   let hasExited = false;
   while (true) {
     const next = chunks.next();
-    if (scanners.stdout.isHolding && !hasExited && await within(clock, HOLD_TIMEOUT_MS, next) === undefined) {
+    if (scanners.stdout.isHolding && !hasExited && await withTimeout(clock, HOLD_TIMEOUT_MS, next) === undefined) {
       yield { stream: "stdout", bytes: scanners.stdout.flush() };
     }
     const result = await next;

@@ -1,5 +1,5 @@
-import { type AuditService, eventOf, type Principal, type Refusal } from "../../accounts/mod.ts";
-import { type Clock, within } from "../../base/mod.ts";
+import { auditEventOf, type AuditService, type Principal, type Rejection } from "../../accounts/mod.ts";
+import { type Clock, withTimeout } from "../../base/mod.ts";
 import { type Driver, DriverError, type DriverName, type DriverRegistry } from "../../drivers/mod.ts";
 import type { Node } from "../../node/mod.ts";
 import { canManageFor, findSpace, RETENTION_MS } from "../../spaces/mod.ts";
@@ -57,7 +57,7 @@ export class UnusedVolumes {
       const volumes = await this.#unusedIn(driver, principal);
       // Podman fails to measure while a container is being removed.
       const measured = volumes.length === 0 ? undefined : driver.volumes.sizes().catch(() => undefined);
-      const sizes = measured && await within(this.#deps.clock, sizesMsMax, measured);
+      const sizes = measured && await withTimeout(this.#deps.clock, sizesMsMax, measured);
       return volumes.map((volume) => ({ ...volume, size_bytes: sizes?.get(volume.name) }));
     }));
     return found.flat().sort((a, b) => a.space_name.localeCompare(b.space_name) || a.name.localeCompare(b.name));
@@ -70,7 +70,7 @@ export class UnusedVolumes {
   }
 
   /** Permanently deletes a volume and its contents. */
-  async remove(principal: Principal, name: string): Promise<{ readonly kind: "removed" } | Refusal> {
+  async remove(principal: Principal, name: string): Promise<{ readonly kind: "removed" } | Rejection> {
     const { drivers, ledger, audit } = this.#deps;
     let isFound = false;
     for (const driver of drivers.available) {
@@ -86,7 +86,7 @@ export class UnusedVolumes {
     }
     if (!isFound) return { kind: "not_found" };
     audit.record(
-      eventOf(principal, { event: "Volume Delete", details: `Deleted volume ${name}`, properties: { name } }),
+      auditEventOf(principal, { event: "Volume Delete", details: `Deleted volume ${name}`, properties: { name } }),
     );
     return { kind: "removed" };
   }

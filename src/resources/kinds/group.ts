@@ -1,6 +1,6 @@
 import { Permission } from "../../accounts/mod.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
-import { limitFields, nameField } from "../fields.ts";
+import { nameField, quotaFields } from "../fields.ts";
 
 /** User groups, which restrict templates and add to their members' quotas. */
 export const group = defineKind({
@@ -13,16 +13,16 @@ export const group = defineKind({
   menu: "User Management",
   permission: Permission.ManageGroups,
   listedFor: "everybody",
-  isNameOnceInAnyCase: true,
+  hasCaseInsensitiveName: true,
   fields: {
     name: nameField,
-    ...limitFields(
+    ...quotaFields(
       "These values are added to each member's quotas. 0 adds nothing.",
     ),
   },
   columns: ["max_spaces", "compute_units", "storage_units", "max_tunnels"],
   members: "Members",
-  untold: ["created_at", "updated_at"],
+  omitted: ["created_at", "updated_at"],
   example: { name: "developers", create: "--set max_spaces=5", edit: "--set name=engineers" },
 });
 

@@ -1,13 +1,13 @@
 import { z } from "zod";
 import {
+  parsePermissions,
   Permission,
   PERMISSION_NUMBER_MAX,
   permissionName,
   type PermissionNumber,
   PERMISSIONS,
-  permissionsIn,
   type Principal,
-  type Refusal,
+  type Rejection,
 } from "../../accounts/mod.ts";
 import { list } from "../../base/mod.ts";
 import { ADMIN_ROLE_ID } from "../../records/mod.ts";
@@ -27,7 +27,7 @@ const permissions: Field<number[]> = {
   rule: list(z.int().min(0).max(PERMISSION_NUMBER_MAX), PERMISSIONS_OF_ROLE_MAX)
     .transform((numbers) => [...new Set(numbers)].sort((a, b) => a - b)),
   default: [],
-  read: permissionsIn,
+  read: parsePermissions,
 };
 
 /** Roles: named sets of permissions. */
@@ -39,7 +39,7 @@ export const role = defineKind({
   menu: "User Management",
   permission: Permission.ManageRoles,
   listedFor: "everybody",
-  isNameOnceInAnyCase: true,
+  hasCaseInsensitiveName: true,
   fields: {
     name: {
       ...nameField,
@@ -50,7 +50,7 @@ export const role = defineKind({
   computed: { built_in: z.boolean() },
   columns: ["permissions", "id"],
   members: "Users",
-  untold: ["created_at", "updated_at", "built_in"],
+  omitted: ["created_at", "updated_at", "built_in"],
   unlisted: ["permissions", "in_conflict"],
   example: {
     name: "editors",
@@ -70,7 +70,7 @@ export const role = defineKind({
       version: "0000000000000000",
     }],
     refuse: ({ principal, record, given }) =>
-      lacks(principal, permissionsIn(record?.fields.permissions)) ?? lacks(principal, given.permissions ?? []),
+      lacks(principal, parsePermissions(record?.fields.permissions)) ?? lacks(principal, given.permissions ?? []),
   }),
 });
 
@@ -78,7 +78,7 @@ export const role = defineKind({
 export type Role = ItemOf<typeof role>;
 
 /** Rejects granting or revoking permissions that the caller does not hold. */
-function lacks(principal: Principal, numbers: readonly PermissionNumber[]): Refusal | undefined {
+function lacks(principal: Principal, numbers: readonly PermissionNumber[]): Rejection | undefined {
   const missing = numbers.filter((number) => !principal.can(number));
   if (missing.length === 0) return undefined;
   const names = missing.slice(0, NAMED_MAX).map(permissionName).join(", ");

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { z } from "zod";
 import { type Stored } from "../change.ts";
-import { Permission, type Refusal } from "../../accounts/mod.ts";
+import { Permission, type Rejection } from "../../accounts/mod.ts";
 import { line, list, textOfBytes } from "../../base/mod.ts";
 import { readFields, type RecordView } from "../../records/mod.ts";
 import {
@@ -15,7 +15,7 @@ import {
   validateSpecification,
   zoneAllowed,
 } from "../../templates/mod.ts";
-import { type Common, defineKind, type ItemOf, LONG_BODY_BYTES_MAX } from "../definition.ts";
+import { defineKind, type ItemOf, LONG_BODY_BYTES_MAX, type ResourceMetadata } from "../definition.ts";
 import {
   choiceField,
   flagField,
@@ -90,7 +90,7 @@ export const template = defineKind({
   fields: {
     name: nameField,
     description: textField("Description", { control: "text", rule: z.string().max(DESCRIPTION_CHARACTERS_MAX) }),
-    platform: choiceField("Platform", PLATFORMS, { isRequired: true, emptyStays: undefined }),
+    platform: choiceField("Platform", PLATFORMS, { isRequired: true, ignoresEmpty: undefined }),
     icon_url: textField("Icon URL", {
       rule: line.max(2_048)
         .refine((text) => !/^\s*(javascript|vbscript|file):/i.test(text), "must be a URL or a path"),
@@ -175,7 +175,7 @@ export const template = defineKind({
             checkSetupSupport(node, given.on_create_script, given.on_start_script);
         }
         const spaces = node.list("space").filter(({ fields }) => fields.template_id === id).length;
-        return spaces === 0 ? undefined : { kind: "wrong_state", reason: whyKept(spaces) };
+        return spaces === 0 ? undefined : { kind: "wrong_state", reason: deletionBlocker(spaces) };
       },
       computed(record, fields) {
         const hash: string = templateHash(fields);
@@ -191,7 +191,7 @@ export const template = defineKind({
         const isIn = (id: string) => principal.groups.includes(id) && node.get("group", id) !== undefined;
         return active && zoneAllowed(zones, zone) && (groups.length === 0 || groups.some(isIn));
       },
-      async store({ principal, record, given, sent = Object.keys(given) }): Promise<Stored | Refusal> {
+      async store({ principal, record, given, sent = Object.keys(given) }): Promise<Stored | Rejection> {
         const rejection = await checkSpecification(record, given, { yaml, userId: principal.userId });
         if (rejection !== undefined) return rejection;
         const savesSwitches = sent.some((name) => ACCESS_SWITCHES.includes(name));
@@ -207,7 +207,7 @@ async function checkSpecification(
   record: RecordView | undefined,
   given: Partial<Specification>,
   deps: Parameters<typeof validateSpecification>[1],
-): Promise<Refusal | undefined> {
+): Promise<Rejection | undefined> {
   const stored = readFields(record ?? { fields: {} }, { platform: "manual", job: "", volumes: "" });
   const specification = { ...stored, ...given };
   const changed = ["job", "volumes"].filter((field) =>
@@ -221,7 +221,7 @@ async function checkSpecification(
 }
 
 /** Rejects a health check without a target, which would always fail and could restart spaces in a loop. */
-function checkHealthTarget(record: RecordView | undefined, given: Partial<HealthCheck>): Refusal | undefined {
+function checkHealthTarget(record: RecordView | undefined, given: Partial<HealthCheck>): Rejection | undefined {
   if (given.health_check_type === undefined && given.health_check_config === undefined) return undefined;
   const stored = readFields(record ?? { fields: {} }, { health_check_type: "none", health_check_config: "" });
   const { health_check_type: type, health_check_config: config } = { ...stored, ...given };
@@ -231,7 +231,7 @@ function checkHealthTarget(record: RecordView | undefined, given: Partial<Health
 }
 
 /** Rejects a schedule without days, which would stop every space of the template. */
-function checkSchedule(record: RecordView | undefined, given: Partial<Schedule>): Refusal | undefined {
+function checkSchedule(record: RecordView | undefined, given: Partial<Schedule>): Rejection | undefined {
   if (given.schedule_enabled === undefined && given.schedule === undefined) return undefined;
   const stored = readFields(record ?? { fields: {} }, { schedule_enabled: false });
   const { schedule_enabled, schedule } = { ...stored, schedule: days.read?.(record?.fields.schedule) ?? [], ...given };
@@ -240,7 +240,7 @@ function checkSchedule(record: RecordView | undefined, given: Partial<Schedule>)
 }
 
 /** Explains why a template that spaces use cannot be deleted. */
-export function whyKept(spaces: number): string {
+export function deletionBlocker(spaces: number): string {
   const [are, them] = spaces === 1 ? ["One space is", "it"] : [`${spaces} spaces are`, "them"];
   return `${are} using this template. Delete ${them} or switch to another template first. To prevent new spaces, ` +
     "deactivate the template instead";
@@ -260,13 +260,16 @@ interface HealthCheck {
 }
 
 /** Tells whether a text exceeds the size limit, which is possible if it was stored before the limit existed. */
-export function isOldLongText(text: string): boolean {
+export function isLegacyOversizedText(text: string): boolean {
   return text.length > JOB_BYTES_MAX / 3 && new TextEncoder().encode(text).length > JOB_BYTES_MAX;
 }
 
 /** Hashes the fields that upstream hashes, to 16 hex digits. Computed, so that it is correct after a merge. */
 function templateHash(
-  fields: Omit<Template, keyof Common | "hash" | "usage" | "deployed" | "is_managed" | "run_command_enforced">,
+  fields: Omit<
+    Template,
+    keyof ResourceMetadata | "hash" | "usage" | "deployed" | "is_managed" | "run_command_enforced"
+  >,
 ): string {
   const parts = [
     fields.job,

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../../tests/fakes/accounts_fixture.ts";
 import type { MemoryNode } from "../../../tests/fakes/memory_node.ts";
 import { OPERATOR, type Principal } from "../../accounts/mod.ts";
 
 const guest = (groups: string[] = []): Principal => ({ ...OPERATOR, userId: "g", groups, can: () => false });
 
-async function bench() {
-  const all = await accountsBench();
+async function fixture() {
+  const all = await accountsFixture();
   const { templates, templateFiles } = all.resources;
   const create = async (input: Record<string, unknown>) => {
     const outcome = await templates.create(OPERATOR, { platform: "docker", ...input });
@@ -21,7 +21,7 @@ async function group(node: MemoryNode, id: string, name: string) {
 }
 
 Deno.test("create() fills in what was left out", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create } = all;
   const template = templates.get(OPERATOR, await create({ name: "debian" }))!;
   assert.equal(template.active, true);
@@ -33,7 +33,7 @@ Deno.test("create() fills in what was left out", async () => {
 });
 
 Deno.test("create() names every broken field, parts of lists by their path", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates } = all;
   const outcome = await templates.create(OPERATOR, {
     name: "",
@@ -68,7 +68,7 @@ Deno.test("create() names every broken field, parts of lists by their path", asy
 });
 
 Deno.test("a health check without a port or an address is refused, and a stored one stays until it is changed", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create, node } = all;
   const refused = async (id: string, input: Record<string, unknown>) => {
     const outcome = await templates.update(OPERATOR, id, input);
@@ -86,7 +86,7 @@ Deno.test("a health check without a port or an address is refused, and a stored 
 });
 
 Deno.test("create() refuses an unknown group and a name that is taken", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create } = all;
   await create({ name: "debian" });
   assert.deepEqual(await templates.create(OPERATOR, { name: "debian", platform: "docker" }), {
@@ -98,7 +98,7 @@ Deno.test("create() refuses an unknown group and a name that is taken", async ()
 });
 
 Deno.test("the hash changes with job, volumes, platform, features and custom fields, and with nothing else", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create } = all;
   const id = await create({ name: "debian", job: "image: a" });
   const hash = () => templates.get(OPERATOR, id)!.hash;
@@ -128,7 +128,7 @@ Deno.test("the hash changes with job, volumes, platform, features and custom fie
 });
 
 Deno.test("guests see active templates of their groups and this zone, without what is inside", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { node, templates, create } = all;
   await group(node, "g1", "devs");
   await create({ name: "all", job: "image: secret", volumes: "volumes: {secret: }", health_check_config: "secret" });
@@ -145,7 +145,7 @@ Deno.test("guests see active templates of their groups and this zone, without wh
 });
 
 Deno.test("a template whose only group was deleted is for nobody, those who were in it included", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { node, templates, create, resources } = all;
   await group(node, "g1", "devs");
   await create({ name: "devs", groups: ["g1"] });
@@ -154,7 +154,7 @@ Deno.test("a template whose only group was deleted is for nobody, those who were
 });
 
 Deno.test("guests change nothing and export nothing", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create, templateFiles } = all;
   const id = await create({ name: "all" });
   for (
@@ -169,7 +169,7 @@ Deno.test("guests change nothing and export nothing", async () => {
 });
 
 Deno.test("update() lets edits of different fields stand side by side", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create } = all;
   const id = await create({ name: "debian", description: "old", zones: ["au"] });
   const read = { ...templates.get(OPERATOR, id)! };
@@ -180,7 +180,7 @@ Deno.test("update() lets edits of different fields stand side by side", async ()
 });
 
 Deno.test("what is exported is imported the same, placeholders to the letter, groups by name", async () => {
-  await using one = await bench();
+  await using one = await fixture();
   await group(one.node, "g1", "devs");
   const job = 'image: "debian"\nenvironment:\n  - "A=${{ .user.username }}"\n  - LONG=' + "word ".repeat(60) + "\n";
   const given = {
@@ -198,7 +198,7 @@ Deno.test("what is exported is imported the same, placeholders to the letter, gr
   assert.ok(yaml.includes("${{ .user.username }}"));
   assert.ok(yaml.includes("devs") && !yaml.includes("g1"));
 
-  await using two = await bench();
+  await using two = await fixture();
   await group(two.node, "g2", "devs");
   const made = await two.templateFiles.import(OPERATOR, yaml);
   assert.equal(made.kind, "created");
@@ -216,7 +216,7 @@ Deno.test("what is exported is imported the same, placeholders to the letter, gr
 });
 
 Deno.test("import() reads the words and bare numbers of the original's files", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, templateFiles } = all;
   const yaml = `name: 2026
 platform: docker
@@ -243,7 +243,7 @@ job: |
 });
 
 Deno.test("hours without a day are refused: each space would stop at once", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates } = all;
   const week = (enabled: boolean) => Array(7).fill({ enabled, from: "9:00am", to: "5:00pm" });
   const refused = { kind: "invalid", fields: { schedule: "must have at least one enabled day" } };
@@ -262,7 +262,7 @@ Deno.test("hours without a day are refused: each space would stop at once", asyn
 });
 
 Deno.test("import() reads values as the original does: by what their field is for", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, templateFiles } = all;
   const yaml =
     "name: 2024\ndescription: 1.10\nplatform: docker\nactive: off\nfeatures: {with_ssh: yes}\ncompute_units: 1_000\n" +
@@ -284,7 +284,7 @@ Deno.test("import() reads values as the original does: by what their field is fo
 });
 
 Deno.test("import() answers what cannot be imported", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templateFiles } = all;
   for (const yaml of ["a: [", "- 1", "7", "name: x", "name: x\nplatform: docker\ngroups: [nobody]", "a: &a [*a, *a]"]) {
     assert.equal((await templateFiles.import(OPERATOR, yaml)).kind, "invalid", yaml);
@@ -292,7 +292,7 @@ Deno.test("import() answers what cannot be imported", async () => {
 });
 
 Deno.test("validate() points to the line that is no YAML, and lets placeholders stand", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templateFiles } = all;
   const validate = async (input: unknown) => (await templateFiles.validate(OPERATOR, input)).errors;
   assert.deepEqual(await validate({ platform: "docker", job: "image: ${{ .var.image }}\nports: ['80:80']\n" }), []);
@@ -304,7 +304,7 @@ Deno.test("validate() points to the line that is no YAML, and lets placeholders 
 });
 
 Deno.test("a stored template of another shape is read as far as it goes", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { node, templates } = all;
   await node.write([{
     op: "create",
@@ -319,7 +319,7 @@ Deno.test("a stored template of another shape is read as far as it goes", async 
 });
 
 Deno.test("list() takes long templates apart in turns, between which others are served", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create } = all;
   for (let at = 0; at < 40; at++) {
     await create({ name: `t${at}`, platform: "manual", job: "é\n".repeat(80_000), volumes: `${at}` });
@@ -332,7 +332,7 @@ Deno.test("list() takes long templates apart in turns, between which others are 
 });
 
 Deno.test("create(), update() and import() refuse what validate() finds, on every platform of containers", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates, create, templateFiles } = all;
   const job = "imge: a\nports: [web]\n", volumes = "volumes: [a]\n";
   for (const platform of ["docker", "podman", "apple", "container"]) {
@@ -359,7 +359,7 @@ Deno.test("create(), update() and import() refuse what validate() finds, on ever
 });
 
 Deno.test("a stored job that would not pass stays until it is changed, or is for another platform", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { node, templates, templateFiles } = all;
   const stored = { name: "old", platform: "docker", job: "imge: a", volumes: "- a" };
   await node.write([{ op: "create", kind: "template", id: "t", fields: stored }]);
@@ -386,7 +386,7 @@ Deno.test("a stored job that would not pass stays until it is changed, or is for
 });
 
 Deno.test("a long job that could not be checked is not saved", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { templates } = all;
   const job = `image: a\n#${"x".repeat(20_000)}`;
   const outcomes = await Promise.all(

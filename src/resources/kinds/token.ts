@@ -1,6 +1,6 @@
 import { z } from "zod";
-import { AttemptLimiter, type Refusal, SCOPES } from "../../accounts/mod.ts";
-import { line, list, momentIn, timeText } from "../../base/mod.ts";
+import { AttemptLimiter, type Rejection, SCOPES } from "../../accounts/mod.ts";
+import { formatRfc3339, line, list, parseRfc3339 } from "../../base/mod.ts";
 import { readFields } from "../../records/mod.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
 import { textField, wordsField } from "../fields.ts";
@@ -8,7 +8,7 @@ import { textField, wordsField } from "../fields.ts";
 /** Keeps a user's token list to one page. */
 const TOKENS_OF_USER_MAX = 100;
 /** Rate limit for token creation per user, because deleted tokens leave permanent tombstones. */
-const MADE_LIMITS = { burst: 100, refillMs: 900_000 };
+const CREATION_LIMITS = { burst: 100, refillMs: 900_000 };
 
 const CONSOLE = { kind: "forbidden", reason: "The admin console cannot own tokens: sign in as a user" } as const;
 const NOT_FOUND = { kind: "not_found" } as const;
@@ -24,31 +24,31 @@ export const token = defineKind({
   icon: "shield",
   permission: undefined,
   fields: {
-    name: textField("Name", { rule: line.min(1).max(255), isRequired: true, emptyStays: true }),
+    name: textField("Name", { rule: line.min(1).max(255), isRequired: true, ignoresEmpty: true }),
     // Upstream's client sends `null` for "unchanged". Treating it as empty would give a renamed token full access.
-    scopes: wordsField("Scopes", list(z.enum(SCOPES), SCOPES.length), { emptyStays: true }),
+    scopes: wordsField("Scopes", list(z.enum(SCOPES), SCOPES.length), { ignoresEmpty: true }),
   },
   inputs: {
     expires_after: textField("Expiration date", {
       only: "create",
-      emptyStays: true,
+      ignoresEmpty: true,
       rule: z.string().max(64)
         .refine((text) => endMs(text) > 0, "must be a date or a timestamp, such as 2027-01-31 or 2027-01-31T12:00:00Z"),
     }),
   },
   computed: { expires_after: z.string(), last_used_at: z.string().nullable() },
   columns: ["scopes", "expires_after", "last_used_at", "id"],
-  untold: ["created_at", "updated_at", "in_conflict"],
+  omitted: ["created_at", "updated_at", "in_conflict"],
   example: { name: "prometheus", create: "--set scopes=metrics", edit: "--set name=grafana" },
   rules({ node, clock, accounts: { tokens, access } }) {
-    const made = new AttemptLimiter(MADE_LIMITS, () => clock.monotonicMs());
+    const made = new AttemptLimiter(CREATION_LIMITS, () => clock.monotonicMs());
     return {
       find: (id) => tokens.record(id),
       computed(record) {
         const { expires_at, last_used_at } = readFields(record, { expires_at: 0, last_used_at: 0 });
         return {
-          expires_after: timeText(expires_at),
-          last_used_at: last_used_at === 0 ? null : timeText(last_used_at),
+          expires_after: formatRfc3339(expires_at),
+          last_used_at: last_used_at === 0 ? null : formatRfc3339(last_used_at),
         };
       },
       ownedBy: (principal, owner) => access.mayChange(principal, owner) ? tokens.recordsOf(owner) : [],
@@ -59,7 +59,7 @@ export const token = defineKind({
         const may = task === "delete" ? access.mayChange(principal, owner) : principal.userId === owner;
         return may ? undefined : NOT_FOUND;
       },
-      refuse({ task, principal, given: { expires_after = "" } }): Refusal | undefined {
+      refuse({ task, principal, given: { expires_after = "" } }): Rejection | undefined {
         if (task !== "create") return undefined;
         if (expires_after !== "" && endMs(expires_after) <= node.agreedWallMs()) {
           return { kind: "invalid", fields: { expires_after: "must be in the future" } };
@@ -75,7 +75,7 @@ export const token = defineKind({
       store({ task, principal, given: { expires_after = "", ...values } }) {
         if (task !== "create") return { values };
         const { bearer, token_hash } = tokens.newValue();
-        const life = tokens.lifeOf(node.get("user", principal.userId)!, endMs(expires_after) || undefined);
+        const life = tokens.lifetimeFields(node.get("user", principal.userId)!, endMs(expires_after) || undefined);
         return { values: { ...values, ...life, token_hash }, secret: bearer };
       },
       renewed() {
@@ -91,6 +91,6 @@ export type Token = ItemOf<typeof token>;
 
 /** Parses an expiry to Unix milliseconds, or 0 if invalid. A date means the end of that day in UTC. */
 function endMs(text: string): number {
-  if (/^\d{4}-\d\d-\d\d$/.test(text)) return momentIn(`${text}T23:59:59Z`) ?? 0;
-  return /^\d{4}-\d\d-\d\dT/.test(text) ? momentIn(text) ?? 0 : 0;
+  if (/^\d{4}-\d\d-\d\d$/.test(text)) return parseRfc3339(`${text}T23:59:59Z`) ?? 0;
+  return /^\d{4}-\d\d-\d\dT/.test(text) ? parseRfc3339(text) ?? 0 : 0;
 }

@@ -7,10 +7,10 @@ import {
   Permission,
   username,
 } from "../../accounts/mod.ts";
-import { line, list, timeText, timezoneLike, timezoneNamed } from "../../base/mod.ts";
+import { formatRfc3339, line, list, suggestTimezone, timezoneNamed } from "../../base/mod.ts";
 import { readFields } from "../../records/mod.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
-import { choiceField, flagField, limitFields, recordsField, textField, wordsField } from "../fields.ts";
+import { choiceField, flagField, quotaFields, recordsField, textField, wordsField } from "../fields.ts";
 import { repositoryUrl } from "../repository.ts";
 import { userRules } from "./user_rules.ts";
 
@@ -33,7 +33,7 @@ const USER_BYTES_MAX = 256 * 1024;
 
 const timezone = line.max(64).overwrite((text) => timezoneNamed(text) ?? text)
   .refine((text) => timezoneNamed(text) !== undefined, {
-    error: ({ input }) => `must be an IANA time zone, such as ${timezoneLike(String(input))}`,
+    error: ({ input }) => `must be an IANA time zone, such as ${suggestTimezone(String(input))}`,
   });
 
 const sshPublicKey = z.string().max(SSH_KEY_CHARACTERS_MAX)
@@ -75,13 +75,13 @@ export const user = defineKind({
     groups: recordsField("Groups", { of: "group", idsMax: GROUPS_MAX }),
     // Fail closed if an older version stored no value.
     active: flagField("Active (can sign in)", { default: true, read: (stored) => stored === true }),
-    ...limitFields(
+    ...quotaFields(
       "0 means unlimited. Group quotas are added to these values.",
     ),
     preferred_shell: choiceField("Shell", ["bash", "zsh", "fish", "sh"]),
     timezone: textField("Time zone", {
       rule: timezone,
-      emptyStays: true,
+      ignoresEmpty: true,
       hint: "An IANA name, such as Europe/London. If empty, new users get the server's time zone and existing " +
         "users keep theirs.",
     }),
@@ -112,15 +112,15 @@ export const user = defineKind({
     password: textField("Password", {
       rule: password,
       isSecret: true,
-      isAsked: true,
+      isPrompted: true,
       isRequired: true,
-      emptyStays: true,
+      ignoresEmpty: true,
     }),
     current_password: textField("Current password", {
       rule: z.string().max(PASSWORD_CHARACTERS_MAX),
       isSecret: true,
       isProof: true,
-      emptyStays: true,
+      ignoresEmpty: true,
       only: "edit",
     }),
     service_password: textField("Service password", {
@@ -133,14 +133,14 @@ export const user = defineKind({
   computed: { last_login_at: z.string().nullable(), has_totp: z.boolean() },
   searched: ["email"],
   columns: ["email", "roles", "groups", "active", "last_login_at"],
-  untold: ["starred", "has_totp"],
+  omitted: ["starred", "has_totp"],
   example: { name: "ann", create: "--set email=ann@example.com --set roles=Developer", edit: "--set active=no" },
-  rules: (parts) => ({
-    ...userRules(parts),
-    find: (name) => parts.node.findByName("user", "username", name) ?? parts.node.findByName("user", "email", name),
+  rules: (deps) => ({
+    ...userRules(deps),
+    find: (name) => deps.node.findByName("user", "username", name) ?? deps.node.findByName("user", "email", name),
     computed(record) {
       const { last_login_at, totp_secret } = readFields(record, { last_login_at: 0, totp_secret: "" });
-      return { last_login_at: last_login_at === 0 ? null : timeText(last_login_at), has_totp: totp_secret !== "" };
+      return { last_login_at: last_login_at === 0 ? null : formatRfc3339(last_login_at), has_totp: totp_secret !== "" };
     },
     isFor: (principal, { id }) => id === principal.userId || CHOOSE_USERS.some((number) => principal.can(number)),
   }),

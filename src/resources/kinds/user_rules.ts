@@ -1,19 +1,19 @@
 import { Mutex } from "../../base/mod.ts";
 import {
   activeAdmins,
-  covers,
-  isNarrowed,
+  hasScopedToken,
+  holdsAll,
   oidcIdentityFields,
   Permission,
+  permissionsOfRoles,
   type Principal,
-  type Refusal,
-  rightsOfRoles,
+  type Rejection,
   sshKeyFields,
 } from "../../accounts/mod.ts";
 import { ADMIN_ROLE_ID, readFields, type RecordView, type Value } from "../../records/mod.ts";
-import { added, type Change, isAsMade, removed, type Stored } from "../change.ts";
+import { added, type Change, isUnchangedSinceCreation, removed, type Stored } from "../change.ts";
 import type { Rules } from "../definition.ts";
-import type { ResourceParts } from "../parts.ts";
+import type { ResourceDeps } from "../deps.ts";
 import { checkSetupSupport } from "../repository.ts";
 
 /** Fields that users may change on their own account. */
@@ -53,12 +53,12 @@ type Given = {
 };
 
 /** Creates the authorization, validation and storage hooks for users. */
-export function userRules({ node, timezone, accounts: { access, members, oidcIssuer, sealer } }: ResourceParts) {
-  const turn = new Mutex();
+export function userRules({ node, timezone, accounts: { access, members, oidcIssuer, sealer } }: ResourceDeps) {
+  const mutex = new Mutex();
 
   /** Rejects removal of the last active admin. */
-  const lastAdmin = (change: Change<Given>): Refusal | undefined => {
-    if (!endsAdmin(change)) return undefined;
+  const lastAdmin = (change: Change<Given>): Rejection | undefined => {
+    if (!removesAdmin(change)) return undefined;
     const admins = activeAdmins(node, members);
     if (admins.length !== 1 || admins[0] !== change.id) return undefined;
     if (change.task === "delete") return { kind: "forbidden", reason: "The last active admin cannot be deleted" };
@@ -85,7 +85,7 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
 
   return {
     access: (principal, task, record) =>
-      task === "update" && isOwn(principal, record) && !isNarrowed(principal)
+      task === "update" && isOwn(principal, record) && !hasScopedToken(principal)
         ? undefined
         : access.refusal(principal, record),
     refuse(change) {
@@ -103,9 +103,9 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       if (isOwn(principal, record) && given.active === false) {
         return { kind: "invalid", fields: { active: "cannot be removed from your own account" } };
       }
-      return covers(principal, rightsOfRoles(node, added(change, "roles"))) ? lastAdmin(change) : OUTRANKED;
+      return holdsAll(principal, permissionsOfRoles(node, added(change, "roles"))) ? lastAdmin(change) : OUTRANKED;
     },
-    async store(change): Promise<Stored | Refusal> {
+    async store(change): Promise<Stored | Rejection> {
       const { principal, record, given } = change;
       const { password, current_password = "", service_password: _service, ssh_private_key: _key, ...open } = given;
       if (record === undefined) {
@@ -116,7 +116,7 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       const own = isOwn(principal, record);
       const isGuarded = own &&
         (password !== undefined || given.email !== undefined || given.oidc_subject !== undefined);
-      const unproved = isGuarded ? await access.proofRefusal(record, current_password) : undefined;
+      const unproved = isGuarded ? await access.checkCurrentPassword(record, current_password) : undefined;
       if (unproved) return unproved;
       const changed = password === undefined ? undefined : await access.newPassword(password, { isOwn: own });
       if (changed !== undefined && changed.kind !== "hashed") return changed;
@@ -126,16 +126,18 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       return { values: { ...values, ...sshKeyFields(record, values) } };
     },
     /** Serialize and recheck changes that remove an admin, so two admins cannot demote each other concurrently. */
-    commit: (change, write) => endsAdmin(change) ? turn.run(async () => lastAdmin(change) ?? await write()) : write(),
+    commit: (change, write) =>
+      removesAdmin(change) ? mutex.run(async () => lastAdmin(change) ?? await write()) : write(),
     async committed({ task, principal, id, given }) {
       if (task === "delete") await access.endAll(id); // Cleanup only: a deleted user's credentials are already invalid.
       if (task === "update" && (given.password !== undefined || given.active === false)) {
-        await access.endAfterChange(principal, id, { withTokens: given.password !== undefined });
+        await access.revokeAfterChange(principal, id, { withTokens: given.password !== undefined });
       }
     },
-    isMadeOf: async (record, input) =>
+    matchesRequest: async (record, input) =>
       // Do not act as an oracle for a password that has since changed.
-      !isAsMade(record, "password_hash") || await access.hasPassword(record, String(Object(input).password)),
+      !isUnchangedSinceCreation(record, "password_hash") ||
+      await access.hasPassword(record, String(Object(input).password)),
   } satisfies Rules<Given, Given>;
 }
 
@@ -144,11 +146,11 @@ function isOwn({ userId }: Principal, record: RecordView | undefined): boolean {
 }
 
 function seesSecrets({ principal, record }: Pick<Change, "principal" | "record">): boolean {
-  return isOwn(principal, record) && !isNarrowed(principal);
+  return isOwn(principal, record) && !hasScopedToken(principal);
 }
 
 /** Checks whether a change demotes, deactivates or deletes an admin. */
-function endsAdmin(change: Change<Given>): boolean {
+function removesAdmin(change: Change<Given>): boolean {
   if (change.record?.sets.roles?.includes(ADMIN_ROLE_ID) !== true) return false;
   return change.task === "delete" || change.given.active === false || removed(change, "roles").includes(ADMIN_ROLE_ID);
 }

@@ -1,35 +1,35 @@
 import assert from "node:assert/strict";
 import { ADMIN_ROLE_ID, timestampMs } from "../../records/mod.ts";
-import { accountsBench, CALLER, PASSWORD } from "../../../tests/fakes/accounts_bench.ts";
+import { accountsFixture, CALLER, PASSWORD } from "../../../tests/fakes/accounts_fixture.ts";
 import { OPERATOR, Permission, withinScopes } from "../../accounts/mod.ts";
 
 Deno.test("create() keeps what was given and no word of the password", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann", { max_spaces: 3, timezone: "Europe/London" });
-  const user = bench.resources.users.get(OPERATOR, id)!;
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann", { max_spaces: 3, timezone: "Europe/London" });
+  const user = fixture.resources.users.get(OPERATOR, id)!;
   assert.equal(user.username, "ann");
   assert.equal(user.max_spaces, 3);
   assert.equal(user.timezone, "Europe/London");
   assert.equal(user.preferred_shell, "bash");
   assert.equal(user.active, true);
   assert.equal(user.last_login_at, null);
-  const stored = JSON.stringify(bench.node.get("user", id)!.fields);
+  const stored = JSON.stringify(fixture.node.get("user", id)!.fields);
   assert.ok(!stored.includes(PASSWORD));
   assert.ok(!JSON.stringify(user).includes("scrypt"));
 });
 
 Deno.test("get() takes an id, a username and an email in any case", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann");
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann");
   for (const name of [id, "ann", "ANN", "Ann@Example.com"]) {
-    assert.equal(bench.resources.users.get(OPERATOR, name)?.id, id);
+    assert.equal(fixture.resources.users.get(OPERATOR, name)?.id, id);
   }
-  assert.equal(bench.resources.users.get(OPERATOR, "bob"), undefined);
+  assert.equal(fixture.resources.users.get(OPERATOR, "bob"), undefined);
 });
 
 Deno.test("create() names every broken field", async () => {
-  await using bench = await accountsBench();
-  const outcome = await bench.resources.users.create(OPERATOR, {
+  await using fixture = await accountsFixture();
+  const outcome = await fixture.resources.users.create(OPERATOR, {
     username: "a--b",
     email: "nobody",
     password: "short",
@@ -57,16 +57,16 @@ Deno.test("create() names every broken field", async () => {
     ],
   );
   assert.equal(outcome.fields.password, "must have at least 8 characters");
-  assert.deepEqual(await bench.resources.users.create(OPERATOR, []), {
+  assert.deepEqual(await fixture.resources.users.create(OPERATOR, []), {
     kind: "invalid",
     fields: { body: "must be an object" },
   });
 });
 
 Deno.test("usernames follow the rule of the original", async () => {
-  await using bench = await accountsBench();
+  await using fixture = await accountsFixture();
   const refused = async (username: unknown) => {
-    const outcome = await bench.resources.users.create(OPERATOR, {
+    const outcome = await fixture.resources.users.create(OPERATOR, {
       username,
       email: "x@y",
       password: PASSWORD,
@@ -81,9 +81,9 @@ Deno.test("usernames follow the rule of the original", async () => {
 });
 
 Deno.test("create() names both names that are taken", async () => {
-  await using bench = await accountsBench();
-  await bench.user("ann");
-  const outcome = await bench.resources.users.create(OPERATOR, {
+  await using fixture = await accountsFixture();
+  await fixture.user("ann");
+  const outcome = await fixture.resources.users.create(OPERATOR, {
     username: "Ann",
     email: "ANN@example.com",
     password: PASSWORD,
@@ -92,15 +92,15 @@ Deno.test("create() names both names that are taken", async () => {
 });
 
 Deno.test("create() takes null lists of Go clients, and names an unknown role or group", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann", { roles: null, groups: null, preferred_shell: "", timezone: "" });
-  assert.deepEqual(bench.resources.users.get(OPERATOR, id)!.roles, []);
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann", { roles: null, groups: null, preferred_shell: "", timezone: "" });
+  assert.deepEqual(fixture.resources.users.get(OPERATOR, id)!.roles, []);
   assert.equal(
-    bench.resources.users.get(OPERATOR, id)!.timezone,
+    fixture.resources.users.get(OPERATOR, id)!.timezone,
     "Europe/Zurich",
     "the server's, where none was chosen",
   );
-  const outcome = await bench.resources.users.create(OPERATOR, {
+  const outcome = await fixture.resources.users.create(OPERATOR, {
     username: "bob",
     email: "b@x",
     password: PASSWORD,
@@ -117,8 +117,8 @@ Deno.test("create() takes null lists of Go clients, and names an unknown role or
 });
 
 Deno.test("a group's name in place of its id is told the id", async () => {
-  await using bench = await accountsBench();
-  const { users, groups } = bench.resources;
+  await using fixture = await accountsFixture();
+  const { users, groups } = fixture.resources;
   const made = await groups.create(OPERATOR, { name: "devs" });
   assert.equal(made.kind, "created");
   assert.deepEqual(
@@ -131,9 +131,9 @@ Deno.test("a group's name in place of its id is told the id", async () => {
 });
 
 Deno.test("update() writes only what differs from what the caller had read", async () => {
-  await using bench = await accountsBench();
-  const { resources, node, clock } = bench;
-  const id = await bench.user("ann", { max_spaces: 1 });
+  await using fixture = await accountsFixture();
+  const { resources, node, clock } = fixture;
+  const id = await fixture.user("ann", { max_spaces: 1 });
   const read = { ...resources.users.get(OPERATOR, id)! };
   clock.advance(1000);
   await resources.users.update(OPERATOR, id, { max_spaces: 5 });
@@ -147,10 +147,10 @@ Deno.test("update() writes only what differs from what the caller had read", asy
 });
 
 Deno.test("update() keeps roles that somebody else gave meanwhile", async () => {
-  await using bench = await accountsBench();
-  const { resources } = bench;
-  const [a, b, c] = [await bench.role("a", []), await bench.role("b", []), await bench.role("c", [])];
-  const id = await bench.user("ann", { roles: [a, b] });
+  await using fixture = await accountsFixture();
+  const { resources } = fixture;
+  const [a, b, c] = [await fixture.role("a", []), await fixture.role("b", []), await fixture.role("c", [])];
+  const id = await fixture.user("ann", { roles: [a, b] });
   const read = { ...resources.users.get(OPERATOR, id)! };
   await resources.users.update(OPERATOR, id, { roles: [a, b, c] });
   await resources.users.update(OPERATOR, id, { roles: [a] }, { read });
@@ -158,29 +158,29 @@ Deno.test("update() keeps roles that somebody else gave meanwhile", async () => 
 });
 
 Deno.test("update() leaves the password alone when it is empty", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann");
-  const hash = bench.node.get("user", id)!.fields.password_hash;
-  await bench.resources.users.update(OPERATOR, id, { password: "", username: "ann" });
-  assert.equal(bench.node.get("user", id)!.fields.password_hash, hash);
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann");
+  const hash = fixture.node.get("user", id)!.fields.password_hash;
+  await fixture.resources.users.update(OPERATOR, id, { password: "", username: "ann" });
+  assert.equal(fixture.node.get("user", id)!.fields.password_hash, hash);
 });
 
 Deno.test("who manages users changes usernames, to one that is free", async () => {
-  await using bench = await accountsBench();
-  const { users } = bench.resources;
-  const id = await bench.user("ann");
-  await bench.user("bob");
+  await using fixture = await accountsFixture();
+  const { users } = fixture.resources;
+  const id = await fixture.user("ann");
+  await fixture.user("bob");
   assert.equal((await users.update(OPERATOR, id, { username: "anna" })).kind, "updated");
   assert.equal(users.get(OPERATOR, "anna")!.id, id);
   assert.equal((await users.update(OPERATOR, id, { username: "BOB" })).kind, "name_taken");
-  const { principal } = await bench.signIn("bob");
+  const { principal } = await fixture.signIn("bob");
   assert.equal((await users.update(principal, "bob", { username: "rob" })).kind, "forbidden");
 });
 
 Deno.test("a changed username mends a clash", async () => {
-  await using bench = await accountsBench();
-  const { resources, node } = bench;
-  const first = await bench.user("ann");
+  await using fixture = await accountsFixture();
+  const { resources, node } = fixture;
+  const first = await fixture.user("ann");
   const state = node.states.get(`user\0${first}`)!;
   const later = new Map(state.fields);
   const timestamp = later.get("username")!.timestamp;
@@ -191,7 +191,7 @@ Deno.test("a changed username mends a clash", async () => {
   later.delete("email");
   node.accept([{ ...state, id: "01920000-0000-7000-8000-00000000abcd", fields: later }]);
   const lost = "01920000-0000-7000-8000-00000000abcd";
-  bench.clock.advance(1000);
+  fixture.clock.advance(1000);
   assert.equal(resources.users.get(OPERATOR, lost)!.in_conflict, true);
   assert.equal(resources.users.get(OPERATOR, "ann")!.id, first);
   assert.equal((await resources.users.update(OPERATOR, lost, { username: "anna" })).kind, "updated");
@@ -199,10 +199,10 @@ Deno.test("a changed username mends a clash", async () => {
 });
 
 Deno.test("the last active admin cannot be deleted, deactivated or stripped, also by two at one moment", async () => {
-  await using bench = await accountsBench();
-  const { users } = bench.resources;
-  const one = await bench.user("one", { roles: [ADMIN_ROLE_ID] });
-  const two = await bench.user("two", { roles: [ADMIN_ROLE_ID] });
+  await using fixture = await accountsFixture();
+  const { users } = fixture.resources;
+  const one = await fixture.user("one", { roles: [ADMIN_ROLE_ID] });
+  const two = await fixture.user("two", { roles: [ADMIN_ROLE_ID] });
   const both = await Promise.all([one, two].map((id) => users.update(OPERATOR, id, { roles: [] })));
   assert.deepEqual(both.map((outcome) => outcome.kind).sort(), ["invalid", "updated"]);
   const last = (await users.list(OPERATOR)).find((user) => user.roles.length === 1)!.id;
@@ -213,16 +213,16 @@ Deno.test("the last active admin cannot be deleted, deactivated or stripped, als
 });
 
 Deno.test("an inactive admin does not count as one who is left", async () => {
-  await using bench = await accountsBench();
-  await bench.user("off", { roles: [ADMIN_ROLE_ID], active: false });
-  const id = await bench.user("on", { roles: [ADMIN_ROLE_ID] });
-  assert.equal((await bench.resources.users.delete(OPERATOR, id)).kind, "forbidden");
+  await using fixture = await accountsFixture();
+  await fixture.user("off", { roles: [ADMIN_ROLE_ID], active: false });
+  const id = await fixture.user("on", { roles: [ADMIN_ROLE_ID] });
+  assert.equal((await fixture.resources.users.delete(OPERATOR, id)).kind, "forbidden");
 });
 
 Deno.test("an admin who lost their name in a clash, and cannot sign in, does not count either", async () => {
-  await using bench = await accountsBench();
-  const { resources, node } = bench;
-  const first = await bench.user("ann", { roles: [ADMIN_ROLE_ID] });
+  await using fixture = await accountsFixture();
+  const { resources, node } = fixture;
+  const first = await fixture.user("ann", { roles: [ADMIN_ROLE_ID] });
   const state = node.states.get(`user\0${first}`)!;
   const later = new Map(state.fields);
   for (const name of ["username", "email"]) {
@@ -230,33 +230,33 @@ Deno.test("an admin who lost their name in a clash, and cannot sign in, does not
     later.set(name, { value, timestamp: timestamp.slice(0, 12) + "ffff" + timestamp.slice(16) });
   }
   node.accept([{ ...state, id: "01920000-0000-7000-8000-00000000abcd", fields: later }]);
-  bench.clock.advance(1000);
+  fixture.clock.advance(1000);
   assert.equal((await resources.users.delete(OPERATOR, first)).kind, "forbidden");
   assert.equal((await resources.users.delete(OPERATOR, "01920000-0000-7000-8000-00000000abcd")).kind, "deleted");
 });
 
 Deno.test("nobody deletes or deactivates themselves", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann", { roles: [ADMIN_ROLE_ID] });
-  await bench.user("bob", { roles: [ADMIN_ROLE_ID] });
-  const { principal } = await bench.signIn("ann");
-  assert.deepEqual(await bench.resources.users.delete(principal, id), {
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann", { roles: [ADMIN_ROLE_ID] });
+  await fixture.user("bob", { roles: [ADMIN_ROLE_ID] });
+  const { principal } = await fixture.signIn("ann");
+  assert.deepEqual(await fixture.resources.users.delete(principal, id), {
     kind: "forbidden",
     reason: "You cannot delete yourself",
   });
-  assert.equal((await bench.resources.users.update(principal, id, { active: false })).kind, "invalid");
-  assert.ok(bench.resources.users.get(OPERATOR, id)!.active);
+  assert.equal((await fixture.resources.users.update(principal, id, { active: false })).kind, "invalid");
+  assert.ok(fixture.resources.users.get(OPERATOR, id)!.active);
 });
 
 Deno.test("who manages users but lacks a permission can neither give it, nor touch who holds it", async () => {
-  await using bench = await accountsBench();
-  const { users } = bench.resources;
-  const manager = await bench.role("manager", [Permission.ManageUsers]);
-  const roles = await bench.role("roles", [Permission.ManageRoles]);
-  const admin = await bench.user("root", { roles: [ADMIN_ROLE_ID] });
-  const stronger = await bench.user("strong", { roles: [roles] });
-  await bench.user("mia", { roles: [manager] });
-  const { principal: mia } = await bench.signIn("mia");
+  await using fixture = await accountsFixture();
+  const { users } = fixture.resources;
+  const manager = await fixture.role("manager", [Permission.ManageUsers]);
+  const roles = await fixture.role("roles", [Permission.ManageRoles]);
+  const admin = await fixture.user("root", { roles: [ADMIN_ROLE_ID] });
+  const stronger = await fixture.user("strong", { roles: [roles] });
+  await fixture.user("mia", { roles: [manager] });
+  const { principal: mia } = await fixture.signIn("mia");
 
   for (const given of [ADMIN_ROLE_ID, roles]) {
     const input = { username: "new", email: "new@x", password: PASSWORD, roles: [given] };
@@ -266,7 +266,7 @@ Deno.test("who manages users but lacks a permission can neither give it, nor tou
   for (const target of [admin, stronger]) {
     assert.equal((await users.update(mia, target, { password: "taken over" })).kind, "forbidden");
     assert.equal((await users.update(mia, target, { email: "mine@x" })).kind, "forbidden");
-    assert.equal((await bench.accounts.access.resetTotp(mia, target)).kind, "forbidden");
+    assert.equal((await fixture.accounts.access.resetTotp(mia, target)).kind, "forbidden");
     assert.equal((await users.delete(mia, target)).kind, "forbidden");
   }
   const plain = await users.create(mia, { username: "joe", email: "joe@x", password: PASSWORD, roles: [manager] });
@@ -274,11 +274,11 @@ Deno.test("who manages users but lacks a permission can neither give it, nor tou
 });
 
 Deno.test("without Manage Users one changes one's own preferences, and nothing else", async () => {
-  await using bench = await accountsBench();
-  const { users } = bench.resources;
-  const id = await bench.user("ann");
-  const other = await bench.user("bob");
-  const { principal } = await bench.signIn("ann");
+  await using fixture = await accountsFixture();
+  const { users } = fixture.resources;
+  const id = await fixture.user("ann");
+  const other = await fixture.user("bob");
+  const { principal } = await fixture.signIn("ann");
   const whole = { ...users.get(OPERATOR, id)! };
   assert.equal(
     (await users.update(principal, id, { ...whole, preferred_shell: "zsh" })).kind,
@@ -295,62 +295,62 @@ Deno.test("without Manage Users one changes one's own preferences, and nothing e
 });
 
 Deno.test("secrets() are the owner's, opened only with the key they were sealed under", async () => {
-  await using bench = await accountsBench({ config: { encrypt: "k".repeat(32) } });
-  const id = await bench.user("ann");
-  await bench.resources.users.update(OPERATOR, id, { service_password: "s3rvice" });
-  const { principal } = await bench.signIn("ann");
-  assert.equal(bench.accounts.access.secrets(principal)!.service_password, "s3rvice");
-  assert.ok(!JSON.stringify(bench.node.get("user", id)!.fields).includes("s3rvice"));
-  assert.ok(!JSON.stringify(bench.resources.users.get(OPERATOR, id)).includes("s3rvice"));
-  const version = bench.node.get("user", id)!.version;
-  await bench.resources.users.update(OPERATOR, id, { service_password: "s3rvice" });
-  assert.equal(bench.node.get("user", id)!.version, version);
+  await using fixture = await accountsFixture({ config: { encrypt: "k".repeat(32) } });
+  const id = await fixture.user("ann");
+  await fixture.resources.users.update(OPERATOR, id, { service_password: "s3rvice" });
+  const { principal } = await fixture.signIn("ann");
+  assert.equal(fixture.accounts.access.secrets(principal)!.service_password, "s3rvice");
+  assert.ok(!JSON.stringify(fixture.node.get("user", id)!.fields).includes("s3rvice"));
+  assert.ok(!JSON.stringify(fixture.resources.users.get(OPERATOR, id)).includes("s3rvice"));
+  const version = fixture.node.get("user", id)!.version;
+  await fixture.resources.users.update(OPERATOR, id, { service_password: "s3rvice" });
+  assert.equal(fixture.node.get("user", id)!.version, version);
 });
 
 Deno.test("a private key is its owner's, and sealed; others leave it alone", async () => {
-  await using bench = await accountsBench({ config: { encrypt: "k".repeat(32) } });
-  const { users } = bench.resources;
-  const id = await bench.user("ann");
-  const { principal } = await bench.signIn("ann");
+  await using fixture = await accountsFixture({ config: { encrypt: "k".repeat(32) } });
+  const { users } = fixture.resources;
+  const id = await fixture.user("ann");
+  const { principal } = await fixture.signIn("ann");
   const key = "-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaA==\n-----END OPENSSH PRIVATE KEY-----";
   const secrets = { service_password: "s3rvice", ssh_private_key: key };
   assert.equal((await users.update(principal, id, { ...secrets, ssh_private_key: "no key" })).kind, "invalid");
   assert.equal((await users.update(principal, id, secrets)).kind, "updated");
-  assert.ok(!JSON.stringify(bench.node.get("user", id)!.fields).includes("b3BlbnNzaA"));
+  assert.ok(!JSON.stringify(fixture.node.get("user", id)!.fields).includes("b3BlbnNzaA"));
   assert.equal((await users.update(OPERATOR, id, { ssh_private_key: key })).kind, "forbidden");
   await users.update(OPERATOR, id, { service_password: "", ssh_private_key: "", max_spaces: 3 });
-  assert.deepEqual([bench.accounts.access.secrets(principal), users.get(OPERATOR, id)!.max_spaces], [secrets, 3]);
+  assert.deepEqual([fixture.accounts.access.secrets(principal), users.get(OPERATOR, id)!.max_spaces], [secrets, 3]);
   await users.update(principal, id, { service_password: "", ssh_private_key: "" });
-  assert.deepEqual(bench.accounts.access.secrets(principal), { service_password: "", ssh_private_key: "" });
+  assert.deepEqual(fixture.accounts.access.secrets(principal), { service_password: "", ssh_private_key: "" });
 });
 
 Deno.test("deleting a user takes their sessions and tokens along", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann");
-  const { principal } = await bench.signIn("ann");
-  await bench.resources.tokens.create(principal, { name: "script" });
-  assert.equal((await bench.resources.users.delete(OPERATOR, id)).kind, "deleted");
-  assert.equal(bench.node.count("session"), 0);
-  assert.equal(bench.node.count("api_token"), 0);
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann");
+  const { principal } = await fixture.signIn("ann");
+  await fixture.resources.tokens.create(principal, { name: "script" });
+  assert.equal((await fixture.resources.users.delete(OPERATOR, id)).kind, "deleted");
+  assert.equal(fixture.node.count("session"), 0);
+  assert.equal(fixture.node.count("api_token"), 0);
 });
 
 Deno.test("writes that the node could not make are told as they are", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann");
-  bench.node.failures.push({ kind: "storage_failed", reason: "disk full" });
-  assert.deepEqual(await bench.resources.users.update(OPERATOR, id, { max_spaces: 2 }), {
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann");
+  fixture.node.failures.push({ kind: "storage_failed", reason: "disk full" });
+  assert.deepEqual(await fixture.resources.users.update(OPERATOR, id, { max_spaces: 2 }), {
     kind: "storage_failed",
     reason: "disk full",
   });
-  bench.node.failures.push({ kind: "not_found", id });
-  assert.deepEqual(await bench.resources.users.update(OPERATOR, id, { max_spaces: 2 }), { kind: "not_found" });
+  fixture.node.failures.push({ kind: "not_found", id });
+  assert.deepEqual(await fixture.resources.users.update(OPERATOR, id, { max_spaces: 2 }), { kind: "not_found" });
 });
 
 Deno.test("one's own password, email and codes change only with the present password, also for an admin", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann", { roles: [ADMIN_ROLE_ID] });
-  const { principal } = await bench.signIn("ann");
-  const { users } = bench.resources;
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann", { roles: [ADMIN_ROLE_ID] });
+  const { principal } = await fixture.signIn("ann");
+  const { users } = fixture.resources;
   for (const change of [{ password: "another horse" }, { email: "new@x" }]) {
     for (
       const [current_password, why] of [
@@ -365,38 +365,38 @@ Deno.test("one's own password, email and codes change only with the present pass
       });
     }
   }
-  assert.equal((await bench.accounts.access.resetTotp(principal, id)).kind, "invalid");
+  assert.equal((await fixture.accounts.access.resetTotp(principal, id)).kind, "invalid");
   assert.equal((await users.update(principal, id, { email: "new@x", current_password: PASSWORD })).kind, "updated");
-  assert.equal((await bench.accounts.access.resetTotp(principal, id, PASSWORD)).kind, "updated");
+  assert.equal((await fixture.accounts.access.resetTotp(principal, id, PASSWORD)).kind, "updated");
   const whole = { ...users.get(OPERATOR, id)!, preferred_shell: "zsh", password: "" };
   assert.equal((await users.update(principal, id, whole)).kind, "updated", "sent back as it is");
   assert.equal(
     (await users.update(principal, id, { password: "x-y-z-1-2", current_password: PASSWORD })).kind,
     "updated",
   );
-  assert.ok(!JSON.stringify(bench.node.get("user", id)!.fields).includes(PASSWORD));
+  assert.ok(!JSON.stringify(fixture.node.get("user", id)!.fields).includes(PASSWORD));
 });
 
 Deno.test("wrong present passwords are limited, apart from those of signing in", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann");
-  const { principal } = await bench.signIn("ann");
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann");
+  const { principal } = await fixture.signIn("ann");
   const change = (current_password: string) =>
-    bench.resources.users.update(principal, id, { password: "another horse", current_password });
+    fixture.resources.users.update(principal, id, { password: "another horse", current_password });
   for (let i = 0; i < 10; i++) assert.equal((await change("guess")).kind, "invalid");
   assert.equal((await change(PASSWORD)).kind, "rate_limited");
-  assert.equal((await bench.signIn("ann")).principal.userId, id);
-  bench.clock.advance(30_000);
+  assert.equal((await fixture.signIn("ann")).principal.userId, id);
+  fixture.clock.advance(30_000);
   assert.equal((await change(PASSWORD)).kind, "updated");
 });
 
 Deno.test("a token narrowed to users does not change its own user, who may do more", async () => {
-  await using bench = await accountsBench();
-  await bench.user("ann", { roles: [ADMIN_ROLE_ID] });
-  await bench.user("bob", { roles: [ADMIN_ROLE_ID] });
-  const { principal } = await bench.signIn("ann");
-  const { tokens, users } = bench.resources;
-  const { signIn } = bench.accounts;
+  await using fixture = await accountsFixture();
+  await fixture.user("ann", { roles: [ADMIN_ROLE_ID] });
+  await fixture.user("bob", { roles: [ADMIN_ROLE_ID] });
+  const { principal } = await fixture.signIn("ann");
+  const { tokens, users } = fixture.resources;
+  const { signIn } = fixture.accounts;
   const bearerOf = async (scopes: string[]) => {
     const made = await tokens.create(principal, { name: "t", scopes });
     assert(made.kind === "created" && made.secret !== undefined);
@@ -415,10 +415,10 @@ Deno.test("a token narrowed to users does not change its own user, who may do mo
 });
 
 Deno.test("emails, keys and time zones are what other programs take for one", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann");
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann");
   const change = async (input: Record<string, string>) =>
-    (await bench.resources.users.update(OPERATOR, id, input)).kind === "updated";
+    (await fixture.resources.users.update(OPERATOR, id, input)).kind === "updated";
   for (
     const email of ["o'brien+x@example.com", '"john smith"@example.com', "jörg@müller.example", "a@[192.0.2.1]", "x@y"]
   ) {
@@ -439,7 +439,7 @@ Deno.test("emails, keys and time zones are what other programs take for one", as
     assert.equal(await change({ email }), false, email);
   }
   assert.equal(await change({ timezone: "asia/kolkata" }), true);
-  assert.equal(bench.resources.users.get(OPERATOR, id)?.timezone, "Asia/Kolkata");
+  assert.equal(fixture.resources.users.get(OPERATOR, id)?.timezone, "Asia/Kolkata");
   assert.equal(await change({ timezone: "PST" }), false);
   assert.equal(await change({ ssh_public_key: "hello world" }), false);
   const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl ann";
@@ -447,15 +447,15 @@ Deno.test("emails, keys and time zones are what other programs take for one", as
 });
 
 Deno.test("what was stored under an earlier rule is no reason to refuse a change of something else", async () => {
-  await using bench = await accountsBench();
-  const id = await bench.user("ann");
-  await bench.node.write([{
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann");
+  await fixture.node.write([{
     op: "update",
     kind: "user",
     id,
     fields: { ssh_public_key: "hello world", email: "a..b@x" },
   }]);
-  const { ssh_public_key, email } = bench.resources.users.get(OPERATOR, id)!;
-  const outcome = await bench.resources.users.update(OPERATOR, id, { ssh_public_key, email, max_spaces: 3 });
+  const { ssh_public_key, email } = fixture.resources.users.get(OPERATOR, id)!;
+  const outcome = await fixture.resources.users.update(OPERATOR, id, { ssh_public_key, email, max_spaces: 3 });
   assert.equal(outcome.kind, "updated");
 });

@@ -1,9 +1,9 @@
 import { z } from "zod";
-import { Permission, type Refusal } from "../../accounts/mod.ts";
+import { Permission, type Rejection } from "../../accounts/mod.ts";
 import { line, textOfBytes } from "../../base/mod.ts";
 import { readFields, type RecordView } from "../../records/mod.ts";
 import { zoneAllowed } from "../../templates/mod.ts";
-import { isAsMade, type Stored } from "../change.ts";
+import { isUnchangedSinceCreation, type Stored } from "../change.ts";
 import { defineKind, type ItemOf, LONG_BODY_BYTES_MAX } from "../definition.ts";
 import { flagField, textField, zonesField } from "../fields.ts";
 
@@ -16,11 +16,11 @@ const SEALED_CHARACTERS_MAX = 11 * 1024 * 1024 - 1024;
 const SHARED = "template_variable", LOCAL = "local_variable";
 
 /** A shared variable is already replicated, and a local one must never be. */
-const LOCAL_STAYS: Refusal = {
+const LOCAL_STAYS: Rejection = {
   kind: "invalid",
   fields: { local: "cannot be changed: delete the variable and recreate it" },
 };
-const TOO_LONG: Refusal = { kind: "invalid", fields: { value: "can have at most 8 MiB when it is protected" } };
+const TOO_LONG: Rejection = { kind: "invalid", fields: { value: "can have at most 8 MiB when it is protected" } };
 
 /** Schema for variable and custom field names, as used in `${{ .var.name }}`. */
 export const variableName = line.regex(
@@ -45,7 +45,7 @@ export const variable = defineKind({
       isRequired: true,
       hint: "2 to 64 letters, digits and underscores, beginning with a letter.",
     }),
-    value: textField("Value", { control: "code", rule: valueText, isPrivate: true, isAsked: true }),
+    value: textField("Value", { control: "code", rule: valueText, isPrivate: true, isPrompted: true }),
     zones: zonesField,
     protected: flagField("Protected", { hint: "Templates can use the value, but it is never displayed again." }),
     restricted: flagField("Restricted", { isCompatibilityOnly: true }),
@@ -76,14 +76,14 @@ export const variable = defineKind({
         record !== undefined && local !== undefined && local !== (record.kind === LOCAL) && !hasLegacyLocalMark(record)
           ? LOCAL_STAYS
           : undefined,
-      store({ record, given: { local, value, ...values } }): Stored | Refusal {
-        const placed = placedValue(record, { value, isProtected: values.protected }, sealer);
+      store({ record, given: { local, value, ...values } }): Stored | Rejection {
+        const placed = storedValue(record, { value, isProtected: values.protected }, sealer);
         if ((placed.protected_value?.length ?? 0) > SEALED_CHARACTERS_MAX) return TOO_LONG;
         if (record && hasLegacyLocalMark(record)) return { values: { ...values, ...placed, local } };
         return { values: { ...values, ...placed }, recordKind: local ? LOCAL : SHARED };
       },
-      isMadeOf(record, input) {
-        if (!isAsMade(record, "value")) return true; // Do not act as an oracle for a value that has since changed.
+      matchesRequest(record, input) {
+        if (!isUnchangedSinceCreation(record, "value")) return true; // Do not act as an oracle for a value that has since changed.
         const { value = "" } = Object(input);
         const stored = readFields(record, { value: "", protected_value: "" });
         return value === (stored.protected_value === "" ? stored.value : sealer.open(stored.protected_value));
@@ -104,7 +104,7 @@ function hasLegacyLocalMark(record: RecordView): boolean {
  * Returns the fields that store the value. Protected values use a separate field, so merging with an edit that removes
  * protection cannot expose them.
  */
-function placedValue(
+function storedValue(
   record: RecordView | undefined,
   given: { readonly value: string | undefined; readonly isProtected: boolean | undefined },
   sealer: { seal(text: string): string; open(stored: string): string | undefined },

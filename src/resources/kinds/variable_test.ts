@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { accountsBench } from "../../../tests/fakes/accounts_bench.ts";
+import { accountsFixture } from "../../../tests/fakes/accounts_fixture.ts";
 import { OPERATOR, type Principal } from "../../accounts/mod.ts";
 
 const guest: Principal = { ...OPERATOR, userId: "g", can: () => false };
 
-async function bench(zone = "au") {
-  const all = await accountsBench({ zone, config: { encrypt: "k".repeat(32) } });
+async function fixture(zone = "au") {
+  const all = await accountsFixture({ zone, config: { encrypt: "k".repeat(32) } });
   const { variables } = all.resources;
   const create = async (input: unknown) => {
     const outcome = await variables.create(OPERATOR, input);
@@ -17,7 +17,7 @@ async function bench(zone = "au") {
 }
 
 Deno.test("a variable is found by id and name, and read only with the permission", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { variables, create } = all;
   const id = await create({ name: "region", value: "eu", zones: ["au"] });
   for (const key of [id, "region"]) assert.equal(variables.get(OPERATOR, key)!.value, "eu");
@@ -33,7 +33,7 @@ Deno.test("a variable is found by id and name, and read only with the permission
 });
 
 Deno.test("a name has a value for a zone, for all others, and for this server", async () => {
-  await using all = await bench("au");
+  await using all = await fixture("au");
   const { node, variables, create } = all;
   await create({ name: "registry", value: "for all" });
   const value = () => variables.get(OPERATOR, "registry")!.value;
@@ -58,7 +58,7 @@ Deno.test("a name has a value for a zone, for all others, and for this server", 
 });
 
 Deno.test("a name stands for another zone's value where there is no other", async () => {
-  await using all = await bench("au");
+  await using all = await fixture("au");
   const { variables, create } = all;
   await create({ name: "registry", value: "elsewhere", zones: ["!au"] });
   assert.equal(variables.get(OPERATOR, "registry")!.value, "elsewhere");
@@ -67,7 +67,7 @@ Deno.test("a name stands for another zone's value where there is no other", asyn
 });
 
 Deno.test("a local variable stays local, and a shared one shared", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { variables, create } = all;
   for (const local of [true, false]) {
     const id = await create({ name: "path", value: "/srv", local });
@@ -79,7 +79,7 @@ Deno.test("a local variable stays local, and a shared one shared", async () => {
 });
 
 Deno.test("names follow the rule of the original", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { variables } = all;
   for (const name of ["a", "1a", "a-b", "", "x".repeat(65), undefined, 7]) {
     const outcome = await variables.create(OPERATOR, { name, value: "" });
@@ -91,7 +91,7 @@ Deno.test("names follow the rule of the original", async () => {
 });
 
 Deno.test("a protected value is sealed, never shown, and stays when the form sends it empty", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { variables, create, stored, sealer } = all;
   const id = await create({ name: "pass", value: "hunter22", protected: true });
   assert.equal(variables.get(OPERATOR, id)!.value, "");
@@ -105,7 +105,7 @@ Deno.test("a protected value is sealed, never shown, and stays when the form sen
 });
 
 Deno.test("taking the protection off shows nothing that was protected", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { variables, create, stored } = all;
   const id = await create({ name: "pass", value: "hunter22", protected: true });
   await variables.update(OPERATOR, id, { protected: false });
@@ -116,7 +116,7 @@ Deno.test("taking the protection off shows nothing that was protected", async ()
 });
 
 Deno.test("protecting an open value puts it under cover", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { variables, create, stored, sealer } = all;
   const id = await create({ name: "pass", value: "hunter22" });
   await variables.update(OPERATOR, id, { protected: true });
@@ -126,11 +126,11 @@ Deno.test("protecting an open value puts it under cover", async () => {
 });
 
 Deno.test("edits of two servers cannot be merged into an open secret", async () => {
-  await using here = await bench();
+  await using here = await fixture();
   const id = await here.create({ name: "pass", value: "first", protected: true });
   const state = here.node.states.get(`template_variable\0${id}`)!;
   await here.variables.update(OPERATOR, id, { protected: false, value: "open" });
-  await using there = await bench();
+  await using there = await fixture();
   there.node.accept([state]);
   await there.variables.update(OPERATOR, id, { value: "secret" });
   there.node.accept(here.node.states.values());
@@ -140,9 +140,9 @@ Deno.test("edits of two servers cannot be merged into an open secret", async () 
 });
 
 Deno.test("a value that was edited while another server protected it is not shown", async () => {
-  await using here = await bench();
+  await using here = await fixture();
   const id = await here.create({ name: "pass", value: "first" });
-  await using there = await bench();
+  await using there = await fixture();
   there.node.accept(here.node.states.values());
   await here.variables.update(OPERATOR, id, { protected: true });
   there.clock.advance(1000);
@@ -152,7 +152,7 @@ Deno.test("a value that was edited while another server protected it is not show
 });
 
 Deno.test("a variable that version 0.1 marked local stays local until the mark is cleared", async () => {
-  await using all = await bench();
+  await using all = await fixture();
   const { node, variables } = all;
   const id = "01a28541-22a6-76fa-ac77-bfaf2559bc90";
   await node.write([{ op: "create", kind: "template_variable", id, fields: { name: "old", value: "a", local: true } }]);

@@ -1,4 +1,4 @@
-import { closest, printable } from "../../base/mod.ts";
+import { closestMatch, printable } from "../../base/mod.ts";
 import type { Placeholders } from "../placeholders.ts";
 import type { YamlNode } from "../yaml_tree.ts";
 import { type Format, NO_VALUES } from "./formats.ts";
@@ -205,7 +205,7 @@ export class Mapping {
     for (const [name, [key, { path }]] of this.#entries) {
       // Compose reserves "x-" keys for anchors and for other tools.
       if (this.#known.has(name) || name.startsWith("x-") || key.hasTooManyErrors) continue;
-      const meant = closest(name, this.#known);
+      const meant = closestMatch(name, this.#known);
       key.error(`unknown field "${path}"${meant === undefined ? "" : `, did you mean "${meant}"?`}`);
     }
   }

@@ -1,4 +1,4 @@
-import { closest } from "../../base/mod.ts";
+import { closestMatch } from "../../base/mod.ts";
 import { FUNCTIONS } from "./functions.ts";
 import type { Block, Expression, Program, Step, Variable } from "./syntax.ts";
 import { type Piece, TemplateError, type Token, tokenize } from "./tokens.ts";
@@ -263,7 +263,7 @@ function nil(at: number): Expression {
 }
 
 function unknownFunction(name: string): string {
-  const meant = closest(name, FUNCTIONS.keys());
+  const meant = closestMatch(name, FUNCTIONS.keys());
   return `unknown function "${name.slice(0, 40)}"${
     meant === undefined ? ": strings need quotes, and values start with a dot" : `, did you mean "${meant}"?`
   }`;

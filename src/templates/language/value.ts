@@ -1,4 +1,4 @@
-import { closest } from "../../base/mod.ts";
+import { closestMatch } from "../../base/mod.ts";
 import { TemplateError } from "./tokens.ts";
 
 /** The part of a string that comes from an untrusted value rather than from the template's author. */
@@ -114,7 +114,7 @@ export class ValueMap {
 
   /** Looks up a key. `path` is the expression in the template, for the message if the key is missing. */
   get(key: string, { path, at }: { path: string; at: number }): Value {
-    return this.find(key) ?? Missing.named(path, at, () => closest(key, this.values.keys()));
+    return this.find(key) ?? Missing.named(path, at, () => closestMatch(key, this.values.keys()));
   }
 }
 

@@ -1,6 +1,6 @@
 import { type Context, Hono } from "hono";
 import type { FC } from "hono/jsx";
-import { passwordHashOf, type Principal, type Refusal, type UpdateOutcome } from "../../accounts/mod.ts";
+import { passwordHashOf, type Principal, type Rejection, type UpdateOutcome } from "../../accounts/mod.ts";
 import type { User } from "../../resources/mod.ts";
 import { contested } from "../contested.ts";
 import { setFlash } from "../flash.ts";
@@ -8,7 +8,7 @@ import { applyBase, encodeBase, type FormBody, type Input, readForm } from "../f
 import { type Errors, ErrorSummary, NewPasswordFields, TextField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { RecoveryCodes } from "../parts/recovery_codes.tsx";
-import { type Complaint, complaintOf } from "../refusal.ts";
+import { type FormErrors, formErrorsOf } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf } from "../values.ts";
 import { GitKeyCard, gitKeyRoutes } from "./account_git_key.tsx";
@@ -29,7 +29,7 @@ const PASSWORD_LABELS = {
 /** A submitted form's state, displayed instead of the stored values. */
 interface Attempt {
   readonly form: "profile" | "password" | "codes" | "sso";
-  readonly complaint: Complaint;
+  readonly complaint: FormErrors;
   readonly values?: Input;
   readonly base?: string;
 }
@@ -75,7 +75,7 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
     }
     return accountPage(c, site, {
       form: "profile",
-      complaint: complaintOf(outcome, "user"),
+      complaint: formErrorsOf(outcome, "user"),
       values: sent,
       base: encoded,
     });
@@ -84,20 +84,20 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
     const form = await readForm(c);
     const outcome = await changePassword(site, c.var.principal, form);
     if (outcome.kind === "updated") return done(c, "Changed your password and signed out your other sessions.");
-    return accountPage(c, site, { form: "password", complaint: complaintOf(outcome, "user") });
+    return accountPage(c, site, { form: "password", complaint: formErrorsOf(outcome, "user") });
   });
   routes.post("/codes", async (c) => {
     const form = await readForm(c);
     const { principal } = c.var;
     const outcome = await site.accounts.access.resetTotp(principal, principal.userId, form.text("current_password"));
     if (outcome.kind === "updated") return done(c, "You will set up a new authenticator at your next sign-in.");
-    return accountPage(c, site, { form: "codes", complaint: complaintOf(outcome, "user") });
+    return accountPage(c, site, { form: "codes", complaint: formErrorsOf(outcome, "user") });
   });
   routes.post("/recovery-codes", async (c) => {
     const form = await readForm(c);
     const outcome = await site.accounts.access.recoveryCodes(c.var.principal, form.text("current_password"));
     if (outcome.kind === "codes") return accountPage(c, site, undefined, outcome.codes);
-    return accountPage(c, site, { form: "codes", complaint: complaintOf(outcome, "user") });
+    return accountPage(c, site, { form: "codes", complaint: formErrorsOf(outcome, "user") });
   });
   routes.post("/sso", (c) => linkAccount(c, site));
   routes.route("/cli", authorizeCliRoutes(site));
@@ -113,9 +113,9 @@ async function linkAccount(c: Context<SignedIn>, site: Site): Promise<Response> 
   const { userId, credential } = c.var.principal;
   const user = site.node.get("user", userId);
   if (site.sso === undefined || user === undefined) return await notFoundPage(c, site);
-  const rejection = await site.accounts.access.proofRefusal(user, form.text("current_password"));
+  const rejection = await site.accounts.access.checkCurrentPassword(user, form.text("current_password"));
   if (rejection === undefined) return await beginLinking(c, site, site.sso, credential.id);
-  return await accountPage(c, site, { form: "sso", complaint: complaintOf(rejection, "user") });
+  return await accountPage(c, site, { form: "sso", complaint: formErrorsOf(rejection, "user") });
 }
 
 async function changePassword(site: Site, principal: Principal, form: FormBody): Promise<UpdateOutcome> {
@@ -132,7 +132,7 @@ async function changePassword(site: Site, principal: Principal, form: FormBody):
   return again.kind === "updated" ? again : outcome;
 }
 
-function invalid(fields: Readonly<Record<string, string>>): Refusal {
+function invalid(fields: Readonly<Record<string, string>>): Rejection {
   return { kind: "invalid", fields };
 }
 
@@ -210,7 +210,7 @@ function ProfileCard({ user, attempt }: { user: User; attempt?: Attempt }) {
         autocomplete="email"
         errors={errors}
       />
-      <PresentPassword
+      <CurrentPassword
         id="profile-password"
         required={false}
         errors={errors}
@@ -223,7 +223,7 @@ function ProfileCard({ user, attempt }: { user: User; attempt?: Attempt }) {
 }
 
 /** The current password field. Each form on the page gives it a different ID. */
-const PresentPassword: FC<{ id?: string; required?: boolean; hint?: string; errors: Errors }> = (
+const CurrentPassword: FC<{ id?: string; required?: boolean; hint?: string; errors: Errors }> = (
   { required = true, ...more },
 ) => (
   <TextField
@@ -256,7 +256,7 @@ function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly str
         labels={PASSWORD_LABELS}
         ids={{ current_password: "codes-password" }}
       />
-      <PresentPassword id="codes-password" errors={errors} />
+      <CurrentPassword id="codes-password" errors={errors} />
       <div class="row">
         {/* Enter presses the first one, which changes nothing. */}
         <button class="button" type="submit">Show recovery codes</button>
@@ -279,7 +279,7 @@ function PasswordCard({ user, attempt }: { user: User; attempt?: Attempt }) {
       />
       {/* Hidden, so that password stores know whose password it is (HTML §4.10.18.7.1). */}
       <input type="text" value={user.email} autocomplete="username" hidden readonly />
-      <PresentPassword errors={errors} />
+      <CurrentPassword errors={errors} />
       <div class="fields">
         <NewPasswordFields labels={PASSWORD_LABELS} errors={errors} />
       </div>
@@ -308,7 +308,7 @@ function SsoCard({ provider, user, attempt }: { provider: string; user: User; at
               labels={PASSWORD_LABELS}
               ids={{ current_password: "sso-password" }}
             />
-            <PresentPassword id="sso-password" errors={errors} />
+            <CurrentPassword id="sso-password" errors={errors} />
             <button class="button" type="submit">Link {provider}</button>
           </>
         )}

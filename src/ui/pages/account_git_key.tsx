@@ -4,7 +4,7 @@ import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { CommandLine } from "../parts/card.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
-import { complaintText } from "../refusal.ts";
+import { rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 
 const PATH = "/account/git-key";
@@ -33,7 +33,7 @@ export function gitKeyRoutes(site: Site): Hono<SignedIn> {
             <p>Add this key to your account on the Git server, and use SSH URLs for private repositories.</p>
             {key.kind === "key"
               ? <CommandLine command={key.publicKey} />
-              : <p class="notice bad">{complaintText(key, "user")}</p>}
+              : <p class="notice bad">{rejectionText(key, "user")}</p>}
           </div>
           <form class="card" method="post" action={PATH}>
             <h2>Replace the key</h2>
@@ -58,7 +58,7 @@ export function gitKeyRoutes(site: Site): Hono<SignedIn> {
       ? current
       : await gitKeys.rotate(c.var.principal);
     if (outcome.kind === "key") setFlash(c, "Replaced your Git key.");
-    else setFlash(c, complaintText(outcome, "user"), { problem: true });
+    else setFlash(c, rejectionText(outcome, "user"), { problem: true });
     return c.redirect(PATH, 303);
   });
   return routes;

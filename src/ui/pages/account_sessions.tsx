@@ -5,14 +5,14 @@ import { browserName } from "../browser_name.ts";
 import { setFlash } from "../flash.ts";
 import { Moment } from "../parts/moment.tsx";
 import { Table } from "../parts/table.tsx";
-import { complaintText, isGone } from "../refusal.ts";
+import { isGone, rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 
 /** Revokes the session in the path and redirects to `back`. */
 export async function endSession(c: Context<SignedIn>, site: Site, back: string): Promise<Response> {
   const outcome = await site.accounts.sessions.delete(c.var.principal, c.req.param("session") ?? "");
   if (isGone(outcome)) setFlash(c, "Revoked the session.");
-  else setFlash(c, complaintText(outcome, "session"), { problem: true });
+  else setFlash(c, rejectionText(outcome, "session"), { problem: true });
   return c.redirect(back, 303);
 }
 

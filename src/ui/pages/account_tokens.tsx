@@ -6,9 +6,9 @@ import { type Input, readForm } from "../form_body.ts";
 import { CheckGroup, type Errors, ErrorSummary, RequestKey, TextField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { Moment } from "../parts/moment.tsx";
-import { questionPage } from "../parts/question_page.tsx";
+import { confirmationPage } from "../parts/confirmation_page.tsx";
 import { Table, Tags } from "../parts/table.tsx";
-import { type Complaint, complaintOf, complaintText, isGone } from "../refusal.ts";
+import { type FormErrors, formErrorsOf, isGone, rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf, wordsOf } from "../values.ts";
 import { notFoundPage } from "./not_found.tsx";
@@ -54,14 +54,14 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
       );
       return page(c, site, { title: "New API token", active: "/account" }, content);
     }
-    return newTokenPage(c, site, { input, complaint: complaintOf(outcome, "token") });
+    return newTokenPage(c, site, { input, complaint: formErrorsOf(outcome, "token") });
   });
   routes.post("/delete-expired", async (c) => {
     const expired = expiredOf(tokens.owned(c.var.principal), site.node.agreedWallMs());
     for (const { id } of expired) {
       const outcome = await tokens.delete(c.var.principal, id);
       if (isGone(outcome)) continue;
-      setFlash(c, complaintText(outcome, "token"), { problem: true });
+      setFlash(c, rejectionText(outcome, "token"), { problem: true });
       return c.redirect("/account", 303);
     }
     setFlash(c, `Deleted ${expired.length} expired ${expired.length === 1 ? "token" : "tokens"}.`);
@@ -70,7 +70,7 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
   routes.get("/:token/delete", (c) => {
     const token = tokens.get(c.var.principal, c.req.param("token"));
     if (token === undefined) return notFoundPage(c, site, "Token not found. It may have expired.");
-    return questionPage(c, site, {
+    return confirmationPage(c, site, {
       title: `Delete token “${token.name}”?`,
       up: UP,
       text: <p>Clients that use this token will lose access to all servers.</p>,
@@ -86,7 +86,7 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
 export async function deleteToken(c: Context<SignedIn>, site: Site, back: string): Promise<Response> {
   const outcome = await site.resources.tokens.delete(c.var.principal, c.req.param("token") ?? "");
   if (isGone(outcome)) setFlash(c, "Deleted the token.");
-  else setFlash(c, complaintText(outcome, "token"), { problem: true });
+  else setFlash(c, rejectionText(outcome, "token"), { problem: true });
   return c.redirect(back, 303);
 }
 
@@ -97,7 +97,7 @@ export async function deleteToken(c: Context<SignedIn>, site: Site, back: string
 export function newTokenPage(
   c: Context<SignedIn>,
   site: Site,
-  { input, complaint }: { input: Input; complaint?: Complaint },
+  { input, complaint }: { input: Input; complaint?: FormErrors },
 ): Response | Promise<Response> {
   const content = (
     <>

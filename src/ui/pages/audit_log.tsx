@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { Permission } from "../../accounts/mod.ts";
 import { type AuditEntry, AuditView, type MissingServer } from "../../audit/mod.ts";
-import { momentIn } from "../../base/mod.ts";
+import { parseRfc3339 } from "../../base/mod.ts";
 import { browserName } from "../browser_name.ts";
 import { pageIn, searchIn } from "../listing.ts";
 import { page, PageTitle } from "../parts/layout.tsx";
@@ -175,7 +175,7 @@ function exportQuery({ q, actor, event, from, to }: Filter, { isMerged }: { isMe
 
 /** Returns the start of a day in UTC, or undefined for an invalid date. */
 function dayMs(day: string): number | undefined {
-  return /^\d{4}-\d{2}-\d{2}$/.test(day) ? momentIn(day) : undefined;
+  return /^\d{4}-\d{2}-\d{2}$/.test(day) ? parseRfc3339(day) : undefined;
 }
 
 function endOfDayMs(day: string): number | undefined {

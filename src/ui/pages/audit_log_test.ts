@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { Permission } from "../../accounts/mod.ts";
-import { uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 
 Deno.test("the audit log shows who did what, by filter and page", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
   for (let at = 0; at < 60; at++) {
-    await bench.group(`g${at}`);
-    bench.clock.advance(1_000);
+    await fixture.group(`g${at}`);
+    fixture.clock.advance(1_000);
   }
   const first = await (await root.get("/audit-log?event=Group+Create")).text();
   assert.match(first, /60 entries/);
@@ -21,11 +21,11 @@ Deno.test("the audit log shows who did what, by filter and page", async () => {
 });
 
 Deno.test("what others typed is text in the audit log, and downloading needs its permission", async () => {
-  await using bench = await uiBench();
-  const role = await bench.role("lookers", [Permission.ViewAuditLogs]);
-  await bench.user("ann", { roles: [role] });
-  bench.accounts.audit.record({ actor: "<b>", actorType: "User", event: "Login Failed", details: "<script>" });
-  const html = await (await (await bench.visitor("ann")).get("/audit-log")).text();
+  await using fixture = await uiFixture();
+  const role = await fixture.role("lookers", [Permission.ViewAuditLogs]);
+  await fixture.user("ann", { roles: [role] });
+  fixture.accounts.audit.record({ actor: "<b>", actorType: "User", event: "Login Failed", details: "<script>" });
+  const html = await (await (await fixture.visitor("ann")).get("/audit-log")).text();
   assert.ok(html.includes("&lt;script&gt;") && !html.includes("<b>"));
   assert.ok(!html.includes("audit-logs/export"));
 });

@@ -3,8 +3,8 @@ import { pairingCode } from "../../base/mod.ts";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { TextField } from "../parts/fields.tsx";
-import { questionPage } from "../parts/question_page.tsx";
-import { type Complaint, complaintOf } from "../refusal.ts";
+import { confirmationPage } from "../parts/confirmation_page.tsx";
+import { type FormErrors, formErrorsOf } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 
 const HOST_LENGTH_MAX = 64;
@@ -23,12 +23,12 @@ export function authorizeCliRoutes(site: Site): Hono<SignedIn> {
       const digits = (text: string) => text.replace(/\D/g, "");
       if (digits(code) !== digits(pairingCode(hash))) {
         const invalid = { kind: "invalid", fields: { code: "does not match the code in your terminal" } } as const;
-        return authorizePage(c, site, complaintOf(invalid, "token"), code);
+        return authorizePage(c, site, formErrorsOf(invalid, "token"), code);
       }
       if (site.accounts.tokens.findHashed(hash)?.userId !== c.var.principal.userId) {
         const created = await site.resources.tokens.create(c.var.principal, { name: `knot connect on ${hostOf(c)}` });
         const outcome = created.kind === "created" ? await site.accounts.tokens.replaceHash(created.id, hash) : created;
-        if (outcome.kind !== "updated") return authorizePage(c, site, complaintOf(outcome, "token"), code);
+        if (outcome.kind !== "updated") return authorizePage(c, site, formErrorsOf(outcome, "token"), code);
       }
       setFlash(c, "Authorized the knot CLI. You can return to your terminal.");
       return c.redirect("/account", 303);
@@ -42,7 +42,7 @@ function hostOf(c: Context): string {
 function authorizePage(
   c: Context<SignedIn>,
   site: Site,
-  complaint?: Complaint,
+  complaint?: FormErrors,
   code = "",
 ): Response | Promise<Response> {
   const text = (
@@ -66,7 +66,7 @@ function authorizePage(
   );
   const up = { label: "My account", path: "/account" };
   const no = { label: "Cancel", path: up.path };
-  return questionPage(
+  return confirmationPage(
     c,
     site,
     { title: "Authorize the knot CLI", up, text, yes: "Authorize", no, tone: "primary" },

@@ -5,7 +5,7 @@ import { clusterSummary, spacesByServer } from "../cluster_summary.ts";
 import { ClusterTable } from "../parts/cluster_table.tsx";
 import { ClusterZones } from "../parts/cluster_zones.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
-import { clusterNeeds, clusterWellness, Needs } from "../parts/needs.tsx";
+import { clusterAlerts, clusterChecks, HealthCard } from "../parts/health_card.tsx";
 import type { SignedIn, Site } from "../site.ts";
 
 /** Renders `/cluster-info`: health, zones and members, updated live by `/cluster-info/events`. */
@@ -54,7 +54,7 @@ export const ClusterSummaryFacts: FC<{ status: NodeStatus; nowMs: number }> = ({
   const summary = clusterSummary(status);
   return (
     <div class="split">
-      <Needs needs={clusterNeeds(status, nowMs)} wellness={clusterWellness(status)} />
+      <HealthCard needs={clusterAlerts(status, nowMs)} checks={clusterChecks(status)} />
       <section class="sheet" aria-labelledby="cluster">
         <div class="card-head">
           <h2 id="cluster">{`${summary.alive} of ${summary.total} servers alive`}</h2>

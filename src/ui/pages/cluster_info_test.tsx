@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memberStatus, uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { memberStatus, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 import type { MemberStatus } from "../../node/mod.ts";
 import { ClusterTable } from "../parts/cluster_table.tsx";
 import { ClusterSummaryFacts } from "./cluster_info.tsx";
@@ -22,14 +22,14 @@ Deno.test("the member table shows drivers, spaces and free memory, or a dash if 
 });
 
 Deno.test("the summary agrees with the table for every combination of peer state, sync state and problem", async () => {
-  await using bench = await uiBench();
+  await using fixture = await uiFixture();
   const problems = [{}, { problem: "clock skew" }, { problem: "other cluster", isForeign: true }];
   const peers = (["alive", "suspect", "dead", "leaving", "left"] as const).flatMap((state) =>
     [true, false, undefined].flatMap((inSync) => problems.map((problem) => ({ state, inSync, ...problem })))
   );
   for (const peer of peers) {
     const members = [SELF, memberStatus("gb", peer)];
-    const summary = String(<ClusterSummaryFacts status={{ ...bench.node.status(), members }} nowMs={0} />);
+    const summary = String(<ClusterSummaryFacts status={{ ...fixture.node.status(), members }} nowMs={0} />);
     const count = (label: string, pattern: RegExp) =>
       column(label, members).filter((cell) => pattern.test(cell)).length;
     const total = count("State", /^(?!Left)/);

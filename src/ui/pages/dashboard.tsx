@@ -5,7 +5,7 @@ import type { Collection } from "../../resources/mod.ts";
 import { beginsWithSpaces, usesSpaces } from "../menu.ts";
 import { Icon, type IconName } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
-import { clusterNeeds, clusterWellness, type Need, Needs } from "../parts/needs.tsx";
+import { type Alert, clusterAlerts, clusterChecks, HealthCard } from "../parts/health_card.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import { type ClusterSummary, clusterSummary } from "../cluster_summary.ts";
 import { capitalised } from "../values.ts";
@@ -24,11 +24,11 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
   const status = site.node.status();
   const seesCluster = status.clustered && principal.can(Permission.ViewClusterInfo);
   const needs = [
-    ...(seesCluster ? clusterNeeds(status, site.clock.wallMs()).map(withStep) : []),
+    ...(seesCluster ? clusterAlerts(status, site.clock.wallMs()).map(withStep) : []),
     ...conflictsOf(principal, site),
   ];
   const tiles = await tilesOf(principal, site, seesCluster ? clusterSummary(status) : undefined);
-  const wellness = [...(seesCluster ? clusterWellness(status) : []), { isOk: true, text: "No name conflicts" }];
+  const checks = [...(seesCluster ? clusterChecks(status) : []), { isOk: true, text: "No name conflicts" }];
   const content = (
     <>
       <PageTitle title="Dashboard" lead={`Hello ${principal.username}.`}>
@@ -38,7 +38,7 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
           ? <NewLink path="/templates" icon="layout-template" label="New template" />
           : null}
       </PageTitle>
-      {needs.length > 0 || managed(principal, site).length > 0 ? <Needs needs={needs} wellness={wellness} /> : null}
+      {needs.length > 0 || managed(principal, site).length > 0 ? <HealthCard needs={needs} checks={checks} /> : null}
       <div class="tiles">
         {tiles.map(tileOf)}
       </div>
@@ -65,7 +65,7 @@ const NewLink: FC<{ path: string; icon: IconName; label: string }> = ({ path, ic
   </a>
 );
 
-function withStep(need: Need): Need {
+function withStep(need: Alert): Alert {
   return { ...need, step: { label: "View servers", path: "/cluster-info" } };
 }
 
@@ -77,8 +77,8 @@ function managed(principal: Principal, { resources }: Site): Collection[] {
 }
 
 /** Returns alerts for name conflicts that the user can resolve. */
-function conflictsOf(principal: Principal, site: Site): Need[] {
-  const needs: Need[] = [];
+function conflictsOf(principal: Principal, site: Site): Alert[] {
+  const needs: Alert[] = [];
   for (const collection of managed(principal, site)) {
     const { kind } = collection;
     for (const { id, name } of collection.conflicts()) {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 
 Deno.test("names that were given twice are shown to whoever can mend them, and told apart in choices", async () => {
-  await using here = await uiBench();
-  await using there = await uiBench();
+  await using here = await uiFixture();
+  await using there = await uiFixture();
   await here.group("devs");
   await here.user("ann");
   there.clock.advance(1_000);

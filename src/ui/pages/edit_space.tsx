@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { OPERATOR } from "../../accounts/mod.ts";
-import { contestedFields, KINDS, type Template } from "../../resources/mod.ts";
+import { conflictingFields, KINDS, type Template } from "../../resources/mod.ts";
 import type { Space } from "../../spaces/mod.ts";
 import { contested } from "../contested.ts";
 import { setFlash } from "../flash.ts";
@@ -10,7 +10,7 @@ import { type Errors, ErrorSummary, SelectField, TextArea, TextField } from "../
 import { page, PageTitle } from "../parts/layout.tsx";
 import { RepositoryFields } from "../parts/space_setup.tsx";
 import { distanceText } from "../parts/space_state.tsx";
-import { type Complaint, complaintOf } from "../refusal.ts";
+import { type FormErrors, formErrorsOf } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { spaceViewer } from "../space_view.ts";
 import { itemsOf, textOf } from "../values.ts";
@@ -53,12 +53,12 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
   }
   const { changes, read } = applyBase(values, base);
   const now = inputOf(site, space);
-  const names = contestedFields({ changes, read, now, sets: new Set() });
+  const names = conflictingFields({ changes, read, now, sets: new Set() });
   if (names.length > 0) return await formPage(c, site, space, { values, ...contested({ names, encoded: base, now }) });
   const outcome = await service.update(principal, space.space_id, changes, { version: space.version });
   if (outcome.kind === "changed") return await saveSpace(c, site, space); // Retry after a concurrent write.
   if (outcome.kind !== "updated") {
-    return await formPage(c, site, space, { values, base, complaint: complaintOf(outcome, "space") });
+    return await formPage(c, site, space, { values, base, complaint: formErrorsOf(outcome, "space") });
   }
   setFlash(c, `Saved space “${values.name}”.`);
   return c.redirect(spaceViewer(site, principal)(service.get(principal, space.space_id) ?? space).path, 303);
@@ -78,7 +78,7 @@ async function formPage(
   c: Context<SignedIn>,
   site: Site,
   space: Space,
-  { values, base, complaint }: { values: Input; base: string; complaint?: Complaint },
+  { values, base, complaint }: { values: Input; base: string; complaint?: FormErrors },
 ): Promise<Response> {
   const { principal } = c.var;
   const { path } = spaceViewer(site, principal)(space);

@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import type { Child } from "hono/jsx";
 import { STALE_ACCESS_MESSAGE } from "../../accounts/mod.ts";
 import { KeptForm, KeptTexts } from "../parts/kept_form.tsx";
-import { gatePage } from "../parts/layout.tsx";
+import { publicPage } from "../parts/layout.tsx";
 import { sentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
 
@@ -57,5 +57,5 @@ function refusedPage(
       {kept}
     </>
   );
-  return gatePage(c, site, { title, status }, content);
+  return publicPage(c, site, { title, status }, content);
 }

@@ -1,9 +1,9 @@
 import type { Group } from "../../resources/mod.ts";
-import type { OwnPages } from "../own_pages.ts";
+import type { PageOverrides } from "../page_overrides.ts";
 import type { Site } from "../site.ts";
 
 /** Overrides for `/groups`. Warns that deleting a template's only group makes it unavailable. */
-export function groupPages({ node }: Site): OwnPages<Group> {
+export function groupPages({ node }: Site): PageOverrides<Group> {
   return {
     deletion({ id }) {
       const alone = node.list("template").filter(({ sets: { groups = [] } }) =>

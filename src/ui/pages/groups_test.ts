@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 import { OPERATOR } from "../../accounts/mod.ts";
 
 Deno.test("who deletes a group is told which templates nobody could use afterwards", async () => {
-  await using bench = await uiBench();
-  const { groups, templates } = bench.resources;
+  await using fixture = await uiFixture();
+  const { groups, templates } = fixture.resources;
   const ids: string[] = [];
   for (const name of ["devs", "ops"]) {
     const made = await groups.create(OPERATOR, { name });
@@ -15,7 +15,7 @@ Deno.test("who deletes a group is told which templates nobody could use afterwar
     assert.equal((await templates.create(OPERATOR, { name, platform: "manual", groups: of })).kind, "created");
   await template("shared", ids);
   await template("open", []);
-  const root = await bench.visitor("root");
+  const root = await fixture.visitor("root");
   const question = async () => await (await root.get(`/groups/${ids[0]}/delete`)).text();
   assert.doesNotMatch(await question(), /Nobody/);
   await template("web", [ids[0]]);

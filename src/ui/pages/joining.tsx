@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import type { Readiness } from "../../node/mod.ts";
 import { KeptForm } from "../parts/kept_form.tsx";
-import { gatePage } from "../parts/layout.tsx";
+import { publicPage } from "../parts/layout.tsx";
 import { sentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
 
@@ -25,13 +25,13 @@ export async function joiningPage(c: Context, site: Site): Promise<Response> {
           </p>
         </noscript>
         <div id="tried" aria-live="polite">
-          <Tried tried={readiness.kind === "joining" ? readiness.tried : []} />
+          <JoinAttempts tried={readiness.kind === "joining" ? readiness.tried : []} />
         </div>
       </div>
       <KeptForm sent={sent} />
     </>
   );
-  return await gatePage(c, site, {
+  return await publicPage(c, site, {
     title: "Joining cluster…",
     status: 503,
     scripts: sent === undefined ? ["joining.js"] : [],
@@ -39,7 +39,7 @@ export async function joiningPage(c: Context, site: Site): Promise<Response> {
 }
 
 /** The results of join attempts, by peer. */
-export const Tried: FC<{ tried: Extract<Readiness, { kind: "joining" }>["tried"] }> = ({ tried }) =>
+export const JoinAttempts: FC<{ tried: Extract<Readiness, { kind: "joining" }>["tried"] }> = ({ tried }) =>
   tried.length === 0 ? <p class="quiet">Connecting to peers.</p> : (
     <>
       <h2>Peers contacted</h2>

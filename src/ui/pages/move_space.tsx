@@ -8,7 +8,7 @@ import { type Errors, ErrorSummary, SelectField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { isPartWanted, LiveNews } from "../parts/live.tsx";
 import { movePath } from "../parts/move_notice.tsx";
-import { type Complaint, complaintOf, complaintText } from "../refusal.ts";
+import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import type { SpaceView } from "../space_view.ts";
 import { notFoundPage } from "./not_found.tsx";
@@ -28,7 +28,7 @@ export async function requestMove(c: Context<SignedIn>, site: Site, view: SpaceV
   if (!space) return await notFoundPage(c, site);
   const outcome = await site.spaces.moves.request(c.var.principal, space, { node_id: selected });
   if (outcome.kind === "requested") return c.redirect(`${movePath(space)}/status`, 303);
-  return await formPage(c, site, space, { selected, complaint: complaintOf(outcome, "space") });
+  return await formPage(c, site, space, { selected, complaint: formErrorsOf(outcome, "space") });
 }
 
 /** Cancels the move in progress. */
@@ -36,7 +36,7 @@ export async function cancelMove(c: Context<SignedIn>, site: Site, { space }: Sp
   const outcome = await site.spaces.moves.cancel(c.var.principal, space);
   // If the move has already ended, the status page says how.
   if (outcome.kind !== "updated" && outcome.kind !== "wrong_state") {
-    setFlash(c, complaintText(outcome, "space"), { problem: true });
+    setFlash(c, rejectionText(outcome, "space"), { problem: true });
   }
   return c.redirect(`${movePath(space)}/status`, 303);
 }
@@ -45,7 +45,7 @@ async function formPage(
   c: Context<SignedIn>,
   site: Site,
   space: Space,
-  { selected = "", complaint }: { selected?: string; complaint?: Complaint } = {},
+  { selected = "", complaint }: { selected?: string; complaint?: FormErrors } = {},
 ): Promise<Response> {
   if (isInProgress(moveStatusOf(space))) return c.redirect(`${movePath(space)}/status`, 303);
   const targets = site.spaces.moves.targets(space);

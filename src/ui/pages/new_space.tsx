@@ -12,7 +12,7 @@ import { LiveNews } from "../parts/live.tsx";
 import { RepositoryFields } from "../parts/space_setup.tsx";
 import { Glyph } from "../parts/space_row.tsx";
 import { distanceText } from "../parts/space_state.tsx";
-import { type Complaint, complaintOf, complaintText } from "../refusal.ts";
+import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
 import { allowConnections } from "../security_headers.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { spaceViewer } from "../space_view.ts";
@@ -31,7 +31,7 @@ export const SPACE_LABELS: Readonly<Record<string, string>> = {
 };
 
 /** The template was deleted or deactivated while the form was open. */
-const TEMPLATE_GONE: Complaint = {
+const TEMPLATE_GONE: FormErrors = {
   status: 409,
   errors: { template_id: "is no longer available: choose another one" },
 };
@@ -90,13 +90,13 @@ export async function createSpace(c: Context<SignedIn>, site: Site): Promise<Res
     custom_fields: declaredFields(template, draft.fieldValues),
   };
   const outcome = await service.create(principal, input, { key: form.text("request") });
-  if (outcome.kind !== "created") return await formPage(c, site, draft, complaintOf(outcome, "space"));
+  if (outcome.kind !== "created") return await formPage(c, site, draft, formErrorsOf(outcome, "space"));
   const started = await service.act(principal, outcome.id, "start");
   const space = service.get(principal, outcome.id);
   // After a double click, the first request has started it.
   if (started.kind === "updated" || started.kind === "wrong_state") setFlash(c, `Created space “${draft.name}”.`);
   else {
-    setFlash(c, `Created space “${draft.name}”, but could not start it. ${complaintText(started, "space")}`, {
+    setFlash(c, `Created space “${draft.name}”, but could not start it. ${rejectionText(started, "space")}`, {
       problem: true,
     });
   }
@@ -131,7 +131,7 @@ export async function usableTemplates(site: Site, principal: Principal): Promise
   return (await site.resources.templates.list(principal)).filter(({ active }) => active);
 }
 
-async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complaint?: Complaint): Promise<Response> {
+async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complaint?: FormErrors): Promise<Response> {
   const { principal } = c.var;
   const templates = await usableTemplates(site, principal);
   const template = templates.find(({ id }) => id === draft.templateId) ?? templates[0];

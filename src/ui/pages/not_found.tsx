@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import { principalOf } from "../session.ts";
 import { KeptForm } from "../parts/kept_form.tsx";
-import { gatePage, page, PageTitle } from "../parts/layout.tsx";
+import { page, PageTitle, publicPage } from "../parts/layout.tsx";
 import { sentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
 
@@ -24,7 +24,7 @@ export async function notFoundPage(
       <KeptForm sent={sent} />
     </>
   );
-  if (principal === undefined) return await gatePage(c, site, head, content);
+  if (principal === undefined) return await publicPage(c, site, head, content);
   c.set("principal", principal);
   return await page(c, site, head, content);
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memberStatus, uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { memberStatus, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 
 const [au, gb, us] = [memberStatus("au", { self: true }), memberStatus("gb"), memberStatus("us")];
 const alive = (id: string, more = {}) => ({
@@ -12,10 +12,10 @@ const alive = (id: string, more = {}) => ({
 });
 
 async function matrixOf(views: Map<string, unknown>): Promise<string> {
-  await using bench = await uiBench();
-  bench.node.setStatus({ clustered: true, members: [au, gb, us] });
-  bench.node.peerViews = () => Promise.resolve(views as never);
-  const answer = await (await bench.visitor("root")).get("/cluster-info/opinions");
+  await using fixture = await uiFixture();
+  fixture.node.setStatus({ clustered: true, members: [au, gb, us] });
+  fixture.node.peerViews = () => Promise.resolve(views as never);
+  const answer = await (await fixture.visitor("root")).get("/cluster-info/opinions");
   assert.equal(answer.status, 200);
   return await answer.text();
 }
@@ -43,7 +43,7 @@ Deno.test("where all agree nothing is complained of, also about a server that al
 });
 
 Deno.test("Cluster Info says how each server is reached, and nothing of what the dead hold", async () => {
-  await using bench = await uiBench();
+  await using fixture = await uiFixture();
   const members = [
     au,
     memberStatus("gb", { relayed: true }),
@@ -51,8 +51,8 @@ Deno.test("Cluster Info says how each server is reached, and nothing of what the
     memberStatus("de", { streamsBlocked: true, problem: "cannot be connected to: <it> refused" }),
     memberStatus("nz", { state: "dead", inSync: undefined }),
   ];
-  bench.node.setStatus({ clustered: true, members });
-  const html = await (await (await bench.visitor("root")).get("/cluster-info")).text();
+  fixture.node.setStatus({ clustered: true, members });
+  const html = await (await (await fixture.visitor("root")).get("/cluster-info")).text();
   const row = (name: string) => new RegExp(`data-name="knot-${name}"[\\s\\S]*?</tr>`).exec(html)![0];
   assert.match(row("gb"), /gb\.internal:3100\s*<div class="small quiet">through others</);
   assert.match(row("us"), /us\.internal:3100\s*<div class="small quiet">TCP only</);

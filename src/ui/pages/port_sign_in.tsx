@@ -1,6 +1,6 @@
 import type { Context } from "hono";
-import { gatePage } from "../parts/layout.tsx";
-import { asSentence } from "../refusal.ts";
+import { publicPage } from "../parts/layout.tsx";
+import { asSentence } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { forbiddenPage } from "./forbidden.tsx";
 import { notFoundPage } from "./not_found.tsx";
@@ -21,5 +21,5 @@ export async function portSignInPage(c: Context<SignedIn>, site: Site): Promise<
       <a class="button primary" href={grant.url}>Continue</a>
     </>
   );
-  return await gatePage(c, site, { title: "Signed in" }, content);
+  return await publicPage(c, site, { title: "Signed in" }, content);
 }

@@ -1,8 +1,8 @@
 import type { Role } from "../../resources/mod.ts";
-import type { OwnPages } from "../own_pages.ts";
+import type { PageOverrides } from "../page_overrides.ts";
 
 /** Overrides for `/roles`. */
-export const rolePages: OwnPages<Role> = {
+export const rolePages: PageOverrides<Role> = {
   columns: (_site, _principal, general) =>
     general.map((column) =>
       column.key !== "permissions" ? column : {

@@ -4,7 +4,7 @@ import { Permission, type Principal } from "../../accounts/mod.ts";
 import { searchKey } from "../../base/mod.ts";
 import { valueOf } from "../../resources/mod.ts";
 import { searchIn } from "../listing.ts";
-import { type MenuItem, menuParts } from "../menu.ts";
+import { type MenuItem, menuSections } from "../menu.ts";
 import { Icon, type IconName } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import type { SignedIn, Site } from "../site.ts";
@@ -51,7 +51,7 @@ export async function searchPage(c: Context<SignedIn>, site: Site): Promise<Resp
 const Found: FC<{ principal: Principal; site: Site; wanted: string; records: readonly Hit[] }> = (
   { principal, site, wanted, records },
 ) => {
-  const items = menuParts(principal, { clustered: site.node.status().clustered }).flatMap((part) => part.items);
+  const items = menuSections(principal, { clustered: site.node.status().clustered }).flatMap((part) => part.items);
   const matches = ({ label, detail = "" }: Hit) => searchKey(`${label} ${detail}`).includes(wanted);
   const account: Hit = { path: "/account", icon: "user", label: "My account" };
   const parts: Array<{ title: string; hits: readonly Hit[] }> = [

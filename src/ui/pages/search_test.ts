@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 
 Deno.test("a search finds pages, commands and records, and only what the visitor may open", async () => {
-  await using bench = await uiBench();
-  const id = await bench.group("Designers");
-  await bench.user("ann");
+  await using fixture = await uiFixture();
+  const id = await fixture.group("Designers");
+  await fixture.user("ann");
   const found = async (name: string, text: string) => {
-    const html = await (await (await bench.visitor(name)).get(`/search?q=${text}`)).text();
+    const html = await (await (await fixture.visitor(name)).get(`/search?q=${text}`)).text();
     return html.slice(html.indexOf('id="found"'));
   };
   assert.match(await found("root", "DESIGN"), new RegExp(`href="/groups/${id}/edit"`));

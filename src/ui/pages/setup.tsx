@@ -3,12 +3,12 @@ import type { SetupOutcome } from "../../accounts/mod.ts";
 import { setFlash } from "../flash.ts";
 import { type FormBody, readForm } from "../form_body.ts";
 import { type Errors, ErrorSummary, NewPasswordFields, TextField } from "../parts/fields.tsx";
-import { gatePage } from "../parts/layout.tsx";
-import { asSentence } from "../refusal.ts";
+import { publicPage } from "../parts/layout.tsx";
+import { asSentence } from "../form_errors.ts";
 import type { Site } from "../site.ts";
 import { openSession } from "./sign_in.tsx";
 import { callerOf } from "../../web/mod.ts";
-import { Tried } from "./joining.tsx";
+import { JoinAttempts } from "./joining.tsx";
 
 /** Field labels for the form and its error summary. */
 const LABELS = {
@@ -165,10 +165,10 @@ function setupPage(c: Context, site: Site, filled: Filled, problem?: Problem): R
             No reachable peer has data. If you are joining an existing cluster, fix the connection instead of running
             setup.
           </p>
-          <Tried tried={tried} />
+          <JoinAttempts tried={tried} />
         </div>
       )}
     </>
   );
-  return gatePage(c, site, { title: "Set up", status: problem?.status }, content);
+  return publicPage(c, site, { title: "Set up", status: problem?.status }, content);
 }

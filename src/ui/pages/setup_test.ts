@@ -1,6 +1,6 @@
 import { OPERATOR } from "../../accounts/mod.ts";
 import assert from "node:assert/strict";
-import { uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 
 const GOOD = {
   username: "root",
@@ -10,10 +10,10 @@ const GOOD = {
 };
 
 Deno.test("an empty server sends everybody to the setup page, which a link with the token fills in", async () => {
-  await using bench = await uiBench({ ready: false });
-  const visitor = await bench.visitor();
+  await using fixture = await uiFixture({ ready: false });
+  const visitor = await fixture.visitor();
   assert.equal((await visitor.get("/users")).headers.get("Location"), "/setup");
-  const token = await setupToken(bench.dataDir);
+  const token = await setupToken(fixture.dataDir);
   const html = await (await visitor.get(`/setup?token=${token}`)).text();
   assert.ok(html.includes(`type="hidden" name="token" value="${token}"`));
   const old = await visitor.get("/setup?token=abc");
@@ -23,19 +23,19 @@ Deno.test("an empty server sends everybody to the setup page, which a link with 
 });
 
 Deno.test("setup without the right token makes nobody, and keeps what was typed", async () => {
-  await using bench = await uiBench({ ready: false });
-  const answer = await (await bench.visitor()).post("/setup", { ...GOOD, token: "wrong" });
+  await using fixture = await uiFixture({ ready: false });
+  const answer = await (await fixture.visitor()).post("/setup", { ...GOOD, token: "wrong" });
   assert.equal(answer.status, 403);
   const html = await answer.text();
   assert.match(html, /value="root@example\.com"/);
   assert.ok(!html.includes("correct horse"));
-  assert.equal((await bench.resources.users.list(OPERATOR)).length, 0);
+  assert.equal((await fixture.resources.users.list(OPERATOR)).length, 0);
 });
 
 Deno.test("setup with the token makes the administrator, once", async () => {
-  await using bench = await uiBench({ ready: false });
-  const token = await setupToken(bench.dataDir);
-  const visitor = await bench.visitor();
+  await using fixture = await uiFixture({ ready: false });
+  const token = await setupToken(fixture.dataDir);
+  const visitor = await fixture.visitor();
   const mismatch = await visitor.post("/setup", { ...GOOD, token, password_again: "other" });
   assert.equal(mismatch.status, 422);
   assert.match(await mismatch.text(), /does not match the password/);
@@ -43,25 +43,25 @@ Deno.test("setup with the token makes the administrator, once", async () => {
   const answer = await visitor.post("/setup", { ...GOOD, token: link });
   assert.equal(answer.headers.get("Location"), "/", "signed in at once");
   assert.match(await (await visitor.get("/")).text(), /Hello root/);
-  assert.equal(bench.resources.users.get(OPERATOR, "root")?.email, "root@example.com");
+  assert.equal(fixture.resources.users.get(OPERATOR, "root")?.email, "root@example.com");
   assert.equal((await visitor.get(`/setup?token=${token}`)).headers.get("Location"), "/login");
   assert.equal((await visitor.post("/setup", { ...GOOD, username: "eve", email: "eve@x.org", token })).status, 303);
-  assert.equal((await bench.resources.users.list(OPERATOR)).length, 1);
+  assert.equal((await fixture.resources.users.list(OPERATOR)).length, 1);
 });
 
 Deno.test("the setup page speaks of a cluster only where there is one", async () => {
-  await using bench = await uiBench({ ready: false });
-  const heading = async () => /<h1>([^<]+)</.exec(await (await (await bench.visitor()).get("/setup")).text())![1];
+  await using fixture = await uiFixture({ ready: false });
+  const heading = async () => /<h1>([^<]+)</.exec(await (await (await fixture.visitor()).get("/setup")).text())![1];
   assert.equal(await heading(), "Set up this server");
-  bench.node.setStatus({ clustered: true });
+  fixture.node.setStatus({ clustered: true });
   assert.equal(await heading(), "Set up this cluster");
 });
 
 Deno.test("the first administrator enrols for one-time codes where they are asked for", async () => {
   const totp = { enabled: true, window: 1, issuer: "Knot" };
-  await using bench = await uiBench({ ready: false, config: { totp } });
-  const token = await setupToken(bench.dataDir);
-  const html = await (await (await bench.visitor()).post("/setup", { ...GOOD, token })).text();
+  await using fixture = await uiFixture({ ready: false, config: { totp } });
+  const token = await setupToken(fixture.dataDir);
+  const html = await (await (await fixture.visitor()).post("/setup", { ...GOOD, token })).text();
   assert.match(html, /class="secret">[A-Z2-7]{16,}</);
 });
 

@@ -7,11 +7,11 @@ import { setFlash } from "../flash.ts";
 import { escapedText } from "../parts/escaped_text.ts";
 import { RequestKey, TextField } from "../parts/fields.tsx";
 import { KeptForm } from "../parts/kept_form.tsx";
-import { gatePage } from "../parts/layout.tsx";
+import { publicPage } from "../parts/layout.tsx";
 import { QrCode } from "../parts/qr_code.tsx";
 import { RecoveryCodes } from "../parts/recovery_codes.tsx";
-import { asSentence, durationText } from "../refusal.ts";
-import { KEPT_FORM_BYTES_MAX, parseSentForm, readStrangers, type SentForm } from "../sent_form.ts";
+import { asSentence, durationText } from "../form_errors.ts";
+import { KEPT_FORM_BYTES_MAX, parseSentForm, readUnauthenticated, type SentForm } from "../sent_form.ts";
 import type { Site } from "../site.ts";
 
 const TOO_MANY_FORMS = {
@@ -29,7 +29,7 @@ export function signInRoutes(site: Site): Hono {
   routes.post("/login", async (c) => {
     const form = c.req.query("kept") === undefined
       ? await readForm(c)
-      : await readStrangers(() => readForm(c, { bytesMax: KEPT_FORM_BYTES_MAX }));
+      : await readUnauthenticated(() => readForm(c, { bytesMax: KEPT_FORM_BYTES_MAX }));
     if (form === undefined) return signInPage(c, site, { next: "/", outcome: TOO_MANY_FORMS });
     const email = form.line("email");
     const next = localPath(form.text("next"));
@@ -81,7 +81,7 @@ export function openSession(
       <KeptForm sent={kept} />
     </>
   );
-  return gatePage(c, site, { title: "Signed in again" }, content);
+  return publicPage(c, site, { title: "Signed in again" }, content);
 }
 
 /** Returns a safe local redirect target, or "/" for an open redirect such as "//host" or "/\host". */
@@ -149,7 +149,7 @@ function signInPage(
       {!site.accounts.signIn.ssoOnly && <PasswordFields site={site} email={email} />}
     </form>
   );
-  return gatePage(c, site, { title: "Sign in", status }, content);
+  return publicPage(c, site, { title: "Sign in", status }, content);
 }
 
 function PasswordFields({ site, email }: { site: Site; email: string }) {
@@ -243,5 +243,5 @@ function enrolPage(
       <KeptForm sent={kept} />
     </>
   );
-  return gatePage(c, site, { title: "Two-factor authentication" }, content);
+  return publicPage(c, site, { title: "Two-factor authentication" }, content);
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { PASSWORD } from "../../../tests/fakes/accounts_bench.ts";
-import { uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { PASSWORD } from "../../../tests/fakes/accounts_fixture.ts";
+import { uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 import { localPath } from "./sign_in.tsx";
 
 Deno.test("signing in sets a cookie that scripts and other sites do not get, and goes where the visitor wanted", async () => {
-  await using bench = await uiBench();
-  const visitor = await bench.visitor();
+  await using fixture = await uiFixture();
+  const visitor = await fixture.visitor();
   const answer = await visitor.post("/login", { email: "root@example.com", password: PASSWORD, next: "/users?q=a" });
   assert.equal(answer.status, 303);
   assert.equal(answer.headers.get("Location"), "/users?q=a");
@@ -17,16 +17,16 @@ Deno.test("signing in sets a cookie that scripts and other sites do not get, and
 });
 
 Deno.test("the cookie is Secure for visitors who came by https through a proxy", async () => {
-  await using bench = await uiBench({ url: "https://knot.example:3000" });
-  const answer = await (await bench.visitor()).post("/login", { email: "root@example.com", password: PASSWORD });
+  await using fixture = await uiFixture({ url: "https://knot.example:3000" });
+  const answer = await (await fixture.visitor()).post("/login", { email: "root@example.com", password: PASSWORD });
   assert.match(answer.headers.getSetCookie()[0], /Secure/);
 });
 
 Deno.test("who signed in with a browser that keeps no cookies is told so", async () => {
-  await using bench = await uiBench();
+  await using fixture = await uiFixture();
   const told = async (referer: string, cookie = "") => {
     const headers = { Referer: `http://knot.example:3000${referer}`, Cookie: cookie };
-    return /rejected the session cookie/.test(await (await (await bench.visitor()).get("/login", headers)).text());
+    return /rejected the session cookie/.test(await (await (await fixture.visitor()).get("/login", headers)).text());
   };
   assert.equal(await told("/login?next=%2Fusers"), true);
   assert.equal(await told("/users"), false, "signed out there");
@@ -34,8 +34,8 @@ Deno.test("who signed in with a browser that keeps no cookies is told so", async
 });
 
 Deno.test("a wrong password keeps the email, says nothing of the cause, and sets no cookie", async () => {
-  await using bench = await uiBench();
-  const answer = await (await bench.visitor()).post("/login", { email: "root@example.com", password: "wrong" });
+  await using fixture = await uiFixture();
+  const answer = await (await fixture.visitor()).post("/login", { email: "root@example.com", password: "wrong" });
   assert.equal(answer.status, 401);
   assert.equal(answer.headers.getSetCookie().length, 0);
   const html = await answer.text();
@@ -45,10 +45,10 @@ Deno.test("a wrong password keeps the email, says nothing of the cause, and sets
 });
 
 Deno.test("one-time codes are asked for only where they are used; the first sign-in shows the secret once", async () => {
-  await using plain = await uiBench();
+  await using plain = await uiFixture();
   assert.ok(!(await (await (await plain.visitor()).get("/login")).text()).includes("totp_code"));
-  await using bench = await uiBench({ config: { totp: { enabled: true, window: 1, issuer: "Knot" } } });
-  const visitor = await bench.visitor();
+  await using fixture = await uiFixture({ config: { totp: { enabled: true, window: 1, issuer: "Knot" } } });
+  const visitor = await fixture.visitor();
   assert.match(await (await visitor.get("/login")).text(), /name="totp_code"/);
   const rejected = await visitor.post("/login", { email: "root@example.com", password: "wrong" });
   assert.match(await rejected.text(), /Email, password or one-time code is incorrect/);
@@ -58,12 +58,12 @@ Deno.test("one-time codes are asked for only where they are used; the first sign
 });
 
 Deno.test("signing out ends the session itself, not the cookie alone", async () => {
-  await using bench = await uiBench();
-  const root = await bench.visitor("root");
-  assert.equal(bench.node.count("session"), 1);
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
+  assert.equal(fixture.node.count("session"), 1);
   const answer = await root.post("/logout");
   assert.equal(answer.headers.get("Location"), "/login");
-  assert.equal(bench.node.count("session"), 0);
+  assert.equal(fixture.node.count("session"), 0);
   assert.equal((await root.get("/")).status, 303);
 });
 

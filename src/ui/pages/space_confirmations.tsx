@@ -1,8 +1,8 @@
 import type { Context } from "hono";
 import type { Child } from "hono/jsx";
-import { questionPage } from "../parts/question_page.tsx";
+import { confirmationPage } from "../parts/confirmation_page.tsx";
 import { Tags } from "../parts/table.tsx";
-import type { Complaint } from "../refusal.ts";
+import type { FormErrors } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import type { SpaceView } from "../space_view.ts";
 
@@ -13,9 +13,9 @@ export function deleteSpacePage(
   c: Context<SignedIn>,
   site: Site,
   view: SpaceView,
-  complaint?: Complaint,
+  complaint?: FormErrors,
 ): Response | Promise<Response> {
-  return questionPage(c, site, {
+  return confirmationPage(c, site, {
     up: UP,
     title: `Delete space “${view.space.name}”?`,
     text: (
@@ -38,9 +38,9 @@ export function updateSpacePage(
   c: Context<SignedIn>,
   site: Site,
   view: SpaceView,
-  complaint?: Complaint,
+  complaint?: FormErrors,
 ): Response | Promise<Response> {
-  return questionPage(c, site, {
+  return confirmationPage(c, site, {
     up: UP,
     title: `Restart “${view.space.name}” to update it?`,
     text: (

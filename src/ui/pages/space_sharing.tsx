@@ -8,7 +8,7 @@ import { Card } from "../parts/card.tsx";
 import { ErrorSummary, SelectField, TextField } from "../parts/fields.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
-import { type Complaint, complaintOf, complaintText } from "../refusal.ts";
+import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import type { SpaceView } from "../space_view.ts";
 
@@ -19,7 +19,7 @@ export async function sharePage(
   c: Context<SignedIn>,
   site: Site,
   { space, path }: SpaceView,
-  { users = "", group = "", complaint }: { users?: string; group?: string; complaint?: Complaint } = {},
+  { users = "", group = "", complaint }: { users?: string; group?: string; complaint?: FormErrors } = {},
 ): Promise<Response> {
   const title = `Share “${space.name}”`;
   const errors = complaint?.errors ?? {};
@@ -72,7 +72,7 @@ export async function shareSpace(c: Context<SignedIn>, site: Site, view: SpaceVi
   const input = { shares: users.split(/[\s,;]+/).filter(Boolean), groups: group === "" ? [] : [group] };
   const outcome = await site.spaces.sharing.share(c.var.principal, view.space, input);
   if (outcome.kind !== "updated") {
-    return await sharePage(c, site, view, { users, group, complaint: complaintOf(outcome, "space") });
+    return await sharePage(c, site, view, { users, group, complaint: formErrorsOf(outcome, "space") });
   }
   setFlash(c, `Shared space “${view.space.name}”.`);
   return c.redirect(view.path, 303);
@@ -84,7 +84,7 @@ export async function unshareSpace(c: Context<SignedIn>, site: Site, { space, pa
   const input = form.line("group") === "" ? { shares: [form.line("user")] } : { groups: [form.line("group")] };
   const outcome = await site.spaces.sharing.unshare(c.var.principal, space, input);
   if (outcome.kind === "updated") setFlash(c, "Removed the share.");
-  else setFlash(c, complaintText(outcome, "space"), { problem: true });
+  else setFlash(c, rejectionText(outcome, "space"), { problem: true });
   return c.redirect(site.spaces.service.get(c.var.principal, space.space_id) ? path : "/spaces", 303);
 }
 
@@ -92,7 +92,7 @@ export async function unshareSpace(c: Context<SignedIn>, site: Site, { space, pa
 export async function setPortVisibility(c: Context<SignedIn>, site: Site, { space }: SpaceView): Promise<Response> {
   const request = { port: c.req.param("port") ?? "", input: { visibility: (await readForm(c)).line("visibility") } };
   const outcome = await site.spaces.sharing.setVisibility(c.var.principal, space, request);
-  if (outcome.kind !== "updated") setFlash(c, complaintText(outcome, "space"), { problem: true });
+  if (outcome.kind !== "updated") setFlash(c, rejectionText(outcome, "space"), { problem: true });
   return c.redirect(pageBefore(c), 303);
 }
 
@@ -101,7 +101,7 @@ export async function transferPage(
   c: Context<SignedIn>,
   site: Site,
   { space, path, status }: SpaceView,
-  { user = "", complaint }: { user?: string; complaint?: Complaint } = {},
+  { user = "", complaint }: { user?: string; complaint?: FormErrors } = {},
 ): Promise<Response> {
   const title = `Transfer “${space.name}”`;
   const errors = complaint?.errors ?? {};
@@ -139,7 +139,7 @@ export async function transferSpace(c: Context<SignedIn>, site: Site, view: Spac
   const user = (await readForm(c)).line("user_id");
   const outcome = await site.spaces.service.transfer(c.var.principal, view.space.space_id, { user_id: user });
   if (outcome.kind !== "updated") {
-    return await transferPage(c, site, view, { user, complaint: complaintOf(outcome, "space") });
+    return await transferPage(c, site, view, { user, complaint: formErrorsOf(outcome, "space") });
   }
   setFlash(c, `Transferred space “${view.space.name}” to ${user}.`);
   return c.redirect("/spaces", 303);

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { until } from "../../../tests/e2e/deadline.ts";
-import { formFields, uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { formFields, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 import { OPERATOR, Permission } from "../../accounts/mod.ts";
 
 /** Starts the space "shop" of the admin root, and signs in root and the developer ben. */
 async function setUp(template: Record<string, unknown> = {}) {
-  const bench = await uiBench({ runsSpaces: true, url: "http://127.0.0.1:3000" });
+  const bench = await uiFixture({ runsSpaces: true, url: "http://127.0.0.1:3000" });
   const { service } = bench.spaces;
   const { templates, variables } = bench.resources;
   await variables.create(OPERATOR, { name: "registry", value: "secret.example", protected: true });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { OPERATOR, Permission, type Principal } from "../../accounts/mod.ts";
 import { DriverError } from "../../drivers/mod.ts";
-import { formFields, memberStatus, type UiBench, uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { formFields, memberStatus, type UiFixture, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 
 /** Turns of the event loop until the keeper has done what one click asks for. */
 const TURNS_MAX = 1_000;
@@ -16,28 +16,28 @@ async function until(what: string, isSo: () => unknown): Promise<void> {
   throw new Error(`It never came about that ${what}`);
 }
 
-async function template(bench: UiBench, more: Record<string, unknown> = {}): Promise<string> {
+async function template(fixture: UiFixture, more: Record<string, unknown> = {}): Promise<string> {
   const input = { name: "Box", platform: "container", job: JOB, with_terminal: true, ...more };
-  const outcome = await bench.resources.templates.create(OPERATOR, input);
+  const outcome = await fixture.resources.templates.create(OPERATOR, input);
   assert.ok(outcome.kind === "created", JSON.stringify(outcome));
   return outcome.id;
 }
 
-async function developer(bench: UiBench, name: string, permissions: readonly number[] = []): Promise<Principal> {
-  const role = await bench.role(name, [Permission.UseSpaces, Permission.UseWebTerminal, ...permissions]);
-  await bench.user(name, { roles: [role] });
-  return (await bench.signIn(name)).principal;
+async function developer(fixture: UiFixture, name: string, permissions: readonly number[] = []): Promise<Principal> {
+  const role = await fixture.role(name, [Permission.UseSpaces, Permission.UseWebTerminal, ...permissions]);
+  await fixture.user(name, { roles: [role] });
+  return (await fixture.signIn(name)).principal;
 }
 
-async function space(bench: UiBench, principal: Principal, input: Record<string, unknown>): Promise<string> {
-  const outcome = await bench.spaces.service.create(principal, input);
+async function space(fixture: UiFixture, principal: Principal, input: Record<string, unknown>): Promise<string> {
+  const outcome = await fixture.spaces.service.create(principal, input);
   assert.ok(outcome.kind === "created", JSON.stringify(outcome));
   return outcome.id;
 }
 
 Deno.test("an admin goes from nothing to a running space and back, without scripts", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const root = await fixture.visitor("root");
   const text = async (path: string) => await (await root.get(path)).text();
   for (const path of ["/spaces", "/spaces?who=everybody"]) {
     assert.match(await text(path), /Start your first space[\s\S]*Add Debian/);
@@ -51,7 +51,7 @@ Deno.test("an admin goes from nothing to a running space and back, without scrip
   assert.equal(made.headers.get("Location"), "/spaces/debian");
   await until("the space runs", async () => /Running/.test(await text("/spaces/debian")));
   assert.match(await text("/spaces"), /href="\/spaces\/debian\/terminal"/);
-  const id = bench.node.list("space")[0].id;
+  const id = fixture.node.list("space")[0].id;
   assert.equal((await root.post(`/spaces/${id}/stop`)).headers.get("Location"), "/spaces");
   await until("the space is stopped", async () => /Stopped/.test(await text("/spaces")));
   assert.match(await text(`/spaces/${id}/delete`), new RegExp(`stay on this server for a week[\\s\\S]*>home<`));
@@ -63,12 +63,12 @@ Deno.test("an admin goes from nothing to a running space and back, without scrip
 });
 
 Deno.test("whoever manages nothing begins with their spaces, and sees no others", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  const [ann] = [await developer(bench, "ann"), await developer(bench, "ben")];
-  const id = await space(bench, ann, { name: "web", template_id });
-  await bench.user("guest");
-  const [annes, bens, guests, roots] = await Promise.all(["ann", "ben", "guest", "root"].map(bench.visitor));
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  const [ann] = [await developer(fixture, "ann"), await developer(fixture, "ben")];
+  const id = await space(fixture, ann, { name: "web", template_id });
+  await fixture.user("guest");
+  const [annes, bens, guests, roots] = await Promise.all(["ann", "ben", "guest", "root"].map(fixture.visitor));
   assert.equal((await annes.get("/")).headers.get("Location"), "/spaces");
   assert.match(await (await annes.get("/spaces")).text(), /<h2><a href="\/spaces\/web">web<\/a><\/h2>/);
   for (const path of [`/spaces/${id}`, `/spaces/${id}/edit`, `/spaces/${id}/delete`, "/spaces/web"]) {
@@ -85,20 +85,20 @@ Deno.test("whoever manages nothing begins with their spaces, and sees no others"
 });
 
 Deno.test("two clicks make one space", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  await template(bench);
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  await template(fixture);
+  const root = await fixture.visitor("root");
   const form = formFields(await (await root.get("/spaces/create")).text());
   const answers = await Promise.all([root.post("/spaces/create", form), root.post("/spaces/create", form)]);
   assert.deepEqual(answers.map(({ headers }) => headers.get("Location")), ["/spaces/box", "/spaces/box"]);
-  assert.equal(bench.node.count("space"), 1);
+  assert.equal(fixture.node.count("space"), 1);
 });
 
 Deno.test("choosing another template asks its questions, and keeps what was typed", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const box = await template(bench);
-  const shop = await template(bench, { name: "Web Shop", custom_fields: [{ name: "branch", description: "" }] });
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const box = await template(fixture);
+  const shop = await template(fixture, { name: "Web Shop", custom_fields: [{ name: "branch", description: "" }] });
+  const root = await fixture.visitor("root");
   const path = "/spaces/create";
   const first = formFields(await (await root.get(path)).text());
   const typed = { ...first, template_id: shop, description: "typed" };
@@ -113,20 +113,20 @@ Deno.test("choosing another template asks its questions, and keeps what was type
     assert.deepEqual([form.template_id, form.field_branch], [[template_id], ["main"]]);
   }
   assert.equal((await root.post(path, form)).status, 303);
-  assert.deepEqual(bench.node.list("space")[0].fields.custom_fields, [{ name: "branch", value: "main" }]);
+  assert.deepEqual(fixture.node.list("space")[0].fields.custom_fields, [{ name: "branch", value: "main" }]);
 });
 
 Deno.test("a template that is taken away meanwhile is named, and what was typed stays", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const box = await template(bench);
-  await template(bench, { name: "Other" });
-  const root = await bench.visitor("root");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const box = await template(fixture);
+  await template(fixture, { name: "Other" });
+  const root = await fixture.visitor("root");
   const form = formFields(await (await root.get(`/spaces/create?template=${box}`)).text());
-  await bench.resources.templates.update(OPERATOR, box, { active: false });
+  await fixture.resources.templates.update(OPERATOR, box, { active: false });
   const html = await (await root.post("/spaces/create", { ...form, description: "typed" })).text();
   assert.match(html, /#template_id">Template is no longer available: choose another one</);
   assert.deepEqual(formFields(html).description, ["typed"]);
-  await bench.resources.templates.update(OPERATOR, "Other", { active: false });
+  await fixture.resources.templates.update(OPERATOR, "Other", { active: false });
   const none = await (await root.post("/spaces/create", { ...form, description: "typed" })).text();
   assert.match(
     none,
@@ -136,17 +136,17 @@ Deno.test("a template that is taken away meanwhile is named, and what was typed 
 });
 
 Deno.test("a failure stands where it happened, with its reason and the way out", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  const ann = await developer(bench, "ann");
-  const id = await space(bench, ann, { name: "web", template_id });
-  bench.engine.fault = ({ method }) =>
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  const ann = await developer(fixture, "ann");
+  const id = await space(fixture, ann, { name: "web", template_id });
+  fixture.engine.fault = ({ method }) =>
     method === "pull" ? new DriverError("rejected", "no image <box:1> in the registry") : undefined;
-  await bench.spaces.service.act(ann, id, "start");
-  const visitor = await bench.visitor("ann");
+  await fixture.spaces.service.act(ann, id, "start");
+  const visitor = await fixture.visitor("ann");
   const page = async () => await (await visitor.get("/spaces")).text();
   await until("the start has failed", async () => {
-    bench.clock.advance(100); // It is tried once more.
+    fixture.clock.advance(100); // It is tried once more.
     return /Failed/.test(await page());
   });
   const html = await page();
@@ -155,22 +155,22 @@ Deno.test("a failure stands where it happened, with its reason and the way out",
 });
 
 Deno.test("a space on a server that is not reached waits, and says for whom and since when", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  const ann = await developer(bench, "ann", [Permission.ViewLogs]);
-  const id = await space(bench, ann, { name: "web", template_id });
-  const nowMs = bench.clock.wallMs();
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  const ann = await developer(fixture, "ann", [Permission.ViewLogs]);
+  const id = await space(fixture, ann, { name: "web", template_id });
+  const nowMs = fixture.clock.wallMs();
   const far = memberStatus("gb", { lastContactMs: nowMs - 4 * 60_000, roundTripMs: 262 });
-  await bench.node.write([{ op: "update", kind: "space", id, fields: { node_id: far.id, zone: "gb" } }]);
-  const visitor = await bench.visitor("ann");
+  await fixture.node.write([{ op: "update", kind: "space", id, fields: { node_id: far.id, zone: "gb" } }]);
+  const visitor = await fixture.visitor("ann");
   const page = async (path: string) => await (await visitor.get(path)).text();
-  bench.node.setStatus({ members: [far] });
+  fixture.node.setStatus({ members: [far] });
   assert.match(await page("/spaces"), /knot-gb · 262 ms/);
   const tell = (phase: string, request: string) =>
-    bench.node.write([{ op: "update", kind: "space", id, fields: { state: { server: far.id, request, phase } } }]);
+    fixture.node.write([{ op: "update", kind: "space", id, fields: { state: { server: far.id, request, phase } } }]);
   await tell("running", "");
   assert.match(await page("/spaces/web"), /href="https:\/\/gb\.example\/spaces\/web">Open it on knot-gb/);
-  bench.node.setStatus({ members: [{ ...far, state: "dead" }] });
+  fixture.node.setStatus({ members: [{ ...far, state: "dead" }] });
   assert.match(await page("/spaces"), /Unreachable<\/span> <small>last seen <time[^>]*>4 min ago/);
   await tell("stopped", "");
   assert.equal((await visitor.post(`/spaces/${id}/start`)).status, 303);
@@ -178,15 +178,15 @@ Deno.test("a space on a server that is not reached waits, and says for whom and 
     await page("/spaces"),
     /Waiting[\s\S]*knot-gb has been unreachable for 4 min\.[\s\S]*starts automatically/,
   );
-  bench.node.setStatus({ members: [] });
+  fixture.node.setStatus({ members: [] });
   assert.match(await page("/spaces"), /server was removed from the cluster/);
 });
 
 Deno.test("the script gets the parts that change alone, and leaves the message for the next page", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  await space(bench, await developer(bench, "ann"), { name: "web", template_id });
-  const ann = await bench.visitor("ann");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  await space(fixture, await developer(fixture, "ann"), { name: "web", template_id });
+  const ann = await fixture.visitor("ann");
   await ann.submit("/spaces/web/edit", { description: "the shop" });
   const part = await (await ann.get("/spaces?part=live")).text();
   assert.match(part, /^<div id="results"[^>]* data-live="30000">/);
@@ -195,17 +195,17 @@ Deno.test("the script gets the parts that change alone, and leaves the message f
 });
 
 Deno.test("an edit says first what somebody else changed meanwhile", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  const ann = await developer(bench, "ann");
-  const id = await space(bench, ann, { name: "web", template_id });
-  const visitor = await bench.visitor("ann");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  const ann = await developer(fixture, "ann");
+  const id = await space(fixture, ann, { name: "web", template_id });
+  const visitor = await fixture.visitor("ann");
   const asRead = formFields(await (await visitor.get("/spaces/web/edit")).text());
-  await bench.spaces.service.update(ann, id, { description: "theirs", note: "kept" });
+  await fixture.spaces.service.update(ann, id, { description: "theirs", note: "kept" });
   const answer = await visitor.post(`/spaces/${id}/edit`, { ...asRead, description: "ours" });
   assert.equal(answer.status, 409);
   assert.equal((await visitor.post(`/spaces/${id}/edit`, formFields(await answer.text()))).status, 303);
-  const { description, note } = bench.spaces.service.get(ann, id)!;
+  const { description, note } = fixture.spaces.service.get(ann, id)!;
   assert.deepEqual([description, note], ["ours", "kept"]);
   const now = formFields(await (await visitor.get("/spaces/web/edit")).text());
   const both = ["mine", "yours"].map((description) => visitor.post(`/spaces/${id}/edit`, { ...now, description }));
@@ -213,15 +213,15 @@ Deno.test("an edit says first what somebody else changed meanwhile", async () =>
 });
 
 Deno.test("a changed template is offered, and says whom it reaches", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  const ann = await developer(bench, "ann");
-  const id = await space(bench, ann, { name: "web", template_id });
-  await bench.spaces.service.act(ann, id, "start");
-  await until("the space runs", () => bench.spaces.service.get(ann, id)?.state?.phase === "running");
-  const [annes, roots] = [await bench.visitor("ann"), await bench.visitor("root")];
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  const ann = await developer(fixture, "ann");
+  const id = await space(fixture, ann, { name: "web", template_id });
+  await fixture.spaces.service.act(ann, id, "start");
+  await until("the space runs", () => fixture.spaces.service.get(ann, id)?.state?.phase === "running");
+  const [annes, roots] = [await fixture.visitor("ann"), await fixture.visitor("root")];
   assert.ok(!(await (await annes.get("/spaces")).text()).includes("Restart to update"));
-  await bench.resources.templates.update(OPERATOR, template_id, { job: `${JOB}memory: 1G\n` });
+  await fixture.resources.templates.update(OPERATOR, template_id, { job: `${JOB}memory: 1G\n` });
   assert.match(await (await annes.get("/spaces")).text(), new RegExp(`/spaces/${id}/update">Restart to update`));
   assert.match(await (await annes.get(`/spaces/${id}/update`)).text(), /files outside volumes are lost/);
   assert.match(
@@ -233,25 +233,25 @@ Deno.test("a changed template is offered, and says whom it reaches", async () =>
   assert.equal((await roots.post(`/templates/${template_id}/delete`)).status, 409);
   assert.equal((await annes.post(`/spaces/${id}/update`)).headers.get("Location"), "/spaces/web");
   await until("the new container runs", () => {
-    const space = bench.spaces.service.get(ann, id)!;
-    return space.state?.request === space.wanted.request && !bench.spaces.service.isOutdated(space);
+    const space = fixture.spaces.service.get(ann, id)!;
+    return space.state?.request === space.wanted.request && !fixture.spaces.service.isOutdated(space);
   });
 });
 
 Deno.test("another template is chosen under Edit, and asks its questions", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
+  await using fixture = await uiFixture({ runsSpaces: true });
   const [branch, disk] = ["branch", "disk"].map((name) => ({ name, description: "" }));
-  const template_id = await template(bench, { custom_fields: [branch] });
-  const shop = await template(bench, { name: "Web Shop", custom_fields: [branch, disk] });
-  const ann = await developer(bench, "ann");
+  const template_id = await template(fixture, { custom_fields: [branch] });
+  const shop = await template(fixture, { name: "Web Shop", custom_fields: [branch, disk] });
+  const ann = await developer(fixture, "ann");
   const stored = [{ name: "branch", value: "two\nlines" }];
-  const id = await space(bench, ann, { name: "web", template_id, custom_fields: stored });
-  await bench.spaces.service.act(ann, id, "start");
-  await until("the space runs", () => bench.spaces.service.get(ann, id)?.state?.phase === "running");
-  const annes = await bench.visitor("ann");
+  const id = await space(fixture, ann, { name: "web", template_id, custom_fields: stored });
+  await fixture.spaces.service.act(ann, id, "start");
+  await until("the space runs", () => fixture.spaces.service.get(ann, id)?.state?.phase === "running");
+  const annes = await fixture.visitor("ann");
   const path = `/spaces/${id}/edit`;
   await annes.submit(path, { note: "other" });
-  assert.deepEqual(bench.spaces.service.get(ann, id)!.custom_fields, stored);
+  assert.deepEqual(fixture.spaces.service.get(ann, id)!.custom_fields, stored);
   const text = await (await annes.get(path)).text();
   assert.match(text, /recreates the container at the next start/);
   const asked = await annes.post(path, { ...formFields(text), template_id: shop, note: "typed", field_branch: "main" });
@@ -260,39 +260,39 @@ Deno.test("another template is chosen under Edit, and asks its questions", async
   const second = formFields(html);
   assert.deepEqual([second.note, second.field_branch, second.field_disk], [["typed"], ["main"], [""]]);
   assert.equal((await annes.post(path, { ...second, field_disk: "20G" })).status, 303);
-  const { template_id: chosen, note, custom_fields } = bench.spaces.service.get(ann, id)!;
+  const { template_id: chosen, note, custom_fields } = fixture.spaces.service.get(ann, id)!;
   const answers = [{ name: "branch", value: "main" }, { name: "disk", value: "20G" }];
   assert.deepEqual([chosen, note, custom_fields], [shop, "typed", answers]);
   assert.match(await (await annes.get("/spaces/web")).text(), /The next start recreates the container from “Web Shop”/);
 });
 
 Deno.test("an update that fails is told, and the space runs on", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  const ann = await developer(bench, "ann");
-  const id = await space(bench, ann, { name: "web", template_id });
-  await bench.spaces.service.act(ann, id, "start");
-  await until("the space runs", () => bench.spaces.service.get(ann, id)?.state?.phase === "running");
-  await bench.resources.templates.update(OPERATOR, template_id, { job: JOB.replace("box:1", "box:2") });
-  bench.engine.fault = ({ method }) => method === "pull" ? new DriverError("rejected", "no image box:2") : undefined;
-  const annes = await bench.visitor("ann");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  const ann = await developer(fixture, "ann");
+  const id = await space(fixture, ann, { name: "web", template_id });
+  await fixture.spaces.service.act(ann, id, "start");
+  await until("the space runs", () => fixture.spaces.service.get(ann, id)?.state?.phase === "running");
+  await fixture.resources.templates.update(OPERATOR, template_id, { job: JOB.replace("box:1", "box:2") });
+  fixture.engine.fault = ({ method }) => method === "pull" ? new DriverError("rejected", "no image box:2") : undefined;
+  const annes = await fixture.visitor("ann");
   await annes.post(`/spaces/${id}/update`);
   const told = /notice warn">The update failed, so the space uses its previous container: no image box:2\./;
   await until("the page says so", async () => {
-    bench.clock.advance(1_000);
+    fixture.clock.advance(1_000);
     return told.test(await (await annes.get("/spaces/web")).text());
   });
   assert.match(await (await annes.get("/spaces/web")).text(), /Running/);
 });
 
 Deno.test("the log and what was done are on a space's page, for those who may see them", async () => {
-  await using bench = await uiBench({ runsSpaces: true });
-  const template_id = await template(bench);
-  const ann = await developer(bench, "ann");
-  await space(bench, ann, { name: "web", template_id });
-  const id = bench.node.list("space")[0].id;
-  const [annes, roots] = [await bench.visitor("ann"), await bench.visitor("root")];
-  await bench.spaces.service.act(ann, id, "start");
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const template_id = await template(fixture);
+  const ann = await developer(fixture, "ann");
+  await space(fixture, ann, { name: "web", template_id });
+  const id = fixture.node.list("space")[0].id;
+  const [annes, roots] = [await fixture.visitor("ann"), await fixture.visitor("root")];
+  await fixture.spaces.service.act(ann, id, "start");
   const root = async () => await (await roots.get(`/spaces/${id}`)).text();
   await until("the container has written", async () => /12:00:00 {2}hello/.test(await root()));
   assert.match(await root(), /ann started it[\s\S]*ann created it/);

@@ -5,8 +5,8 @@ import { type SingleSignOn, SSO_CALLBACK_PATH, SSO_FLOW_TTL_MS, SsoError } from 
 import { callerOf } from "../../web/mod.ts";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
-import { gatePage } from "../parts/layout.tsx";
-import { asSentence } from "../refusal.ts";
+import { publicPage } from "../parts/layout.tsx";
+import { asSentence } from "../form_errors.ts";
 import type { Site } from "../site.ts";
 import { localPath, openSession } from "./sign_in.tsx";
 
@@ -19,7 +19,7 @@ export function ssoRoutes(site: Site): Hono {
   const routes = new Hono();
   // A GET must not consume the link: chat programs and browsers prefetch URLs.
   routes.get("/auth/link", (c) =>
-    gatePage(
+    publicPage(
       c,
       site,
       { title: "Sign in" },
@@ -64,7 +64,7 @@ export async function beginLinking(c: Context, site: Site, sso: SingleSignOn, se
   try {
     const url = await beginFlow(c, sso, { next: "/account", linkSessionId: sessionId });
     c.header("Refresh", `0; url=${url}`); // The CSP's `form-action` forbids redirecting a form to another origin.
-    return await gatePage(
+    return await publicPage(
       c,
       site,
       { title: "Link account" },
@@ -119,7 +119,7 @@ function errorPage(c: Context, site: Site, error: unknown): Response | Promise<R
   const causes: string[] = [];
   for (let cause = error.cause; cause instanceof Error; cause = cause.cause) causes.push(cause.message);
   if (causes.length > 0) site.log.warn("Single sign-on failed", { reason: causes.join(": ") });
-  return gatePage(
+  return publicPage(
     c,
     site,
     { title: "Sign-in failed", status: error.kind === "rejected" ? 403 : 503 },

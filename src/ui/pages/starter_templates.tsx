@@ -5,7 +5,7 @@ import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { Glyph } from "../parts/space_row.tsx";
 import { pageBefore } from "../page_before.ts";
-import { complaintText } from "../refusal.ts";
+import { rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 
 /** One-click starter templates for the empty state. */
@@ -32,7 +32,7 @@ export async function addStarterTemplate(c: Context<SignedIn>, site: Site): Prom
     // A duplicate submission may have created it.
     const isThere = outcome.kind === "created" || outcome.kind === "name_taken";
     if (isThere) setFlash(c, `Added template “${template.name}”.`);
-    else setFlash(c, complaintText(outcome, "template"), { problem: true });
+    else setFlash(c, rejectionText(outcome, "template"), { problem: true });
   }
   return c.redirect(pageBefore(c), 303);
 }

@@ -4,7 +4,7 @@ import { STARTER_TEMPLATES } from "../../templates/mod.ts";
 import { fieldTime, storedTime } from "../clock_time.ts";
 import type { FormBody, Input } from "../form_body.ts";
 import { choicesOf, Controls, inputOf } from "../general_form.tsx";
-import type { FormView } from "../own_pages.ts";
+import type { FormView } from "../page_overrides.ts";
 import { CodeArea, type Errors, Part } from "../parts/fields.tsx";
 import { itemsOf, numberOf, textOf, wordsOf } from "../values.ts";
 import {
@@ -20,7 +20,7 @@ import {
 const { fields: FIELDS } = KINDS.templates;
 type Name = keyof typeof FIELDS;
 
-const LOOK = ["name", "platform", "icon_url", "description", "active"] satisfies Name[];
+const GENERAL = ["name", "platform", "icon_url", "description", "active"] satisfies Name[];
 const AUDIENCE = ["groups", "zones"] satisfies Name[];
 const ACCESS = ["with_terminal", "with_ssh", "with_code_server", "with_run_command"] satisfies Name[];
 const SETUP = ["on_create_script", "on_start_script", "setup_timeout_seconds"] satisfies Name[];
@@ -89,7 +89,7 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
     <>
       <FieldsPart
         title="General"
-        names={LOOK}
+        names={GENERAL}
         holds={orNone([textOf(values.name), values.active === true ? "" : "inactive"], "")}
         open={item === undefined || item.in_conflict}
         view={view}

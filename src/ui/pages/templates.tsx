@@ -1,17 +1,17 @@
 import type { FC } from "hono/jsx";
 import { Permission, type Principal } from "../../accounts/mod.ts";
-import { isOldLongText, type Template, whyKept } from "../../resources/mod.ts";
+import { deletionBlocker, isLegacyOversizedText, type Template } from "../../resources/mod.ts";
 import { type TemplateUsage, templateUsage } from "../../spaces/mod.ts";
 import { issuesByField } from "../../templates/mod.ts";
 import type { Input } from "../form_body.ts";
 import { NameCell, namesOf } from "../general_columns.tsx";
 import type { Column } from "../listing.ts";
-import type { OwnPages } from "../own_pages.ts";
+import type { PageOverrides } from "../page_overrides.ts";
 import { Moment } from "../parts/moment.tsx";
 import { State } from "../parts/state.tsx";
 import { Tags } from "../parts/table.tsx";
 import { ZoneTags } from "../parts/zones.tsx";
-import { asSentence } from "../refusal.ts";
+import { asSentence } from "../form_errors.ts";
 import type { Site } from "../site.ts";
 import { textOf } from "../values.ts";
 import { StarterTemplates } from "./starter_templates.tsx";
@@ -19,7 +19,7 @@ import { readTemplate, SUGGESTED, TemplateForm, templateInput } from "./template
 import { cellOf, ROW_LABELS } from "./template_rows.tsx";
 
 /** Overrides for `/templates`. */
-export function templatePages(site: Site): OwnPages<Template> {
+export function templatePages(site: Site): PageOverrides<Template> {
   const { templateFiles } = site.resources;
   return {
     columns: columnsOf,
@@ -33,7 +33,7 @@ export function templatePages(site: Site): OwnPages<Template> {
     notice: ({ id }) => <Reach usage={templateUsage(site.node).get(id)} />,
     keepReason({ id }) {
       const spaces = templateUsage(site.node).get(id)?.usage ?? 0;
-      return spaces === 0 ? undefined : asSentence(whyKept(spaces));
+      return spaces === 0 ? undefined : asSentence(deletionBlocker(spaces));
     },
     begin: () => <StarterTemplates />,
     check: async (principal, input, changed) =>
@@ -44,7 +44,7 @@ export function templatePages(site: Site): OwnPages<Template> {
 
 /** Excludes unchanged values that predate the size limit from validation. */
 function withoutOldTexts(input: Input, changed: Input): Input {
-  const isOld = (name: string) => !(name in changed) && isOldLongText(textOf(input[name]));
+  const isOld = (name: string) => !(name in changed) && isLegacyOversizedText(textOf(input[name]));
   return Object.fromEntries(Object.entries(input).filter(([name]) => !isOld(name)));
 }
 

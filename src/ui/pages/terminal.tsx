@@ -9,7 +9,7 @@ import { Icon } from "../parts/icon.tsx";
 import { barePage } from "../parts/layout.tsx";
 import { STATUS_STYLES } from "../parts/space_state.tsx";
 import { State } from "../parts/state.tsx";
-import { asSentence } from "../refusal.ts";
+import { asSentence } from "../form_errors.ts";
 import { allowOwnStyles } from "../security_headers.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { webAddress } from "../space_view.ts";

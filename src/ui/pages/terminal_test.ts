@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { type UiBench, uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { type UiFixture, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 import { Permission } from "../../accounts/mod.ts";
 import { OPERATOR } from "../../accounts/mod.ts";
 
 /** A space of ann's; `more` says how it stands. */
-async function bench(more: Record<string, string | object> = {}, { with_terminal = true } = {}): Promise<UiBench> {
-  const b = await uiBench();
+async function fixture(more: Record<string, string | object> = {}, { with_terminal = true } = {}): Promise<UiFixture> {
+  const b = await uiFixture();
   const role = await b.role("developer", [Permission.UseSpaces, Permission.UseWebTerminal]);
   const userId = await b.user("ann", { roles: [role] });
   const input = { name: "box", platform: "container", job: "image: box", with_terminal };
@@ -25,7 +25,7 @@ async function bench(more: Record<string, string | object> = {}, { with_terminal
 }
 
 Deno.test("a terminal's page alone lets its script write styles", async () => {
-  await using b = await bench();
+  await using b = await fixture();
   const visitor = await b.visitor("ann");
   const page = await visitor.get("/spaces/web-shop/terminal");
   assert.equal(page.status, 200);
@@ -38,7 +38,7 @@ Deno.test("a terminal's page alone lets its script write styles", async () => {
 });
 
 Deno.test("a terminal's page says why a space does not run, and starts it", async () => {
-  await using b = await bench({ phase: "failed", reason: "no space left on the disk" });
+  await using b = await fixture({ phase: "failed", reason: "no space left on the disk" });
   const visitor = await b.visitor("ann");
   const page = await visitor.get("/spaces/web-shop/terminal");
   assert.equal(page.status, 409);
@@ -51,7 +51,7 @@ Deno.test("a terminal's page says why a space does not run, and starts it", asyn
 });
 
 Deno.test("a terminal's page is for the owner of a space that has terminals", async () => {
-  await using b = await bench({}, { with_terminal: false });
+  await using b = await fixture({}, { with_terminal: false });
   assert.match(await (await (await b.visitor("ann")).get("/spaces/s1/terminal")).text(), /not enabled by the template/);
   const root = await b.visitor("root");
   const page = await root.get("/spaces/s1/terminal");

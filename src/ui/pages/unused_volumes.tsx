@@ -1,6 +1,6 @@
 import { type Context, Hono } from "hono";
 import type { FC } from "hono/jsx";
-import { bytesText } from "../../base/mod.ts";
+import { formatBytes } from "../../base/mod.ts";
 import type { UnusedVolume } from "../../hosting/mod.ts";
 import { type OtherServer, otherServers } from "../../spaces/mod.ts";
 import { setFlash } from "../flash.ts";
@@ -9,8 +9,8 @@ import { usesSpaces } from "../menu.ts";
 import { ErrorSummary } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { Moment } from "../parts/moment.tsx";
-import { questionPage } from "../parts/question_page.tsx";
-import { type Complaint, complaintOf } from "../refusal.ts";
+import { confirmationPage } from "../parts/confirmation_page.tsx";
+import { type FormErrors, formErrorsOf } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { webAddress } from "../space_view.ts";
 import { forbiddenPage } from "./forbidden.tsx";
@@ -36,7 +36,7 @@ export function unusedVolumeRoutes(site: Site): Hono<SignedIn> {
     const name = c.req.param("name");
     const outcome = await unusedVolumes.remove(c.var.principal, name);
     if (outcome.kind === "not_found") return gone(c);
-    if (outcome.kind !== "removed") return await listPage(c, site, complaintOf(outcome, "volume"));
+    if (outcome.kind !== "removed") return await listPage(c, site, formErrorsOf(outcome, "volume"));
     setFlash(c, `Deleted volume “${shortName(name)}”.`);
     return c.redirect(PATH, 303);
   });
@@ -49,7 +49,7 @@ function gone(c: Context): Response {
   return c.redirect(PATH, 303);
 }
 
-async function listPage(c: Context<SignedIn>, site: Site, complaint?: Complaint): Promise<Response> {
+async function listPage(c: Context<SignedIn>, site: Site, complaint?: FormErrors): Promise<Response> {
   const { principal } = c.var;
   const { unusedVolumes, drivers } = site.spaces;
   const volumes = await unusedVolumes.list(principal, { sizesMsMax: SIZES_MS_MAX });
@@ -105,7 +105,7 @@ function ownerOf({ resources }: Site, { user_id }: UnusedVolume, ownId: string):
 
 const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number }> = ({ volume, owner, nowMs }) => {
   const { name, space_id, space_name, is_deleted, size_bytes, seconds_left, engine } = volume;
-  const size = size_bytes === undefined ? "size unknown" : bytesText(size_bytes);
+  const size = size_bytes === undefined ? "size unknown" : formatBytes(size_bytes);
   const from = is_deleted ? `of deleted space ${space_name}` : `no longer used by ${space_name}`;
   return (
     <li id={`volume-${name}`}>
@@ -151,7 +151,7 @@ const Elsewhere: FC<{ servers: readonly OtherServer[] }> = ({ servers }) =>
 
 function deletePage(c: Context<SignedIn>, site: Site, volume: UnusedVolume): Response | Promise<Response> {
   const { name, space_name, is_deleted } = volume;
-  return questionPage(c, site, {
+  return confirmationPage(c, site, {
     title: `Delete volume “${shortName(name)}” of ${space_name}?`,
     up: { label: "Unused volumes", path: PATH },
     active: "/spaces",

@@ -2,7 +2,7 @@ import type { FC } from "hono/jsx";
 import { KINDS, type User } from "../../resources/mod.ts";
 import type { FormBody, Input } from "../form_body.ts";
 import { Control, Controls, inputOf, labelsOf, readFields, TitledPart } from "../general_form.tsx";
-import type { FormView } from "../own_pages.ts";
+import type { FormView } from "../page_overrides.ts";
 import { CheckField, Section, TextField } from "../parts/fields.tsx";
 import { textOf } from "../values.ts";
 

@@ -5,7 +5,7 @@ import { limitsOf } from "../../spaces/mod.ts";
 import { lostNames } from "../conflicts.ts";
 import { namesOf } from "../general_columns.tsx";
 import type { Column } from "../listing.ts";
-import type { OwnPages } from "../own_pages.ts";
+import type { PageOverrides } from "../page_overrides.ts";
 import { ConflictMark } from "../parts/conflict.tsx";
 import { Initials } from "../parts/layout.tsx";
 import { Moment } from "../parts/moment.tsx";
@@ -17,7 +17,7 @@ import { deleteToken, TokenTable } from "./account_tokens.tsx";
 import { readUser, UserForm, userInput } from "./user_form.tsx";
 
 /** Overrides for `/users`. */
-export function userPages(site: Site): OwnPages<User> {
+export function userPages(site: Site): PageOverrides<User> {
   return {
     columns: () => columnsOf(site),
     parts: [

@@ -1,12 +1,12 @@
 import type { Variable } from "../../resources/mod.ts";
-import type { OwnPages } from "../own_pages.ts";
+import type { PageOverrides } from "../page_overrides.ts";
 import type { Site } from "../site.ts";
 import { Tags } from "../parts/table.tsx";
 
 const MARKS = ["protected", "local"] as const;
 
 /** Overrides for `/variables`. */
-export const variablePages = ({ node }: Site): OwnPages<Variable> => ({
+export const variablePages = ({ node }: Site): PageOverrides<Variable> => ({
   columns: (_site, _principal, general) => [
     ...general.filter(({ key }) => key === "name" || key === "zones"),
     {

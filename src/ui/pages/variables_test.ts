@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { uiBench } from "../../../tests/fakes/ui_bench.ts";
+import { uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 import { OPERATOR } from "../../accounts/mod.ts";
 
 Deno.test("who deletes a variable is told how many templates use it", async () => {
-  await using bench = await uiBench();
-  const { variables, templates } = bench.resources;
+  await using fixture = await uiFixture();
+  const { variables, templates } = fixture.resources;
   const made = await variables.create(OPERATOR, { name: "registry", value: "a" });
   assert.equal(made.kind, "created");
   const template = (name: string, job: string) => templates.create(OPERATOR, { name, platform: "docker", job });
   await template("other", "image: ${{ .var.registry2 }}/a");
-  const root = await bench.visitor("root");
+  const root = await fixture.visitor("root");
   const question = async () => await (await root.get(`/variables/${made.id}/delete`)).text();
   assert.doesNotMatch(await question(), /templates? uses? it/);
   await template("web", "image: ${{ .var.registry }}/web");

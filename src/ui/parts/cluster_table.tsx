@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { bytesText } from "../../base/mod.ts";
+import { formatBytes } from "../../base/mod.ts";
 import { isGone, memberPath, type MemberStatus } from "../../node/mod.ts";
 import { serverName, syncStateOf } from "../cluster_summary.ts";
 import { capitalised } from "../values.ts";
@@ -97,7 +97,7 @@ export const ServerRow: FC<RowContext & { member: MemberStatus }> = ({ member, r
       <td role="cell" data-label="Drivers">{drivers?.join(", ") || "–"}</td>
       <td role="cell" class="number" data-label="Spaces">{spaces.get(member.id) ?? 0}</td>
       <td role="cell" class="number" data-label="Free memory">
-        {freeMemoryMib === undefined ? "–" : bytesText(freeMemoryMib * 2 ** 20)}
+        {freeMemoryMib === undefined ? "–" : formatBytes(freeMemoryMib * 2 ** 20)}
       </td>
       <td role="cell" data-label="Last contact">
         {member.self

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memberStatus } from "../../../tests/fakes/ui_bench.ts";
+import { memberStatus } from "../../../tests/fakes/ui_fixture.ts";
 import { ClusterZones } from "./cluster_zones.tsx";
 
 const [au, gb, us] = [memberStatus("au", { self: true }), memberStatus("gb"), memberStatus("us")];

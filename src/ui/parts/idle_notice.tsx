@@ -3,7 +3,7 @@ import type { FC } from "hono/jsx";
 import { extendSpace, idleStatusOf, type Space } from "../../spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { pageBefore } from "../page_before.ts";
-import { complaintText } from "../refusal.ts";
+import { rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { Moment } from "./moment.tsx";
 
@@ -35,6 +35,6 @@ export const IdleNotice: FC<{ site: Pick<Site, "node">; space: Space }> = ({ sit
 export async function submitExtension(c: Context<SignedIn>, site: Site, space: Space): Promise<Response> {
   const outcome = await extendSpace(site, c.var.principal, space, {});
   if (outcome.kind === "updated") setFlash(c, `Postponed the idle stop of “${space.name}”.`);
-  else setFlash(c, complaintText(outcome, "space"), { problem: true });
+  else setFlash(c, rejectionText(outcome, "space"), { problem: true });
   return c.redirect(pageBefore(c), 303);
 }

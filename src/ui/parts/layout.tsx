@@ -2,10 +2,10 @@ import type { Context } from "hono";
 import type { Child, FC } from "hono/jsx";
 import { type Principal } from "../../accounts/mod.ts";
 import { type Flash, takeFlash } from "../flash.ts";
-import { menuParts } from "../menu.ts";
+import { menuSections } from "../menu.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { Icon } from "./icon.tsx";
-import { clusterNeeds } from "./needs.tsx";
+import { clusterAlerts } from "./health_card.tsx";
 
 /** Page layout options. */
 export interface PageHead {
@@ -70,7 +70,7 @@ export function page(
 }
 
 /** Renders a centered page for unauthenticated users. */
-export function gatePage(c: Context, site: Site, head: PageHead, content: Child): Response | Promise<Response> {
+export function publicPage(c: Context, site: Site, head: PageHead, content: Child): Response | Promise<Response> {
   const flash = takeFlash(c);
   return answer(
     c,
@@ -163,7 +163,7 @@ function strand(sway: number): string {
 
 const Menu: FC<{ site: Site; principal: Principal; active?: string }> = ({ site, principal, active }) => (
   <>
-    {menuParts(principal, { clustered: site.node.status().clustered }).map(({ title, items }) => (
+    {menuSections(principal, { clustered: site.node.status().clustered }).map(({ title, items }) => (
       <div class="menu-list">
         {title === undefined ? null : <small>{title}</small>}
         {items.map((item) => (
@@ -180,7 +180,7 @@ const Menu: FC<{ site: Site; principal: Principal; active?: string }> = ({ site,
 
 /** The menu badge with the number of cluster alerts. */
 const Problems: FC<{ site: Site }> = ({ site }) => {
-  const { length } = clusterNeeds(site.node.status(), site.clock.wallMs());
+  const { length } = clusterAlerts(site.node.status(), site.clock.wallMs());
   return length === 0 ? null : (
     <span class="tag warn end">
       {length}

@@ -1,34 +1,34 @@
 import type { Context } from "hono";
 import type { Child } from "hono/jsx";
-import { type Collection, type Common, LONG_BODY_BYTES_MAX } from "../../resources/mod.ts";
+import { type Collection, LONG_BODY_BYTES_MAX, type ResourceMetadata } from "../../resources/mod.ts";
 import { lostNames, winnerPath } from "../conflicts.ts";
 import { applyBase, encodeBase, type Input } from "../form_body.ts";
 import { blankOf, GeneralForm, labelsOf } from "../general_form.tsx";
-import type { FormView, OwnPages } from "../own_pages.ts";
-import type { Complaint } from "../refusal.ts";
+import type { FormView, PageOverrides } from "../page_overrides.ts";
+import type { FormErrors } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { capitalised } from "../values.ts";
 import { ErrorSummary, RequestKey } from "./fields.tsx";
 import { page, PageTitle } from "./layout.tsx";
-import { questionPage } from "./question_page.tsx";
+import { confirmationPage } from "./confirmation_page.tsx";
 
 /** Dependencies of a kind's pages. */
-export interface Pages<Item extends Common> {
+export interface Pages<Item extends ResourceMetadata> {
   readonly site: Site;
   readonly collection: Collection<Item>;
-  readonly own: OwnPages<Item>;
+  readonly own: PageOverrides<Item>;
 }
 
 /** A form's values and the errors from its last submission. */
 export interface FormState {
   readonly values: Input;
-  readonly complaint?: Complaint;
+  readonly complaint?: FormErrors;
   /** The encoded merge base of an edit. */
   readonly base?: string;
 }
 
 /** The form of a new record. */
-export async function createPage<Item extends Common>(
+export async function createPage<Item extends ResourceMetadata>(
   c: Context<SignedIn>,
   pages: Pages<Item>,
   state: FormState,
@@ -58,7 +58,7 @@ export async function createPage<Item extends Common>(
 }
 
 /** The form of an existing record. */
-export async function editPage<Item extends Common>(
+export async function editPage<Item extends ResourceMetadata>(
   c: Context<SignedIn>,
   pages: Pages<Item>,
   item: Item,
@@ -112,17 +112,17 @@ export async function editPage<Item extends Common>(
 }
 
 /** Asks before a record is deleted. */
-export function deletePage<Item extends Common>(
+export function deletePage<Item extends ResourceMetadata>(
   c: Context<SignedIn>,
   { site, collection, own }: Pages<Item>,
   item: Item,
-  complaint?: Complaint,
+  complaint?: FormErrors,
 ): Response | Promise<Response> {
   const { one, many } = collection.kind;
   const path = `/${many}`;
   const keepReason = own.keepReason?.(item, c.var.principal);
   const deletion = keepReason === undefined ? own.deletion?.(item) : undefined;
-  return questionPage(c, site, {
+  return confirmationPage(c, site, {
     title: `Delete ${one} “${collection.nameOf(item.id)}”?`,
     up: { label: capitalised(many), path },
     text: (
@@ -136,7 +136,7 @@ export function deletePage<Item extends Common>(
   }, complaint);
 }
 
-async function formOf<Item extends Common>(
+async function formOf<Item extends ResourceMetadata>(
   c: Context<SignedIn>,
   { site: { resources: { roles, groups } }, collection: { kind }, own }: Pages<Item>,
   item: Item | undefined,
@@ -158,13 +158,13 @@ async function formOf<Item extends Common>(
   return own.form?.(view) ?? <GeneralForm kind={kind} view={view} hints={item && own.hints?.(item)} />;
 }
 
-function Summary<Item extends Common>({ pages, complaint }: { pages: Pages<Item>; complaint?: Complaint }) {
+function Summary<Item extends ResourceMetadata>({ pages, complaint }: { pages: Pages<Item>; complaint?: FormErrors }) {
   const labels = { ...labelsOf(pages.collection.kind), ...pages.own.labels };
   return <ErrorSummary message={complaint?.message} errors={complaint?.errors ?? {}} labels={labels} />;
 }
 
 /** Above the form of a record that lost a name in a partition. */
-function Conflict<Item extends Common>({ pages: { site, collection: { kind }, own }, item }: {
+function Conflict<Item extends ResourceMetadata>({ pages: { site, collection: { kind }, own }, item }: {
   pages: Pages<Item>;
   item: Item;
 }) {
@@ -185,7 +185,7 @@ function Conflict<Item extends Common>({ pages: { site, collection: { kind }, ow
   );
 }
 
-function CheckButton<Item extends Common>({ pages: { own } }: { pages: Pages<Item> }) {
+function CheckButton<Item extends ResourceMetadata>({ pages: { own } }: { pages: Pages<Item> }) {
   if (own.check === undefined) return null;
   return <button class="button" type="submit" name="intent" value="check">Check</button>;
 }
@@ -197,6 +197,8 @@ function Changes({ values, base }: { values: Input; base: string }) {
 }
 
 /** Uses multipart encoding for kinds with long values, to avoid percent-encoding overhead. */
-function enctypeOf<Item extends Common>({ collection: { kind } }: Pages<Item>): "multipart/form-data" | undefined {
+function enctypeOf<Item extends ResourceMetadata>(
+  { collection: { kind } }: Pages<Item>,
+): "multipart/form-data" | undefined {
   return kind.bodyBytesMax === LONG_BODY_BYTES_MAX ? "multipart/form-data" : undefined;
 }

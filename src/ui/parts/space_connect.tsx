@@ -1,6 +1,6 @@
 import type { FC } from "hono/jsx";
 import { authorize, detailsOf } from "../../spaces/mod.ts";
-import { asSentence } from "../refusal.ts";
+import { asSentence } from "../form_errors.ts";
 import { isConnectable, type SpaceProps, type SpaceView } from "../space_view.ts";
 import { Card, CommandLine } from "./card.tsx";
 import { Icon } from "./icon.tsx";

@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { bytesText } from "../../base/mod.ts";
+import { formatBytes } from "../../base/mod.ts";
 import { detailsOf, nextStopOf } from "../../spaces/mod.ts";
 import { isConnectable, type SpaceProps, type SpaceView } from "../space_view.ts";
 import { Card } from "./card.tsx";
@@ -84,10 +84,10 @@ export const UsageCard: FC<SpaceProps> = ({ site, principal, view }) => {
           <dd>{`${Math.round(usage.cpuPercent)}% of one core`}</dd>
           <dt>Memory</dt>
           <dd>
-            {bytesText(usage.memoryBytes)}
+            {formatBytes(usage.memoryBytes)}
             {usage.memoryLimitBytes > 0 && (
               <>
-                {` of ${bytesText(usage.memoryLimitBytes)}`}
+                {` of ${formatBytes(usage.memoryLimitBytes)}`}
                 <svg class="bar" aria-hidden="true">
                   <rect width={`${Math.round(100 * usage.memoryBytes / usage.memoryLimitBytes)}%`} />
                 </svg>

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import type { Child } from "hono/jsx";
-import { within } from "../../base/mod.ts";
+import { withTimeout } from "../../base/mod.ts";
 import { ConnectError } from "../../connect/mod.ts";
 import type { SpaceProps } from "../space_view.ts";
 import { Card } from "./card.tsx";
@@ -18,7 +18,7 @@ export async function logCard(props: SpaceProps): Promise<Child> {
     return notice(`There is no log yet${status === "starting" ? "." : ": start the space first."}`);
   }
   if (server.reach !== "reached") return notice(`The log is on ${server.name}, which is unreachable.`);
-  const log = await within(props.site.clock, LOG_TIMEOUT_MS, readTail(props).catch(ConnectError.from));
+  const log = await withTimeout(props.site.clock, LOG_TIMEOUT_MS, readTail(props).catch(ConnectError.from));
   if (log === undefined) return notice(`Waiting for the log from ${server.name}…`);
   if (typeof log !== "string") {
     if (log.code !== "misdirected" || server.url === "") return notice(log.message);

@@ -1,6 +1,6 @@
 import type { FC } from "hono/jsx";
 import { hasNewTemplate, reasonOf } from "../../spaces/mod.ts";
-import { asSentence } from "../refusal.ts";
+import { asSentence } from "../form_errors.ts";
 import type { SpaceView } from "../space_view.ts";
 import { lengthText, statusStyleOf } from "./space_state.tsx";
 

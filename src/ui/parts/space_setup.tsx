@@ -1,5 +1,5 @@
 import type { Child, FC } from "hono/jsx";
-import { within } from "../../base/mod.ts";
+import { withTimeout } from "../../base/mod.ts";
 import { ConnectError } from "../../connect/mod.ts";
 import { SETUP_STEP_TITLES, setupOf, type SetupSummary } from "../../spaces/mod.ts";
 import type { SpaceProps } from "../space_view.ts";
@@ -61,7 +61,7 @@ async function readOutput(props: SpaceProps): Promise<string> {
   if (!can("logs")) return "Reading the output requires the View Logs permission.";
   if (server.reach !== "reached") return `The output is on ${server.name}, which is unreachable.`;
   const reading = readTail(props, { source: "setup" }).catch((error) => ConnectError.from(error).message);
-  return await within(props.site.clock, LOG_TIMEOUT_MS, reading) ?? `Waiting for the output from ${server.name}…`;
+  return await withTimeout(props.site.clock, LOG_TIMEOUT_MS, reading) ?? `Waiting for the output from ${server.name}…`;
 }
 
 /** The repository and branch fields of a space's forms. */

@@ -1,4 +1,4 @@
-import { type Clock, freshCopy, type Random, silentLogger } from "../../../src/base/mod.ts";
+import { type Clock, copyPooled, type Random, silentLogger } from "../../../src/base/mod.ts";
 import { isHostPort } from "../../../src/transport/address.ts";
 import { MemoryTransport } from "./transport.ts";
 import { UDP_PACKET_BYTES_MAX } from "../../../src/transport/udp.ts";
@@ -134,7 +134,7 @@ export class MemoryNetwork {
 
   /** Sends one datagram to its fate. */
   sendPacket(from: Address, to: Address, payload: Uint8Array): void {
-    const copy = freshCopy(payload);
+    const copy = copyPooled(payload);
     this.count(from, "packet", "sent", copy.length);
     const { delaysMs } = this.fate(from, to, "packet", copy.length);
     if (!this.reaches(from, to)) return;

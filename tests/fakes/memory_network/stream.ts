@@ -1,4 +1,4 @@
-import { type Clock, freshCopy, type Logger } from "../../../src/base/mod.ts";
+import { type Clock, copyPooled, type Logger } from "../../../src/base/mod.ts";
 import { Delivery } from "../../../src/transport/delivery.ts";
 import type { LinkEnd, MemoryLink } from "./link.ts";
 import {
@@ -69,7 +69,7 @@ export class MemoryStream implements Stream, LinkEnd {
     if (this.bufferedBytes + chunk.length > WRITE_QUEUE_BYTES_MAX) {
       return this.abort(`the peer reads too slowly: more than ${WRITE_QUEUE_BYTES_MAX / 2 ** 20} MiB wait for it`);
     }
-    this.#out!.push(freshCopy(chunk));
+    this.#out!.push(copyPooled(chunk));
   }
 
   markAuthenticated(): void {

@@ -1,0 +1,38 @@
+import type { Accounts, Principal } from "../accounts/mod.ts";
+import type { Clock, Logger } from "../base/mod.ts";
+import type { Spaces } from "../hosting/mod.ts";
+import type { Links } from "../links/mod.ts";
+import type { Node } from "../node/mod.ts";
+import type { WebProxy } from "../proxy/mod.ts";
+import type { Resources } from "../resources/mod.ts";
+
+/** Dependencies of the API routes. */
+export interface ApiDeps {
+  readonly node: Node;
+  /** Absent if the routes are served without a network. */
+  readonly links?: Links;
+  readonly accounts: Accounts;
+  readonly resources: Resources;
+  /** Absent on a server without web ports. */
+  readonly webProxy?: WebProxy;
+  readonly spaces: Spaces;
+  /** The knot version. */
+  readonly version: string;
+  /** This server's zone. */
+  readonly zone: string;
+  /** The public URL. Determines the cookies' Secure flag and the trusted origin. */
+  readonly url: string;
+  /** Absent unless scheduled backups are configured. */
+  readonly backups?: { readonly lastSuccessMs: number };
+  readonly clock: Clock;
+  readonly log: Logger;
+}
+
+/** The Hono environment of authenticated routes. */
+export interface SignedIn {
+  Variables: {
+    principal: Principal;
+    /** Repeats the access check after a long wait. Throws an `ApiError` if access was revoked. */
+    reauthorize: () => void;
+  };
+}

@@ -1,6 +1,0 @@
-/** Formats a size in powers of 1024: "4 kB", "412 MB", "1.4 GB". */
-export function bytesText(bytes: number): string {
-  const megabytes = bytes / 1024 ** 2;
-  if (megabytes < 1) return `${Math.ceil(bytes / 1024)} kB`;
-  return megabytes < 1_000 ? `${Math.round(megabytes)} MB` : `${Number((megabytes / 1024).toFixed(1))} GB`;
-}

@@ -1,0 +1,143 @@
+import { Command } from "commander";
+import { formatBytes, printable } from "../../base/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io.ts";
+import { printJson } from "../print_json.ts";
+import { currentConnection } from "../records/connection.ts";
+import { type Fields, isAsSafe, type Remote, remoteOf, rowsOf } from "../records/remote.ts";
+import { tableOf } from "../table.ts";
+
+/** A result from one server. */
+interface Found {
+  readonly row: Fields;
+  readonly remote: Remote;
+}
+
+const SERVER = ["--server <HOSTNAME>", "server to use if the name exists on more than one"] as const;
+
+/** `knot spaces undelete`: restores a deleted space while its volumes are retained. */
+export function undeleteCommand(io: Io): Command {
+  return new Command("undelete")
+    .description("restore a deleted space with its volumes, or list restorable spaces if no name is given")
+    .argument("[NAME]", "name or ID")
+    .option(...SERVER)
+    .option("--json", "print the list as a JSON array")
+    .addHelpText("after", "\nExamples:\n  knot spaces undelete\n  knot spaces undelete web-shop")
+    .action(async (name: string | undefined, { json, server }: { json?: true; server?: string }) => {
+      const tried = name === undefined ? "Cannot list deleted spaces" : `Cannot restore space "${name}"`;
+      const found = await onAllServers(io, { path: "/api/spaces/deleted", tried });
+      if (name === undefined) {
+        const rows = found.map(({ row }) => row);
+        return json ? printJson(io, rows) : io.stdout(tableOf([
+          ["NAME", "OWNER", "SERVER", "EXPIRES", "ID"],
+          ...rows.map((row) => [
+            ...[row.name, row.username, row.node_hostname].map(String),
+            leftText(row.seconds_left),
+            String(row.space_id),
+          ]),
+        ]));
+      }
+      const keys = ["space_id", "name"];
+      const { row, remote } = only(found, { name, server, keys, tried, list: "knot spaces undelete" });
+      const id = encodeURIComponent(String(row.space_id));
+      await remote.call({ method: "POST", path: `/api/spaces/${id}/undelete`, tried });
+      io.stdout(`Restored space "${row.name}". Start it with knot spaces start ${row.name}\n`);
+    });
+}
+
+/** `knot spaces volumes`: manages unused volumes. */
+export function volumesCommand(io: Io): Command {
+  return new Command("volumes")
+    .description("manage unused volumes")
+    .addHelpText("after", "\nExamples:\n  knot spaces volumes\n  knot spaces volumes delete 0199f3a2-home")
+    .addCommand(listCommand(io), { isDefault: true })
+    .addCommand(deleteCommand(io));
+}
+
+const UNUSED = "/api/volumes/unused";
+
+function listCommand(io: Io): Command {
+  return new Command("list")
+    .description("list unused volumes on all servers")
+    .option("--json", "print as a JSON array")
+    .action(async ({ json }: { json?: true }) => {
+      const found = await onAllServers(io, { path: UNUSED, tried: "Cannot list unused volumes" });
+      const rows = found.map(({ row }) => row);
+      if (json) return printJson(io, rows);
+      const cells = rows.map((row) => [
+        String(row.name),
+        typeof row.size_bytes === "number" ? formatBytes(row.size_bytes) : "-",
+        ...[row.space_name, row.username, row.node_hostname].map(String),
+        leftText(row.seconds_left),
+      ]);
+      io.stdout(tableOf([["NAME", "SIZE", "SPACE", "OWNER", "SERVER", "EXPIRES"], ...cells]));
+    });
+}
+
+function deleteCommand(io: Io): Command {
+  return new Command("delete")
+    .description("permanently delete an unused volume")
+    .argument("<NAME>", "volume name")
+    .option(...SERVER)
+    .option("--yes", "skip the confirmation prompt")
+    .action(async (name: string, { yes, server }: { yes?: true; server?: string }) => {
+      const tried = `Cannot delete volume "${name}"`;
+      const found = await onAllServers(io, { path: UNUSED, tried });
+      const { row, remote } = only(found, { name, server, keys: ["name"], tried, list: "knot spaces volumes" });
+      if (!yes) {
+        if (!io.stdinIsTerminal) {
+          throw new CommandFailure(`${tried}: confirmation requires a terminal. Add --yes`, "usage");
+        }
+        const from = `of space "${row.space_name}" on ${row.node_hostname}`;
+        io.stderr(printable(`Permanently delete volume "${name}" ${from}? [y/N] `));
+        if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Nothing was deleted");
+      }
+      await remote.call({ method: "DELETE", path: `${UNUSED}/${encodeURIComponent(name)}`, tried });
+      io.stdout(`Deleted volume "${name}"\n`);
+    });
+}
+
+/** Queries the connected server and the others that it lists, warning about unreachable ones. */
+async function onAllServers(io: Io, call: { readonly path: string; readonly tried: string }): Promise<Found[]> {
+  const connection = currentConnection(io);
+  const home = remoteOf(io, connection);
+  const answer = await home.read(call);
+  const found = rowsOf(answer).map((row) => ({ row, remote: home }));
+  for (const { url } of answer.other_servers as ReadonlyArray<{ readonly url: string }>) {
+    if (!isAsSafe(url, connection.server)) continue;
+    const remote = remoteOf(io, { ...connection, server: url.replace(/\/+$/, "") });
+    try {
+      found.push(...rowsOf(await remote.read(call)).map((row) => ({ row, remote })));
+    } catch (error) {
+      if (!(error instanceof CommandFailure)) throw error;
+      io.stderr(`knot: ${printable(error.message)}\n`);
+    }
+  }
+  return found;
+}
+
+/** Returns the single match. Throws a `CommandFailure` for none or several. */
+function only(
+  found: readonly Found[],
+  { name, server, keys, tried, list }: {
+    name: string;
+    server?: string;
+    keys: readonly string[];
+    tried: string;
+    list: string;
+  },
+): Found {
+  const matching = found.filter(({ row }) =>
+    keys.some((key) => row[key] === name) && (server ?? row.node_hostname) === row.node_hostname
+  );
+  if (matching.length === 1) return matching[0];
+  const problem = matching.length === 0 ? "not found" : `${matching.length} matches found. Select one with --server`;
+  throw new CommandFailure(`${tried}: ${problem}. See ${list}`);
+}
+
+/** Formats the time until expiry. */
+function leftText(seconds: unknown): string {
+  if (typeof seconds !== "number") return "never";
+  const hours = Math.ceil(seconds / 3_600);
+  return hours <= 48 ? `in ${hours} h` : `in ${Math.round(hours / 24)} days`;
+}

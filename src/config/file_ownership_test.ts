@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import type { FileOwnership } from "./file_ownership.ts";
+import { CLUSTER_KEY, loadWith } from "./sources_fixture.ts";
+
+const OURS: FileOwnership = { uid: 1000, isOurs: true, mode: 0o600 };
+const THEIRS: FileOwnership = { uid: 1001, isOurs: false, mode: 0o600 };
+const LINK = { ...OURS, mode: 0 };
+
+const path = "/work/knot.toml";
+const files = { [path]: "[server]\nzone = 'au'\n" };
+
+Deno.test("loadConfig() refuses a file of another user that it found, and says how to name it", () => {
+  const loaded = loadWith({ files, facts: { [path]: [THEIRS, THEIRS] } });
+  assert.ok(loaded.kind === "invalid");
+  assert.deepEqual(loaded.problems, [
+    'Cannot read config "knot.toml": it is owned by another user (uid 1001). To use it anyway, pass --config ' +
+    '"knot.toml"',
+  ]);
+});
+
+Deno.test("loadConfig() looks at the owners of a link and of its target, in every folder", () => {
+  for (const found of [path, "/home/ann/knot.toml", "/home/ann/.config/knot/knot.toml", "/etc/knot/knot.toml"]) {
+    const load = (facts: readonly FileOwnership[]) =>
+      loadWith({ files: { [found]: "" }, facts: { [found]: facts } }).kind;
+    assert.equal(load([OURS]), "loaded");
+    assert.equal(load([LINK, OURS]), "loaded");
+    assert.equal(load([LINK, THEIRS]), "invalid");
+    assert.equal(load([{ ...THEIRS, mode: 0 }, OURS]), "invalid");
+  }
+});
+
+Deno.test("loadConfig() passes over a folder that this user may not enter, but for /etc/knot, whose file is meant", () => {
+  const files = { "/etc/knot/knot.toml": "[server]\nzone = 'au'\n" };
+  const loaded = loadWith({ files, closed: ["/work", "/home/ann"] }); // As after "sudo -u knot" in root's own folder.
+  assert.ok(loaded.kind === "loaded");
+  assert.equal(loaded.config.server.zone, "au");
+  for (const sources of [{ closed: ["/etc/knot"] }, { closed: ["/work"], flags: { config: "/work/knot.toml" } }]) {
+    const refused = loadWith({ files, ...sources });
+    assert.ok(refused.kind === "invalid");
+    assert.match(
+      refused.problems.join(),
+      /^Cannot read config "\/.*knot\.toml": Permission denied \(os error 13\): run the command as a user with read access$/,
+    );
+  }
+});
+
+Deno.test("loadConfig() takes a file of another user that was named", () => {
+  const facts = { [path]: [THEIRS, THEIRS] };
+  assert.equal(loadWith({ files, facts, flags: { config: "knot.toml" } }).kind, "loaded");
+  assert.equal(loadWith({ files, facts, env: { KNOT_CONFIG: path } }).kind, "loaded");
+});
+
+Deno.test("loadConfig() warns of a file that other users can change, or read although it has a key", () => {
+  const warningsAt = (mode: number, toml: string) =>
+    loadWith({ files: { [path]: toml }, facts: { [path]: [{ ...OURS, mode }] } }).warnings;
+  const cluster = `[server.cluster]\nadvertise_addr = 'a:3100'\nkey = '${CLUSTER_KEY}'\n`;
+  for (const mode of [0o600, 0o640, 0o400]) assert.deepEqual(warningsAt(mode, cluster), [], mode.toString(8));
+  assert.deepEqual(warningsAt(0o644, "[server]\nencrypt = ''\n"), []);
+  for (const mode of [0o620, 0o602, 0o660]) {
+    assert.match(warningsAt(mode, "").join(), /^knot\.toml: other users .* can change .*chmod go-w "knot\.toml"$/);
+  }
+  for (const toml of [cluster, `[server]\nencrypt = '${CLUSTER_KEY}'\n`]) {
+    assert.match(
+      warningsAt(0o644, toml).join(),
+      /^knot\.toml: the file contains a key and is world-readable.*chmod o-r "knot\.toml"$/,
+    );
+  }
+});

@@ -1,9 +1,0 @@
-import { getPath } from "hono/utils/url";
-
-/**
- * Returns the request path without repeated leading slashes or trailing slashes, for Hono's `getPath`. Inner slashes
- * are kept, because they may indicate an empty variable in a script.
- */
-export function askedPath(request: Request): string {
-  return getPath(request).replace(/^\/+/, "/").replace(/(?<=.)\/$/, "");
-}
