@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { join } from "node:path";
 import type { Certificates } from "../certificates.ts";
 
@@ -13,7 +14,7 @@ const VALID_DAYS = "2";
 export async function makeCertificate(folder: string, addresses: readonly string[]): Promise<Certificates> {
   const certFile = join(folder, "tls.pem");
   const keyFile = join(folder, "tls.key");
-  const names = addresses.map((address) => `IP:${address}`).join(",");
+  const names = addresses.map((address) => `${isIP(address) ? "IP" : "DNS"}:${address}`).join(",");
   const args = [
     ..."req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=knot".split(" "),
     ...["-days", VALID_DAYS, "-keyout", keyFile, "-out", certFile],
