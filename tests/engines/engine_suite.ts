@@ -137,7 +137,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     assert.deepEqual(await outputOf(cat), { stdout: "one two", stderr: "" });
     assert.equal(await cat.exitCode(), 0);
     await cat.closeInput();
-    await refuses(cat.write(bytes("late")), "rejected", /no input any more/);
+    await refuses(cat.write(bytes("late")), "rejected", /no longer accepts input/);
     cat.close();
 
     const apart = await engine.run(id, { command: ["sh", "-c", "echo out; echo err >&2; exit 3"] });

@@ -110,5 +110,12 @@ export function testRealEngine(name: EngineName): EngineTest {
     const why = { kind: "rejected", message: /cannot start container [0-9a-f]{12}: .*no-such-program/i };
     await assert.rejects(engine.start(id), why);
   });
+  test("adds the default init process only if the program exists", async ({ engine, spec, name }) => {
+    const id = await engine.create(spec({ command: ["sleep", "600"] }), { prefersInit: true });
+    await engine.start(id);
+    assert.match((await outputOf(await engine.run(id, { command: ["cat", "/proc/1/comm"] }))).stdout, /init/);
+    const typo = await engine.create(spec({ name: `${name}-typo`, command: ["slepe"] }), { prefersInit: true });
+    await assert.rejects(engine.start(typo), { kind: "rejected", message: /slepe/ });
+  });
   return test;
 }

@@ -48,7 +48,7 @@ export class EchoShell implements Process {
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    if (this.#exitCode !== undefined) throw new DriverError("rejected", "The command takes no input any more");
+    if (this.#exitCode !== undefined) throw new DriverError("rejected", "The command no longer accepts input");
     const lines = (this.#line + new TextDecoder().decode(bytes)).split(/[\r\n]/);
     this.#line = lines.pop() ?? "";
     await this.#writer.write({ stream: "stdout", bytes: bytes.slice() }).catch(() => {});

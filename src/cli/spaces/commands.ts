@@ -118,8 +118,17 @@ function showCommand(io: Io): Command {
       });
       if (json) return printJson(io, space);
       const shown = ["name", "state", "reason", "template_name", "zone", "node_hostname", "description", "started_at"];
-      io.stdout(tableOf(shown.map((field) => [`${field}:`, timeCell(String(space[field] ?? ""))])));
+      const rows = shown.map((field) => [`${field}:`, timeCell(String(space[field] ?? ""))]);
+      if (space.quota_warning) rows.push(["warning:", String(space.quota_warning)]);
+      io.stdout(tableOf([...rows, ...portRows(space.published_ports)]));
     });
+}
+
+/** Formats published ports as `docker ps` does. Servers that run 0.2 report none. */
+function portRows(ports: unknown): string[][] {
+  return (Array.isArray(ports) ? ports : []).map((
+    { host_ip, host_port, container_port, protocol },
+  ) => ["port:", `${host_ip || "0.0.0.0"}:${host_port}->${container_port}/${protocol}`]);
 }
 
 function createCommand(io: Io): Command {

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { z } from "zod";
 import type { ContainerSpec, PublishedPort } from "../container_spec.ts";
 import { type EngineClient, unless } from "./client.ts";
@@ -57,6 +58,10 @@ const CREATED = z.object({ Id: z.string() });
 const COMPONENTS = z.object({ Components: z.array(z.object({ Name: z.string() })).nullish() });
 /** Podman's error if `catatonit` is not installed. */
 const INIT_MISSING = /container-init|catatonit/;
+const PROCESS = z.object({
+  Config: z.object({ Env: z.array(z.string()).nullish(), WorkingDir: z.string().default("") }),
+});
+const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const LOGGING = z.object({ LoggingDriver: z.string().nullish() });
 
 type ContainerCalls = Pick<Engine, "containers" | "container" | "create" | "rename" | "start" | "stop" | "remove">;
@@ -192,9 +197,29 @@ async function createContainer(
     })).Id;
   };
   if (!triesInit) return await create(spec.init);
-  return await create(true).catch((error) =>
-    INIT_MISSING.test(error.message) ? create(undefined) : Promise.reject(error)
-  );
+  const id = await create(true).catch((error) => INIT_MISSING.test(error.message) ? undefined : Promise.reject(error));
+  if (id !== undefined) {
+    if (await hasProgram(client, id, spec.command[0]).catch(() => true)) return id;
+    // Under an init process, a mistyped command would start and then crash. Without one, the start fails immediately.
+    await client.done({ operation, method: "DELETE", path: `/containers/${id}` });
+  }
+  return await create(undefined);
+}
+
+/** Looks a job's program up in a container that has not started. The image's own command and `sh` are assumed to exist. */
+async function hasProgram(client: EngineClient, id: string, program: string | undefined): Promise<boolean> {
+  if (program === undefined || ["sh", "/bin/sh"].includes(program)) return true;
+  const operation = `find "${program}" in container ${named(id)}`;
+  const { Config: { Env, WorkingDir } } = await client.json(PROCESS, { operation, path: `/containers/${id}/json` });
+  const searchPath = Env?.findLast((entry) => entry.startsWith("PATH="))?.slice("PATH=".length) ?? DEFAULT_PATH;
+  // Most programs are in the last directory, and each lookup mounts the container.
+  for (const directory of program.includes("/") ? [""] : searchPath.split(":").reverse()) {
+    const query = { path: posix.resolve("/", WorkingDir, directory, program) };
+    if (await unless([404], client.head({ operation, method: "HEAD", path: `/containers/${id}/archive`, query }))) {
+      return true;
+    }
+  }
+  return false;
 }
 
 /** Formats labels for a filter parameter. */
