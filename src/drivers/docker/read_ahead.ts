@@ -1,4 +1,4 @@
-import { type CancelTimer, type Clock, within } from "../../base/mod.ts";
+import { type CancelTimer, type Clock, withTimeout } from "../../base/mod.ts";
 
 /** A stall is noticed within three of these intervals, which leaves time before Docker's two seconds are up. */
 const CHECK_INTERVAL_MS = 300;
@@ -40,7 +40,7 @@ export async function* readAheadOnExit<T>(
   const check = async () => {
     const isStalled = pendingReads === 0 && clock.monotonicMs() - lastReadMs >= CHECK_INTERVAL_MS;
     // No response counts as an exit, in case the engine is itself waiting for the output.
-    if (isStalled && !await within(clock, CHECK_INTERVAL_MS, isRunning())) {
+    if (isStalled && !await withTimeout(clock, CHECK_INTERVAL_MS, isRunning())) {
       queue.push(...Array.from({ length: READS_PER_CHECK }, read));
     }
     cancelCheck = undefined;
