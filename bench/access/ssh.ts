@@ -8,7 +8,9 @@ import { quantile, type Row } from "../membership/row.ts";
 
 const KEYSTROKES = 200;
 const KEYSTROKE_INTERVAL_MS = 5;
-const GIGABYTE_MB = 1000;
+const DOWNLOAD_MB = 200;
+/** Adds up to one GB per path. */
+const ROUNDS = 5;
 
 /** Measures the SSH rows of the access benchmark. */
 export async function sshRows(): Promise<Row[]> {
@@ -87,23 +89,26 @@ async function echoMs(machine: Workstation, host: string): Promise<number> {
 async function downloadRows({ machine, cluster }: SshFixture): Promise<Row[]> {
   const download = async (host: string) => {
     const { result, elapsedMs } = await timed(() =>
-      machine.run(`ssh ${host} dd if=/dev/zero bs=1000000 count=${GIGABYTE_MB} | wc -c`)
+      machine.run(`ssh ${host} dd if=/dev/zero bs=1000000 count=${DOWNLOAD_MB} | wc -c`)
     );
-    assert.equal(Number(result), GIGABYTE_MB * 1e6);
-    return Math.round(GIGABYTE_MB / elapsedMs * 1000);
+    assert.equal(Number(result), DOWNLOAD_MB * 1e6);
+    return Math.round(DOWNLOAD_MB / elapsedMs * 1000);
   };
   const residentBytes = () => Promise.all(cluster.servers.map(({ process }) => process.residentBytes()));
-  await download("two");
+  for (let round = 0; round < ROUNDS; round++) await download("two");
   const before = await residentBytes();
-  const two = await download("two");
+  const samples: Record<string, number[]> = { sshd: [], one: [], two: [] };
+  for (let round = 0; round < ROUNDS; round++) {
+    for (const [host, rates] of Object.entries(samples)) rates.push(await download(host));
+  }
   const growthMb = Math.max(...(await residentBytes()).map((bytes, index) => bytes - before[index])) / 1e6;
-  const [baseline, one] = [await download("sshd"), await download("one")];
+  const [baseline, one, two] = Object.values(samples).map((rates) => quantile(rates, 0.5));
   const ratioRow = (path: string, rate: number, target: number): Row => ({
     what: `SSH download through ${path}, relative to sshd`,
     must: `≥ ${target}`,
     measured: `${(rate / baseline).toFixed(2)} (${rate} / ${baseline} MB/s)`,
     passed: rate / baseline >= target,
-    from: "1 GB of command output, with the client's default settings",
+    from: `median of ${ROUNDS} alternating downloads of ${DOWNLOAD_MB} MB, including the login`,
   });
   return [
     ratioRow("one server", one, 0.6),
