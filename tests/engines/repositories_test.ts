@@ -1,0 +1,193 @@
+/** Repository setup against a real sshd, through a server that does not host the spaces. */
+import assert from "node:assert/strict";
+import { openBrowser, problemsAt } from "../browser/browser.ts";
+import { ADMIN, type ApiClient, Cluster, until } from "../e2e/mod.ts";
+import { startEngine } from "./real_engine.ts";
+import { HostedSpace } from "./space_host.ts";
+import { Workstation } from "./ssh/client.ts";
+import { loadImage } from "./test_images.ts";
+import { installationOf, shell, startSpace, TIMEOUT_MS } from "./web_cluster.ts";
+
+const EDITOR = installationOf("code-server");
+/** This machine's Git, OpenSSH and code-server. */
+const PROGRAMS = [...new Set(["/usr", "/lib", "/lib64", "/bin/bash", EDITOR])].map((path) => `${path}:${path}:ro`);
+const ODD_PATH = `/home/dev/it's a "repo"; touch pwned`, ODD_BRANCH = `-it's"$(id)"`;
+
+const GIT_SERVER = `set -e; cd /home/dev; mkdir .ssh; export GIT_CONFIG_GLOBAL=/tmp/gitconfig
+git config --global init.defaultBranch main
+publish() { git init -q; git add .; git commit -qm first; git branch next; git clone -q --bare . "$1"; }
+(mkdir shop; cd shop; echo shop >README.md; publish ../shop.git)
+(mkdir odd; cd odd; echo odd >README.md; publish "$1"; git -C "$1" update-ref "refs/heads/$2" HEAD)
+(mkdir -p links/.config; cd links; echo mine >.vimrc; echo tool >.config/tool; publish ../links.git)
+(mkdir dots; cd dots; echo 'echo installed >~/dotfiles.txt' >install.sh; publish ../dotfiles.git)
+ssh-keygen -q -t ed25519 -N '' -f host_key
+/usr/sbin/sshd -f /dev/null -h "$PWD/host_key" -p 2222 -o PasswordAuthentication=no -o KbdInteractiveAuthentication=no`;
+
+interface Scene {
+  readonly api: ApiClient;
+  readonly cluster: Cluster;
+  readonly machine: Workstation;
+  /** `ssh://USER@HOST:PORT` */
+  readonly origin: string;
+  template(name: string, fields: object, mounts?: readonly string[]): Promise<string>;
+}
+
+async function createScene(stack: AsyncDisposableStack): Promise<Scene> {
+  const engine = stack.use(await startEngine("docker"));
+  const image = await loadImage(engine, "dev", { User: "dev", Env: [`PATH=${EDITOR}/bin:/usr/bin:/bin`] });
+  const hostArgs = ["--docker-host", engine.host];
+  const cluster = stack.use(
+    await Cluster.start({ servers: 2, transport: "wss", serverArgs: (index) => index === 1 ? hostArgs : [] }),
+  );
+  const [api] = await cluster.signIn();
+  const template: Scene["template"] = async (name, fields, mounts = []) => {
+    const job = `image: ${image}\nvolumes: ${JSON.stringify([...PROGRAMS, ...mounts])}`;
+    return (await api.create("/api/templates?wait=30s", { name, platform: "docker", job, ...fields })).template_id;
+  };
+  await startSpace(api, { name: "git", template_id: await template("plain", {}) });
+  await shell(api, "git", GIT_SERVER, ODD_PATH, ODD_BRANCH);
+  const machine = stack.use(await Workstation.create(api, cluster.servers[0].settings.certificates?.caFile));
+  return { api, cluster, machine, template, origin: "ssh://dev@git:2222" };
+}
+
+async function put(api: ApiClient, path: string, fields: object): Promise<void> {
+  const { status, body } = await api.request("PUT", `/api/${path}?wait=30s`, fields);
+  assert.equal(status, 200, JSON.stringify(body));
+}
+
+async function setupLog(api: ApiClient, name: string): Promise<string> {
+  return JSON.stringify(await api.get(`/api/spaces/${name}/logs?source=setup`));
+}
+
+/** Waits for the end of a setup, checks its status, and returns its error. */
+async function expectSetup(api: ApiClient, name: string, expected: string): Promise<string> {
+  const { status, error } = await until("the setup ends", TIMEOUT_MS, async () => {
+    const { setup } = await api.get(`/api/spaces/${name}`);
+    return !["pending", "running"].includes(setup.status) && setup;
+  });
+  assert.equal(status, expected, `${error}\n${await setupLog(api, name)}`);
+  return error;
+}
+
+async function retry(api: ApiClient, name: string, expected: string): Promise<string> {
+  assert.equal((await api.request("POST", `/api/spaces/${name}/setup`)).status, 200);
+  return await expectSetup(api, name, expected);
+}
+
+async function linkToEditor({ api, origin, template }: Scene): Promise<void> {
+  const scripts = {
+    on_create_script: "echo created >>setup.txt",
+    on_start_script: "echo started | tee -a setup.txt\nsleep 9999 &",
+  };
+  await template("Web", { ...scripts, with_code_server: true }, ["${{ .space.id }}-home:/home/dev"]);
+  await put(api, `users/${ADMIN.username}`, { dotfiles_repo: `${origin}/home/dev/dotfiles.git` });
+  await using browser = await openBrowser();
+  const page = await (await browser.newContext({ ignoreHTTPSErrors: true })).newPage();
+  page.setDefaultTimeout(TIMEOUT_MS);
+  await page.goto(`${api.url}/spaces/create?template=Web&repo=${origin}/home/dev/shop.git&branch=next`);
+  await page.getByLabel("Email").fill(ADMIN.email);
+  await page.getByLabel("Password").fill(ADMIN.password);
+  await page.getByRole("button", { name: "Sign in" }).click();
+  await page.getByLabel("Branch").waitFor();
+  await page.getByRole("button", { name: "Create and start" }).click();
+  await page.getByRole("button", { name: "Retry setup" }).waitFor();
+  assert.deepEqual(await problemsAt(page, [360, 1280]), []);
+  const output = page.getByRole("region", { name: "Setup output" }), text = await output.innerText();
+  const [key] = /ssh-ed25519 .*/.exec(text) ?? assert.fail(text);
+  await shell(api, "git", 'echo "$1" >.ssh/authorized_keys', key);
+  await page.getByRole("button", { name: "Retry setup" }).click();
+  await output.filter({ hasText: "started" }).waitFor();
+  await expectSetup(api, "shop", "succeeded");
+  await page.goto((await page.getByRole("link", { name: "Browser editor" }).getAttribute("href"))!);
+  await until("the editor shows the repository", TIMEOUT_MS, async () => {
+    console.log((await page.innerText("body")).slice(0, 400).replaceAll("\n", "|"));
+    assert.match(await page.innerText("body"), /setup\.txt/);
+    return true;
+  });
+  assert.equal(
+    await shell(
+      api,
+      "shop",
+      "pwd; stat -c %U README.md; cat ~/dotfiles.txt; busybox ps -o args | grep -cx 'sleep 9999'",
+    ),
+    "/home/dev/shop\ndev\ninstalled\n1\n",
+  );
+  for (const [n, u] of [["c", "account/git-key"], ["d", "templates/Web/edit"]]) {
+    await page.goto(`${api.url}/${u}`);
+    await page.evaluate("document.querySelectorAll(`main details`).forEach(d=>d.open=true)");
+    await page.screenshot({ path: `/tmp/templates_${n}.png`, fullPage: true });
+  await shell(api, "shop", "git add . && git commit -m work && git push");
+  assert.equal(
+    await shell(api, "git", "git -C shop.git log -1 --format='%s %an %ae' next"),
+    `work ${ADMIN.username} ${ADMIN.email}\n`,
+  );
+}
+
+async function updateKeepsWork({ api }: Scene): Promise<void> {
+  await shell(api, "shop", "echo edited >README.md");
+  await new HostedSpace(api, "shop").act("update");
+  await expectSetup(api, "shop", "succeeded");
+  assert.equal(await shell(api, "shop", "cat README.md setup.txt"), "edited\ncreated\nstarted\nstarted\n");
+  assert.match(await setupLog(api, "shop"), /Cloned into/);
+}
+
+async function inputStaysData({ api, origin, machine }: Scene): Promise<void> {
+  await put(api, `users/${ADMIN.username}`, { dotfiles_repo: "", git_name: `Ann "A\\" O'Neil; #` });
+  const created = await machine.attempt(
+    `knot spaces create odd --template plain --repo='--upload-pack=touch /tmp/pwned' --start`,
+  );
+  assert.equal(created.code, 1);
+  assert.match(created.stderr, /repository '--upload-pack=touch \/tmp\/pwned' does not exist.*--retry/s);
+  await put(api, "spaces/odd", { repo: origin + ODD_PATH, branch: ODD_BRANCH });
+  await shell(api, "odd", "echo mine >README.md");
+  await retry(api, "odd", "failed");
+  assert.equal(await shell(api, "odd", "cat README.md; rm README.md"), "mine\n");
+  assert.match(await machine.run("knot spaces setup odd --retry"), /Cloned into \/workspace\/it-s-a-repo-touch-pwned/);
+  assert.equal(
+    await shell(
+      api,
+      "odd",
+      "git branch --show-current; git config user.name; find /tmp /workspace ~ -name pwned -type f",
+    ),
+    `${ODD_BRANCH}\nAnn "A\\" O'Neil; #\n`,
+  );
+}
+
+async function linkedDotfiles({ api, origin }: Scene): Promise<void> {
+  await shell(api, "odd", "cd; echo old >.vimrc; mkdir -p .config; echo kept >.config/other");
+  await put(api, `users/${ADMIN.username}`, { dotfiles_repo: `${origin}/home/dev/links.git` });
+  await retry(api, "odd", "succeeded");
+  assert.equal(await shell(api, "odd", "cd; cat .vimrc* .config/*"), "mine\nold\nkept\ntool\n");
+  await put(api, `users/${ADMIN.username}`, { dotfiles_repo: "" });
+}
+
+async function timeoutAndCrash({ api, cluster }: Scene): Promise<void> {
+  const leftovers = () => shell(api, "odd", "busybox ps -o args | grep -cx 'sleep 7777' || true");
+  await put(api, "templates/plain", {
+    on_start_script: "trap '' HUP TERM; echo waiting; sleep 7777",
+    setup_timeout_seconds: 1,
+  });
+  assert.equal(await retry(api, "odd", "failed"), "Running the start script timed out after 1 s");
+  assert.equal(await leftovers(), "0\n");
+  await put(api, "templates/plain", { on_start_script: "echo live; sleep 7777", setup_timeout_seconds: 0 });
+  await api.request("POST", "/api/spaces/odd/setup");
+  await until("the output is live", TIMEOUT_MS, async () => (await setupLog(api, "odd")).includes("live"));
+  await cluster.servers[1].kill();
+  await cluster.servers[1].start();
+  assert.match(await until("the host is back", TIMEOUT_MS, () => setupLog(api, "odd")), /Cloned into/);
+  assert.match(await expectSetup(api, "odd", "failed"), /interrupted/);
+  await put(api, "templates/plain", { on_start_script: "true" });
+  await retry(api, "odd", "succeeded");
+  assert.equal(await leftovers(), "0\n");
+}
+
+Deno.test("spaces that start from a repository", async (test) => {
+  await using stack = new AsyncDisposableStack();
+  const scene = await createScene(stack);
+  await test.step("a link leads to an editor on a private repository, where commit and push work", () =>
+    linkToEditor(scene));
+  await test.step("an update keeps the files and repeats only the start script", () => updateKeepsWork(scene));
+  await test.step("URLs, branches and names stay data, and no file is overwritten", () => inputStaysData(scene));
+  await test.step("dotfiles without a script are linked, with backups", () => linkedDotfiles(scene));
+  await test.step("a timeout or server crash is reported and can be retried", () => timeoutAndCrash(scene));
+});
