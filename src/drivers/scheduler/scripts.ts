@@ -57,13 +57,13 @@ function orEmptyArchive(archive: ReadableStream<Uint8Array>): ReadableStream<Uin
   );
 }
 
-/** Returns a command that extracts its input, consumes any trailing padding, and runs the script `afterwards`. */
-export function extractCommand(directory: string, afterwards = ":"): Command {
+/** Returns a command that extracts its input and consumes any trailing padding. */
+export function extractCommand(directory: string): Command {
   return {
     command: [
       "sh",
       "-c",
-      `LC_ALL=C tar -xpf - --numeric-owner -C "$1" && cat >/dev/null && { ${afterwards}; }`,
+      `LC_ALL=C tar -xpf - --numeric-owner -C "$1" && cat >/dev/null`,
       "sh",
       directory,
     ],

@@ -9,6 +9,15 @@ const START_TIMEOUT_MS = 10 * 60_000;
 /** Bounds a transfer, and the life of a helper whose server has died. */
 const LIFETIME_SECONDS = 12 * 3600;
 const MEMORY_BYTES = 256 * 1024 * 1024;
+/**
+ * Runs the extraction given as arguments, and flushes it. A root that Kubernetes has prepared for `fsGroup` keeps that
+ * group, or else the next mount would change the group and mode of every file.
+ */
+const WRITE_SCRIPT = `group=
+if [ -g /volume ]; then group=$(stat -c %g /volume); chmod g-s /volume; fi
+"$@"
+if [ "$group" ]; then chgrp "$group" /volume; chmod ug+rwx,g+s /volume; fi
+sync -f /volume || sync`;
 
 /** Tells whether an instance's "space ID" is that of a helper. */
 export function isVolumeHelper(spaceId: string): boolean {
@@ -45,7 +54,7 @@ export class VolumeHelpers {
     const helper = await this.#start(volume, submission, resources);
     const process = await this.#driver.exec(
       helper,
-      extractCommand("/", "sync -f /volume || sync"),
+      { command: ["sh", "-ec", WRITE_SCRIPT, "sh", ...extractCommand("/").command] },
     );
     const input = archive.pipeThrough(new TransformStream<Uint8Array, Uint8Array>(), { signal: volume.signal });
     await upload(process, input, `write volume "${volume.name}"`);

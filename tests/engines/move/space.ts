@@ -56,20 +56,24 @@ export async function createMovableSpace(
   await addFiles(api, files);
 }
 
-/** Adds a directory of random files. */
-export async function addFiles(api: ApiClient, count: number): Promise<void> {
+/** Adds a directory of files, each with its number and a slice of random text. */
+async function addFiles(api: ApiClient, count: number): Promise<void> {
+  const write = `name = "f" n; printf "%08d%s", n, substr($0, 1 + n % 999, ${FILE_BYTES - 8}) >name; close(name)`;
   await shell(
     api,
-    `cd $(mktemp -d /work/bulk.XXXXXX); dd if=/dev/urandom bs=${FILE_BYTES} count=${count} | split -a 4 -b ${FILE_BYTES}`,
+    `mkdir /work/bulk.d; cd /work/bulk.d
+    head -c ${FILE_BYTES} /dev/urandom | base64 | tr -d '\\n' | awk '{ for (n = 0; n < ${count}; n++) { ${write} } }'`,
   );
 }
 
 /** Lists the awkward files with their metadata, followed by checksums over the metadata and contents of all files. */
-export function manifest(api: ApiClient): Promise<string> {
+export function manifest(api: ApiClient, { withRoot = true } = {}): Promise<string> {
   return shell(
     api,
     String.raw`cd /work
-    list() { find . "$@" -type d -exec stat -c '%n %a %u:%g %Y' {} + -o -exec stat -c '%N %F %a %u:%g %Y %h' {} + | sort; }
+    list() { find . -mindepth ${
+      withRoot ? 0 : 1
+    } "$@" -type d -exec stat -c '%n %a %u:%g %Y' {} + -o -exec stat -c '%N %F %a %u:%g %Y %h' {} + | sort; }
     list -name 'bulk.*' -prune -o | cat -v; list | md5sum; find . -type f -exec md5sum {} + | sort | md5sum`,
   );
 }
