@@ -81,7 +81,7 @@ Deno.test("knot ping fails with one line that says why", async () => {
 Deno.test("knot ping takes a server that is no URL as wrong usage", async () => {
   const { code, stderr } = await runIn({}, "ping", "--server", "knot1:3000");
   assert.equal(code, 2);
-  assert.match(stderr, /^knot: Cannot ask "knot1:3000": must be a URL/);
+  assert.match(stderr, /^knot: Invalid server "knot1:3000": must be a URL/);
 });
 
 Deno.test("knot ping says where a name led", async () => {

@@ -49,7 +49,7 @@ Deno.test("knot version and --version print the bare version", async () => {
 
 Deno.test("knot admin --help says what to do in place of the original's other commands", async () => {
   const { stdout } = await runIn({}, "admin", "--help");
-  assert.match(stdout, /\nBack up, .*data folder.*\nRename a zone: .*server\.zone/);
+  assert.match(stdout, /\nTo rename a zone, .*server\.zone/);
 });
 
 Deno.test("wrong usage is one line that helps, and exit code 2", async () => {
@@ -100,7 +100,7 @@ Deno.test("knot validate says what a server would make of the file", async () =>
   const good = await runIn({ files }, "validate", "good.toml");
   assert.equal(good.code, 0);
   assert.match(good.stdout, /^good\.toml is valid\.\n {2}zone {5}au\n/);
-  assert.match(good.stderr, /^knot: warning: good\.toml:3: "server\.listen_agent" is not used/);
+  assert.match(good.stderr, /^knot: warning: good\.toml:3: "server\.listen_agent" is unsupported/);
 
   const bad = await runIn({ files }, "validate", "bad.toml");
   assert.deepEqual(bad, {

@@ -54,7 +54,7 @@ Deno.test("loadConfig() warns of certificates that are not valid now, or not for
       [20, /expires on \d{4}-\d\d-\d\d, in 9 days: renew it$/],
       [28.5, /, in 1 day: renew it$/],
       [31, /expired on \d{4}-\d\d-\d\d: clients will reject it/],
-      [-1, /is not valid before .*clock right\?$/],
+      [-1, /is not valid before .*check the system clock$/],
     ] as const
   ) {
     const { problems, warnings } = load(certificate, { inDays });
@@ -72,7 +72,7 @@ Deno.test("loadConfig() warns of a private key that every user can read", async 
   const warnings = (mode: number) =>
     load(certificate, { keyFacts: [{ uid: 0, isOurs: true, mode }] }).warnings.join("\n");
   assert.equal(warnings(0o640), "");
-  assert.match(warnings(0o644), /^key\.pem: every user .* chmod o-r "key\.pem"$/);
+  assert.match(warnings(0o644), /^key\.pem: .* world-readable: run chmod o-r "key\.pem"$/);
 });
 
 Deno.test("loadConfig() warns of a certificate for other names than people and servers use", async () => {

@@ -57,7 +57,10 @@ Deno.test("loadConfig() warns of a file that other users can change, or read alt
   for (const mode of [0o600, 0o640, 0o400]) assert.deepEqual(warningsAt(mode, cluster), [], mode.toString(8));
   assert.deepEqual(warningsAt(0o644, "[server]\nencrypt = ''\n"), []);
   for (const mode of [0o620, 0o602, 0o660]) {
-    assert.match(warningsAt(mode, "").join(), /^knot\.toml: other users .* can change .*chmod go-w "knot\.toml"$/);
+    assert.match(
+      warningsAt(mode, "").join(),
+      /^knot\.toml: the file is writable by other users.*chmod go-w "knot\.toml"$/,
+    );
   }
   for (const toml of [cluster, `[server]\nencrypt = '${CLUSTER_KEY}'\n`]) {
     assert.match(

@@ -50,7 +50,7 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "text for a number",
     toml: "[server]\naudit_retention = '90'\n",
-    line: /^knot\.toml:2: server\.audit_retention must be a whole number of days .*, not the text "90"$/,
+    line: /^knot\.toml:2: server\.audit_retention must be a whole number of days .*, not the string "90"$/,
   },
   {
     name: "fraction",
@@ -60,7 +60,7 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "text for a boolean",
     toml: "[server.cluster]\n\ncompression = 'yes'\n",
-    line: /^knot\.toml:3: server\.cluster\.compression must be true or false, not the text "yes"$/,
+    line: /^knot\.toml:3: server\.cluster\.compression must be true or false, not the string "yes"$/,
   },
   {
     name: "text for a list",
@@ -110,12 +110,12 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "cluster key of the wrong length",
     toml: `[server.cluster]\nadvertise_addr = 'knot1:3100'\nkey = '${CLUSTER_KEY.slice(1)}'\n`,
-    line: /^knot\.toml:3: server\.cluster\.key must be 32 letters and digits .*; this one has 31 characters$/,
+    line: /^knot\.toml:3: server\.cluster\.key must be 32 letters and digits .*; got 31 characters$/,
   },
   {
     name: "cluster key with the line break of its file",
     toml: `[server.cluster]\nadvertise_addr = 'knot1:3100'\nkey = """${CLUSTER_KEY}\n"""\n`,
-    line: /^knot\.toml:3: .*; this one has 33 characters, including trailing whitespace$/,
+    line: /^knot\.toml:3: .*; got 33 characters, including trailing whitespace$/,
   },
   {
     name: "cluster key with other characters",
@@ -141,7 +141,7 @@ const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   {
     name: "one port for pages and cluster",
     toml: `[server.cluster]\nadvertise_addr = 'a:3000'\nkey = '${CLUSTER_KEY}'\n`,
-    line: /^knot\.toml:2: server\.cluster\.advertise_addr has the port 3000 of server\.listen/,
+    line: /^knot\.toml:2: server\.cluster\.advertise_addr uses the same port \(3000\) as server\.listen/,
   },
   {
     name: "encrypt of the wrong length",
@@ -367,7 +367,7 @@ Deno.test("loadConfig() warns of a websocket address that leads past this server
     );
   const [past, needsTls] = [
     /uses port \d+, but this server listens on .*unless a proxy forwards/,
-    /needs TLS: .*unless/,
+    /requires TLS: .*unless/,
   ];
   assert.match(warnings("wss://a/", ""), past);
   assert.match(warnings("https://a/", "listen = ':80'"), past);

@@ -27,7 +27,7 @@ Deno.test("loadConfig() warns of weak keys, wherever they come from, and never s
     `[server]\nencrypt = '${weak}'\n[server.cluster]\nadvertise_addr = 'a:3100'\nkey = '${published}'\n`,
   );
   assert.equal(warnings.length, 2);
-  assert.match(warnings[0], /^knot\.toml:2: server\.encrypt is easy to guess, .*"knot genkey"$/);
+  assert.match(warnings[0], /^knot\.toml:2: server\.encrypt is .* easy to guess: .*"knot genkey"$/);
   assert.match(warnings[1], /^knot\.toml:5: server\.cluster\.key is the publicly known example key.*"knot genkey"$/);
   assert.doesNotMatch(warnings.join(), new RegExp(`${weak}|${published}`));
   assert.match(loadWith({ env: { KNOT_ENCRYPT: weak } }).warnings.join(), /^KNOT_ENCRYPT: server\.encrypt is easy/);

@@ -103,7 +103,7 @@ export function importedModules(source: string): string[] {
 }
 
 /** Tests, and the fakes and fixtures that stand beside them, are not shipped. */
-const UNSHIPPED = /(?:_test|_bench|_fixture|\/fake_\w+)\.tsx?$/;
+const UNSHIPPED = /(?:_test|_fixture|\/fake_\w+)\.tsx?$/;
 
 function shipped(sources: Sources): Array<[string, string]> {
   return [...sources].filter(([path]) => (path.startsWith("src/") || path === "main.ts") && !UNSHIPPED.test(path));

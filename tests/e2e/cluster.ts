@@ -190,7 +190,7 @@ export class Cluster implements AsyncDisposable {
   #lacksPort(): boolean {
     const started = this.servers.filter((server) => server.wasStarted).map(({ process }) => process);
     return started.some(({ ended, lines }) =>
-      ended !== undefined && lines.some((line) => line.includes("another program uses this port"))
+      ended !== undefined && lines.some((line) => line.includes("the port is already in use"))
     );
   }
 

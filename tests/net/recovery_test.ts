@@ -84,7 +84,7 @@ Deno.test("knot admin check counts what a server holds, while it runs and after,
     await server.stop();
     const stopped = await knot(["admin", "check", "--config", server.configFile]);
     assert.equal(stopped.code, 0, stopped.stderr);
-    for (const { stdout } of [running, stopped]) assert.match(stdout, /^template_variable +7$.*is sound/ms);
+    for (const { stdout } of [running, stopped]) assert.match(stdout, /^template_variable +7$.*No problems found/ms);
     await server.start();
     await server.ready();
   }));

@@ -25,7 +25,7 @@ Deno.test("a start says what it waits for, and why it came to nothing", async ()
     reason: "The template's schedule does not allow a start now.",
   });
   assert.equal(closed.code, 1);
-  assert.match(closed.stderr, /knot: Cannot start space "web": It is outside of its hours\./);
+  assert.match(closed.stderr, /knot: Cannot start space "web": The template's schedule does not allow a start now\./);
 });
 
 Deno.test("a start is waited for through a lost line", async () => {
@@ -57,7 +57,7 @@ Deno.test("what cannot be meant is refused with the way out", async () => {
     const { code, stderr } = await ann.run(["spaces", ...args], "", { fetch: answering({}) });
     return `${code} ${stderr}`;
   };
-  assert.match(await run("logs", "web", "--tail", "x"), /^2 .*write a number of lines/);
+  assert.match(await run("logs", "web", "--tail", "x"), /^2 .*expected a number of lines/);
   const openFile = () => new Blob([]).stream();
   const empty = await ann.run(["spaces", "import", "web", "home.tar"], "", { fetch: answering({}), openFile });
   assert.match(empty.stderr, /Cannot import "home\.tar" into space "web": the file is empty/);

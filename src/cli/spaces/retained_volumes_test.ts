@@ -21,7 +21,7 @@ Deno.test("a deleted space comes back by its name", async () => {
     { op: "create", kind: "kept_volume", id: "old", fields: { space, volumes: { "old-home": "old-home" } } },
   ]);
   assert.match((await ann.run(["spaces", "undelete"])).stdout, /^NAME .*\nweb +ann .*in 7 days +old\n$/);
-  assert.match((await ann.run(["spaces", "undelete", "shop"])).stderr, /there is none\. See knot spaces undelete/);
+  assert.match((await ann.run(["spaces", "undelete", "shop"])).stderr, /not found\. See knot spaces undelete/);
   const back = await ann.run(["spaces", "undelete", "web"]);
   assert.match(back.stdout, /^Restored space "web"/, back.stderr);
   assert.equal(ann.bench.node.findByName("space", "name", "web", user_id)?.fields.name, "web");
@@ -66,7 +66,7 @@ Deno.test("of a space that has moved, each server has its own volumes: one of th
   for (const name of ["web", "s1"]) {
     assert.match((await undelete(name)).stderr, /2 matches found\. Select one with --server/);
   }
-  assert.match((await undelete("web", "--server", "knot-fr")).stderr, /there is none/);
+  assert.match((await undelete("web", "--server", "knot-fr")).stderr, /not found/);
   assert.match((await undelete("web", "--server", "knot-gb")).stdout, /^Restored space "web"/);
   assert.equal(asked.at(-1), `POST ${FAR}/api/spaces/s1/undelete`);
 });

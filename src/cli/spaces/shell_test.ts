@@ -13,5 +13,5 @@ Deno.test("a shell needs a terminal, and a space that has one", async () => {
   assert.equal(unknown.code, 1);
   assert.match(unknown.stderr, /^knot: Cannot open a shell in space "web-shop": No space found with this ID/);
   const odd = await ann.run(["spaces", "shell", "web-shop", "--shell", "tcsh"], "", AT_TERMINAL);
-  assert.match(odd.stderr, /No terminal has the shell "tcsh": use bash, zsh, fish, sh or auto/);
+  assert.match(odd.stderr, /Unknown shell "tcsh": use bash, zsh, fish, sh or auto/);
 });
