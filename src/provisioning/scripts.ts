@@ -10,6 +10,7 @@
 export const INSTALL_GIT_FILES = String.raw`umask 077
 for base in /tmp /dev/shm ""; do
   [ -n "$base" ] || exit 1
+  [ $base = /tmp ] && grep -qs '^[^ ]* /tmp ' /proc/mounts && [ -w /dev/shm ] && continue
   dir=$base/.knot-$1
   mkdir -p "$dir" 2>/dev/null && [ -O "$dir" ] && break
 done

@@ -88,11 +88,11 @@ async function linkToEditor({ api, origin, template }: Scene): Promise<void> {
   await page.getByLabel("Email").fill(ADMIN.email);
   await page.getByLabel("Password").fill(ADMIN.password);
   await page.getByRole("button", { name: "Sign in" }).click();
-  await page.getByLabel("Branch").waitFor();
   await page.getByRole("button", { name: "Create and start" }).click();
   await page.getByRole("button", { name: "Retry setup" }).waitFor();
   assert.deepEqual(await problemsAt(page, [360, 1280]), []);
-  const output = page.getByRole("region", { name: "Setup output" }), text = await output.innerText();
+  const output = page.getByRole("region", { name: "Setup output" });
+  const text = await output.filter({ hasText: "failed" }).innerText();
   const [key] = /ssh-ed25519 .*/.exec(text) ?? assert.fail(text);
   await shell(api, "git", 'echo "$1" >.ssh/authorized_keys', key);
   await page.getByRole("button", { name: "Retry setup" }).click();
@@ -100,7 +100,6 @@ async function linkToEditor({ api, origin, template }: Scene): Promise<void> {
   await expectSetup(api, "shop", "succeeded");
   await page.goto((await page.getByRole("link", { name: "Browser editor" }).getAttribute("href"))!);
   await until("the editor shows the repository", TIMEOUT_MS, async () => {
-    console.log((await page.innerText("body")).slice(0, 400).replaceAll("\n", "|"));
     assert.match(await page.innerText("body"), /setup\.txt/);
     return true;
   });
@@ -112,10 +111,6 @@ async function linkToEditor({ api, origin, template }: Scene): Promise<void> {
     ),
     "/home/dev/shop\ndev\ninstalled\n1\n",
   );
-  for (const [n, u] of [["c", "account/git-key"], ["d", "templates/Web/edit"]]) {
-    await page.goto(`${api.url}/${u}`);
-    await page.evaluate("document.querySelectorAll(`main details`).forEach(d=>d.open=true)");
-    await page.screenshot({ path: `/tmp/templates_${n}.png`, fullPage: true });
   await shell(api, "shop", "git add . && git commit -m work && git push");
   assert.equal(
     await shell(api, "git", "git -C shop.git log -1 --format='%s %an %ae' next"),

@@ -119,6 +119,9 @@ function showCommand(io: Io): Command {
       if (json) return printJson(io, space);
       const shown = ["name", "state", "reason", "template_name", "zone", "node_hostname", "description", "started_at"];
       const rows = shown.map((field) => [`${field}:`, timeCell(String(space[field] ?? ""))]);
+      const { status = "none", error } = Object(space.setup);
+      if (space.repo) rows.push(["repo:", `${space.repo} ${space.branch}`.trim()]);
+      if (status !== "none") rows.push(["setup:", error ? `${status}: ${error}` : status]);
       if (space.quota_warning) rows.push(["warning:", String(space.quota_warning)]);
       io.stdout(tableOf([...rows, ...portRows(space.published_ports)]));
     });
