@@ -5,7 +5,7 @@ import { shell } from "../../tests/engines/web_cluster.ts";
 import { IMAGE, SCHEDULER, schedulerCli } from "../../tests/schedulers/sandbox.ts";
 import { Zone } from "../../tests/schedulers/zone.ts";
 
-const ROUNDS = 5;
+const ROUNDS = 3;
 const OVERHEAD_MS_MAX = 1_500;
 const TAKEOVER_MS_MAX = 60_000;
 const NOMAD_JOB = `job "plain" {

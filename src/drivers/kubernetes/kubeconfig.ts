@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import { dirname, resolve } from "node:path";
 import { load } from "js-yaml";
 import { z } from "zod";
+import { decodeText } from "../../base/mod.ts";
 import type { TlsMaterial } from "../scheduler/api_client.ts";
 
 /** Settings that change the server's identity or the caller's, and so must not be ignored. */
@@ -54,7 +55,7 @@ export interface ClusterAccess {
  * @throws {Error} if a file is unreadable or the context is incomplete or unsupported
  */
 export async function readKubeconfig(path: string, contextName: string): Promise<ClusterAccess> {
-  const config = parse(await Deno.readTextFile(path));
+  const config = parse(decodeText(await Deno.readFile(path)));
   const { context } = find("context", config.contexts, contextName || config["current-context"]);
   const { cluster } = find("cluster", config.clusters, context.cluster);
   const user = context.user ? find("user", config.users ?? [], context.user).user : {};
