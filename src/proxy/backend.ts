@@ -88,12 +88,10 @@ export class Backend {
   }
 
   async #dial(options: { readableObjectMode?: boolean }): Promise<Duplex> {
-    const tls = this.#options.usesTls() ? await import("node:tls") : undefined;
+    const tls = this.#options.usesTls() ? await import("./tls_socket.ts") : undefined;
     const stream = await this.#connection.dial(this.#address);
     // The protocol libraries report errors; this covers the moments before and after they listen.
-    const socket = toDuplex(stream, tls ? {} : options).on("error", () => {});
-    // Development certificates are self-signed, and this hop never leaves the space's loopback interface.
-    return tls?.connect({ socket, servername: "localhost", rejectUnauthorized: false }).on("error", () => {}) ?? socket;
+    return (tls?.tlsSocket(stream, this.#options.clock) ?? toDuplex(stream, options)).on("error", () => {});
   }
 
   #count(change: number, { isWebSocket }: { isWebSocket: boolean }): void {

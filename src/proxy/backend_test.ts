@@ -15,6 +15,14 @@ async function publicPort(...args: Parameters<typeof webProxyFixture>) {
   return { ...fixture, idle };
 }
 
+async function certificate(): Promise<Deno.TlsCertifiedKeyPem> {
+  const directory = await Deno.makeTempDir();
+  const { certFile, keyFile } = await makeCertificates(directory);
+  const tls = { cert: await Deno.readTextFile(certFile), key: await Deno.readTextFile(keyFile) };
+  await Deno.remove(directory, { recursive: true });
+  return tls;
+}
+
 /** Starts a server that responds to `/NAME` with the raw bytes of that name, and then closes the connection. */
 async function rawServer(responses: Readonly<Record<string, string>>) {
   const server = createServer((socket) => {
@@ -116,20 +124,37 @@ Deno.test("events arrive as they are sent, and a client that leaves cancels the 
   await f.idle();
 });
 
-Deno.test("a stalled download pauses the application and blocks no other request", async () => {
-  let sentMib = 0;
-  const endless = new ReadableStream({
-    pull: (stream) => void (++sentMib < 200 && stream.enqueue(new Uint8Array(2 ** 20))),
+for (const port of [8080, TLS_PORT]) {
+  Deno.test(`a stalled reader on port ${port} pauses the sender and blocks no other request`, async () => {
+    let sentMib = 0;
+    const endless = () =>
+      new ReadableStream({
+        pull: (stream) => ++sentMib < 200 ? stream.enqueue(new Uint8Array(2 ** 20)) : stream.close(),
+      });
+    const released = Promise.withResolvers<void>();
+    await using f = await publicPort(
+      ({ url, body }) =>
+        body
+          ? released.promise.then(() => body.pipeTo(new WritableStream())).then(() => new Response())
+          : new Response(url.endsWith("/big") ? endless() : "small"),
+      port === TLS_PORT ? await certificate() : undefined,
+    );
+    const origin = f.origin(`ana--shop--${port}`);
+    const upload = f.fetch(origin, { method: "PUT", body: endless() }).then(({ body }) => body?.cancel(), () => {});
+    const download = await f.fetch(`${origin}/big`);
+    for (let unchanged = 0, before = 0; unchanged < 50; before = sentMib) {
+      assert.equal(await (await f.fetch(origin)).text(), "small");
+      unchanged = sentMib === before ? unchanged + 1 : 0;
+    }
+    const stalledAtMib = sentMib;
+    sentMib = Infinity; // Ends both streams.
+    released.resolve();
+    f.proxy.close();
+    await Promise.allSettled([upload, download.body!.cancel()]);
+    await f.idle();
+    assert.ok(stalledAtMib < 150, `${stalledAtMib} MiB were sent`);
   });
-  await using f = await publicPort(({ url }) => new Response(url.endsWith("/big") ? endless : "small"));
-  const stalled = await f.fetch(`${f.origin()}/big`);
-  for (let unchanged = 0, before = 0; unchanged < 50; before = sentMib) {
-    assert.equal(await (await f.fetch(f.origin())).text(), "small");
-    unchanged = sentMib === before ? unchanged + 1 : 0;
-  }
-  assert.ok(sentMib < 100, `${sentMib} MiB were sent`);
-  await stalled.body!.cancel();
-});
+}
 
 Deno.test("a WebSocket keeps its subprotocol, message types and close code, and ends with its connection", async () => {
   await using f = await publicPort((request) => {
@@ -157,11 +182,7 @@ Deno.test("a WebSocket keeps its subprotocol, message types and close code, and 
 });
 
 Deno.test("a port is reached over TLS only if the template declares it as https", async () => {
-  const directory = await Deno.makeTempDir();
-  const { certFile, keyFile } = await makeCertificates(directory);
-  const tls = { cert: await Deno.readTextFile(certFile), key: await Deno.readTextFile(keyFile) };
-  await Deno.remove(directory, { recursive: true });
-  await using f = await publicPort(() => new Response("secure"), tls);
+  await using f = await publicPort(() => new Response("secure"), await certificate());
   assert.equal(await (await f.fetch(f.origin(`ana--shop--${TLS_PORT}`))).text(), "secure");
   assert.match(await (await f.fetch(f.origin())).text(), /^No valid HTTP response from port 8080/);
 });

@@ -84,5 +84,6 @@ function templateOf(image: string): Record<string, unknown> {
     max_port_visibility: "public",
     with_terminal: true,
     with_ssh: true,
+    with_code_server: /(?:debian|ubuntu|python|node):(?!.*alpine)/.test(image), // It needs glibc.
   };
 }

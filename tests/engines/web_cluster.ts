@@ -2,7 +2,8 @@ import { dirname, join } from "node:path";
 import { type ApiClient, Cluster, type ClusterTransport, Hopeless, until } from "../e2e/mod.ts";
 import { startEngine, TEST_IMAGE } from "./real_engine.ts";
 
-export const TIMEOUT_MS = 180_000;
+/** Long enough to install code-server on an overloaded machine. */
+export const TIMEOUT_MS = 360_000;
 
 /** Returns the directory above the `bin` that holds a program on PATH, after resolving links. */
 export function installationOf(program: string): string {

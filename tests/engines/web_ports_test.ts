@@ -109,7 +109,6 @@ async function hotReload({ api, page, cluster, knot, sshPort }: Scene): Promise<
   const url = await page.getByRole("link", { name: "Port 5173" }).getAttribute("href");
   await Promise.all([page.waitForEvent("console", (line) => line.text() === "[vite] connected."), page.goto(url!)]);
   await page.getByRole("heading", { name: "before" }).waitFor();
-  await page.evaluate("globalThis.isSamePage = true");
   const options = [
     "-F",
     "/dev/null",
@@ -117,16 +116,15 @@ async function hotReload({ api, page, cluster, knot, sshPort }: Scene): Promise<
     "-oUserKnownHostsFile=/dev/null",
     "-oBatchMode=yes",
   ];
-  await run("ssh", [
-    ...options,
-    "-i",
-    key,
-    `-p${sshPort}`,
-    "shop@127.0.0.1",
-    "sed -i s/before/after/ /root/app/main.js",
-  ]);
-  await page.getByRole("heading", { name: "after" }).waitFor();
-  assert.equal(await page.evaluate("globalThis.isSamePage"), true);
+  // Vite reloads the whole page if a network change drops its WebSocket, so that attempt is repeated.
+  for (const text of ["edit 1", "edit 2", "edit 3"]) {
+    await page.evaluate("globalThis.isSamePage = true");
+    const edit = `echo 'document.querySelector("h1").textContent = "${text}";' >>/root/app/main.js`;
+    await run("ssh", [...options, "-i", key, `-p${sshPort}`, "shop@127.0.0.1", edit]);
+    await page.getByRole("heading", { name: text }).waitFor();
+    if (await page.evaluate("globalThis.isSamePage")) return;
+  }
+  assert.fail("Every edit reloaded the page");
 }
 
 async function editInBrowser({ api, page, knot }: Scene): Promise<void> {
