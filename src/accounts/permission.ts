@@ -40,7 +40,7 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
   {
     id: Permission.ManageUsers,
     name: "Manage Users",
-    group: "User Management",
+    group: "People",
     description: "Create, edit and delete users.",
     scope: "users",
   },
@@ -61,14 +61,14 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
   {
     id: Permission.ManageGroups,
     name: "Manage Groups",
-    group: "User Management",
+    group: "People",
     description: "Create, edit and delete groups.",
     scope: "groups",
   },
   {
     id: Permission.ManageRoles,
     name: "Manage Roles",
-    group: "User Management",
+    group: "People",
     description: "Create, edit and delete roles.",
     scope: "roles",
   },

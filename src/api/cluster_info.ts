@@ -1,6 +1,7 @@
 import { Hono } from "hono";
-import { Permission } from "../accounts/mod.ts";
+import { OPERATOR, Permission } from "../accounts/mod.ts";
 import { isGone, keyFingerprints, type MemberStatus, type Node } from "../node/mod.ts";
+import type { Space } from "../spaces/mod.ts";
 import { respond } from "./respond.ts";
 import type { AuthMiddleware } from "./auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "./deps.ts";
@@ -18,12 +19,17 @@ const STATES: Readonly<Record<MemberStatus["state"], string>> = {
  * `GET /api/cluster-info`: members sorted by address. `?opinions=1` adds each peer's view as JSON in `seen_by`, which
  * takes up to a second and reveals one-way partitions.
  */
-export function clusterInfoRoutes({ node, clock }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.get("/", auth.permit(Permission.ViewClusterInfo), async (c) => {
     const seenBy = asked(c.req.query("opinions")) ? await viewsOfEach(node) : undefined;
+    const spacesByServer = Map.groupBy(spaces.service.list(OPERATOR), (space) => space.node_id);
     const members = node.status().members.map((member) =>
-      memberBody(member, { nowMs: clock.wallMs(), seenBy: seenBy && (seenBy.get(member.id) ?? {}) })
+      memberBody(member, {
+        spaces: spacesByServer.get(member.id) ?? [],
+        nowMs: clock.wallMs(),
+        seenBy: seenBy && (seenBy.get(member.id) ?? {}),
+      })
     );
     return respond(c, members.sort((a, b) => a.address < b.address ? -1 : a.address > b.address ? 1 : 0));
   });
@@ -33,15 +39,19 @@ export function clusterInfoRoutes({ node, clock }: ApiDeps, auth: AuthMiddleware
 /** Serializes a member. `metadata` has only string values and omits unknown ones. */
 function memberBody(
   member: MemberStatus,
-  { nowMs, seenBy }: { nowMs: number; seenBy: Readonly<Record<string, unknown>> | undefined },
+  { spaces, nowMs, seenBy }: {
+    spaces: readonly Space[];
+    nowMs: number;
+    seenBy: Readonly<Record<string, unknown>> | undefined;
+  },
 ) {
   const { metadata: advertised } = member;
   const known: Record<string, string | undefined> = {
     zone: advertised?.zone ?? "",
     hostname: advertised?.hostname ?? "",
     api_endpoint: advertised?.apiEndpoint ?? "",
-    allocated_spaces: "0",
-    running_spaces: "0",
+    allocated_spaces: String(spaces.length),
+    running_spaces: String(spaces.filter(({ state }) => state?.phase === "running").length),
     version: advertised?.version,
     started_at: isGone(member) ? undefined : timeText(advertised?.startedAtMs),
     last_contact_at: timeText(member.lastContactMs),

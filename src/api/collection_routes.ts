@@ -18,7 +18,7 @@ import { requestedOwner } from "./requested_owner.ts";
 import type { ApiDeps, SignedIn } from "./deps.ts";
 import { rejectionError } from "./rejection_error.ts";
 import type { ServedVersions } from "./served_versions.ts";
-import { createSerializer, type ExtraFields } from "./shown.ts";
+import { createSerializer, type ExtraFields } from "./serializer.ts";
 import { reviewKeys, sendWarnings } from "./warnings.ts";
 import { idempotencyKey, readWaitMs, writeOptions } from "./write_options.ts";
 

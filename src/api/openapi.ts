@@ -3,10 +3,10 @@ import { z } from "zod";
 import { createDocument, type ZodOpenApiPathsObject } from "zod-openapi";
 import { apiPath, idName, inputSchema, type Kind, KINDS } from "../resources/mod.ts";
 import type { AuthMiddleware } from "./auth_middleware.ts";
-import { type Described, OTHER_ROUTES } from "./other_routes.ts";
+import { OTHER_ROUTES, type RouteDescription } from "./other_routes.ts";
 import type { SignedIn } from "./deps.ts";
-import { shownSchema } from "./shown.ts";
-import { moreOfUserSchema } from "./users.ts";
+import { responseSchema } from "./serializer.ts";
+import { extraUserSchema } from "./users.ts";
 
 const error = z.object({
   error: z.string(),
@@ -25,7 +25,9 @@ export function openApiRoutes(version: string, auth: AuthMiddleware): Hono<Signe
 export function openApi(version: string): ReturnType<typeof createDocument> {
   const paths: ZodOpenApiPathsObject = {};
   for (
-    const [route, described] of [OTHER_ROUTES, ...Object.values(KINDS).map(routesOf)].flatMap(Object.entries<Described>)
+    const [route, described] of [OTHER_ROUTES, ...Object.values(KINDS).map(routesOf)].flatMap(
+      Object.entries<RouteDescription>,
+    )
   ) {
     const [method, path] = route.split(" ");
     paths[path] = { ...paths[path], [method.toLowerCase()]: operation(path, described) };
@@ -48,11 +50,11 @@ export function openApi(version: string): ReturnType<typeof createDocument> {
 }
 
 /** Describes a kind's CRUD routes. */
-function routesOf(kind: Kind): Readonly<Record<string, Described>> {
+function routesOf(kind: Kind): Readonly<Record<string, RouteDescription>> {
   const { many, one, permission } = kind;
   const path = `/api/${apiPath(kind)}`;
   const shown = (where: { isListed: boolean }) =>
-    shownSchema(kind, { ...where, more: kind === KINDS.users ? moreOfUserSchema(where) : {} });
+    responseSchema(kind, { ...where, more: kind === KINDS.users ? extraUserSchema(where) : {} });
   const list = z.array(shown({ isListed: true }));
   const body = inputSchema(kind, "create");
   const write = ["wait", "copies"];
@@ -83,7 +85,10 @@ function routesOf(kind: Kind): Readonly<Record<string, Described>> {
   };
 }
 
-function operation(path: string, { about, isOpen, body, query = [], answer, media, statuses = [200] }: Described) {
+function operation(
+  path: string,
+  { about, isOpen, body, query = [], answer, media, statuses = [200] }: RouteDescription,
+) {
   const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name);
   const shape = (fields: readonly string[], type: z.ZodType) =>
     z.object(Object.fromEntries(fields.map((name) => [name, type])));

@@ -1,37 +1,37 @@
 import { z } from "zod";
 import { KINDS } from "../resources/mod.ts";
 import { IdleExtension, NewSpace, SpaceChange } from "../spaces/mod.ts";
-import { shownSchema } from "./shown.ts";
+import { responseSchema } from "./serializer.ts";
 import { ExecRequest, RunRequest } from "./space_operations.ts";
 import { STREAM_ROUTES } from "./streams/descriptions.ts";
 import { SHARING_ROUTES } from "./space_sharing.ts";
-import { moreOfUserSchema } from "./users.ts";
+import { extraUserSchema } from "./users.ts";
 import { MOVE_ROUTES } from "./space_moves.ts";
 
-/** What the API's document says of one route. */
-export interface Described {
+/** The OpenAPI description of a route. */
+export interface RouteDescription {
   readonly about: string;
-  /** Nobody has to sign in. */
+  /** No authentication is required. */
   readonly isOpen?: true;
-  /** What is sent, as JSON or MessagePack. */
+  /** Request body schema. */
   readonly body?: z.ZodType;
   readonly query?: readonly string[];
-  /** The answer in JSON; none where it is empty. */
+  /** JSON response schema, if there is a body. */
   readonly answer?: z.ZodType;
-  /** Where the answer is no JSON. */
+  /** Media type of a non-JSON response. */
   readonly media?: string;
-  /** 200 unless given. */
+  /** Success statuses. Defaults to 200. */
   readonly statuses?: readonly number[];
 }
 
-/** JSON objects, one a line. */
+/** Newline-delimited JSON. */
 const LINES = "application/x-ndjson";
 const ARCHIVE = "application/x-tar";
 const text = z.string(), yesNo = z.boolean(), number = z.number();
 const done = z.object({ status: yesNo });
 const signIn = z.object({ email: text, password: text, totp_code: text.optional() });
 const signedIn = z.object({ status: yesNo, token: text, totp_secret: text });
-const user = shownSchema(KINDS.users, { isListed: false, more: moreOfUserSchema({ isListed: false }) });
+const user = responseSchema(KINDS.users, { isListed: false, more: extraUserSchema({ isListed: false }) });
 const starred = z.object({ starred: z.array(text) });
 const used = {
   number_spaces: number,
@@ -99,13 +99,13 @@ const unusedVolume = z.object({
   is_deleted: yesNo,
   seconds_left: number.nullable(),
 });
-/** They have such lists of their own. */
+/** Servers that must be queried separately. */
 const other_servers = z.array(z.object({ hostname: text, url: text }));
 const write = ["wait", "copies"];
 const session = z.object({ session_id: text, ip: text, user_agent: text, expires_at: text, current: yesNo });
 
-/** Routes that do not follow from a kind of record, as the API's document tells of them. */
-export const OTHER_ROUTES: Readonly<Record<string, Described>> = {
+/** OpenAPI descriptions of the routes that are not derived from a resource kind. */
+export const OTHER_ROUTES: Readonly<Record<string, RouteDescription>> = {
   "GET /health": { isOpen: true, about: "Check liveness", media: "text/plain" },
   "GET /agents/knot_agent_linux_amd64.zip": {
     isOpen: true,

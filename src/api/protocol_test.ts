@@ -18,7 +18,10 @@ Deno.test("MessagePack is read and answered, as the original's client speaks it"
   const group = new Unpackr({ useRecords: false }).unpack(new Uint8Array(await response.arrayBuffer()));
   assert.deepEqual([group.name, group.max_spaces, group.group_id], ["devs", 3, made.body.group_id]);
   const refused = await fixture.api.app.request("/api/groups", { headers: { accept: `${MESSAGE_PACK};q=1, */*` } });
-  assert.match(new Unpackr({ useRecords: false }).unpack(new Uint8Array(await refused.arrayBuffer())).error, /Sign in/);
+  assert.match(
+    new Unpackr({ useRecords: false }).unpack(new Uint8Array(await refused.arrayBuffer())).error,
+    /Authentication required/,
+  );
 });
 
 Deno.test("other media types are 415, broken bodies 400", async () => {
@@ -290,7 +293,7 @@ Deno.test("a method that a route does not take is 405, and says which it takes",
   ) {
     const { status, headers, body } = await fixture.send(method, path);
     assert.deepEqual([status, headers.get("allow")], [405, allow], `${method} ${path}`);
-    assert.match(body.error, new RegExp(`not ${method}`));
+    assert.match(body.error, new RegExp(`${method} is not allowed`));
   }
 });
 

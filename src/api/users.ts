@@ -9,7 +9,7 @@ import { type CollectionRouteDeps, collectionRoutes } from "./collection_routes.
 import { createAuthMiddleware } from "./auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "./deps.ts";
 import { rejectionError } from "./rejection_error.ts";
-import type { ExtraFields } from "./shown.ts";
+import type { ExtraFields } from "./serializer.ts";
 
 /** Serializes usage across all zones. Tunnels are not implemented. */
 function usageBody({ spaces, running, computeUnits, storageUnits }: Used) {
@@ -36,7 +36,7 @@ const USE_NUMBERS = [
 const NO_SECRETS = { service_password: "", ssh_private_key: "" };
 
 /** The schema of what {@link extraUserFields} adds. */
-export function moreOfUserSchema({ isListed }: { isListed: boolean }): z.ZodRawShape {
+export function extraUserSchema({ isListed }: { isListed: boolean }): z.ZodRawShape {
   const texts = isListed ? [] : [...Object.keys(NO_SECRETS), "totp_secret"];
   return {
     current: z.boolean(),

@@ -6,7 +6,7 @@ import { readBody } from "./body.ts";
 import type { AuthMiddleware } from "./auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "./deps.ts";
 import { rejectionError } from "./rejection_error.ts";
-import { createSerializer } from "./shown.ts";
+import { createSerializer } from "./serializer.ts";
 import { extraUserFields } from "./users.ts";
 
 const ONE = { isListed: false };

@@ -18,7 +18,7 @@ export { confusableKey, findSpoofing, line, lineKey, searchKey, trimLine } from 
 export { configureLog, type Logger, logger, silentLogger } from "./log.ts";
 export type { LogLevel } from "./log_line.ts";
 export { rateLimited, type RateLimitedLogger } from "./log_rate.ts";
-export { suggestTimezone, timezoneNamed } from "./timezone.ts";
+export { normalizeTimezone, suggestTimezone } from "./timezone.ts";
 export { closestMatch, editDistance } from "./suggestion.ts";
 export { BomTextDecoder, decodeText, TextEncodingError } from "./text_decoder.ts";
 export { Mutex } from "./mutex.ts";

@@ -8,7 +8,7 @@ const ICU_ONLY =
  * Normalizes an IANA time zone name: `america/new york` → `America/New_York`. Returns undefined for anything else,
  * including fixed offsets.
  */
-export function timezoneNamed(typed: string): string | undefined {
+export function normalizeTimezone(typed: string): string | undefined {
   const text = typed.replaceAll(" ", "_");
   if (!/^[A-Za-z]/.test(text) || ICU_ONLY.test(text)) return undefined;
   try {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { suggestTimezone, timezoneNamed } from "./timezone.ts";
+import { normalizeTimezone, suggestTimezone } from "./timezone.ts";
 
-Deno.test("timezoneNamed() takes what time zone files are called, in any case", () => {
+Deno.test("normalizeTimezone() takes what time zone files are called, in any case", () => {
   const names = [
     "Europe/London",
     "Europe/Kyiv",
@@ -11,16 +11,16 @@ Deno.test("timezoneNamed() takes what time zone files are called, in any case", 
     "EST5EDT",
     "America/Port-au-Prince",
   ];
-  for (const name of names) assert.equal(timezoneNamed(name), name);
+  for (const name of names) assert.equal(normalizeTimezone(name), name);
   for (const name of ["Europe/London", "Asia/Kolkata", "Asia/Ho_Chi_Minh", "America/Port-au-Prince"]) {
-    assert.equal(timezoneNamed(name.toLowerCase()), name);
+    assert.equal(normalizeTimezone(name.toLowerCase()), name);
   }
-  assert.equal(timezoneNamed("America/New York"), "America/New_York");
+  assert.equal(normalizeTimezone("America/New York"), "America/New_York");
 });
 
-Deno.test("timezoneNamed() refuses what no other program knows", () => {
+Deno.test("normalizeTimezone() refuses what no other program knows", () => {
   for (const text of ["+05:00", "GMT+5", "PST", "CST", "SystemV/PST8", "Mars/Olympus", "", "Z", "Europe/London "]) {
-    assert.equal(timezoneNamed(text), undefined, text);
+    assert.equal(normalizeTimezone(text), undefined, text);
   }
 });
 

@@ -320,10 +320,10 @@ Deno.test("knot cluster members --opinions shows a link that works in one direct
   });
   const { stdout } = await runIn({ admin: admins }, "cluster", "members", "--opinions");
   assert.deepEqual(stdout.split("\n"), [
-    "SEEN BY  au         gb            us",
-    "au       -          alive 1.3 ms  alive, indirect",
-    "gb       suspect    -             alive 1.3 ms, TCP only",
-    "us       no answer  no answer     no answer",
+    "SEEN BY  au           gb            us",
+    "au       -            alive 1.3 ms  alive, indirect",
+    "gb       suspect      -             alive 1.3 ms, TCP only",
+    "us       no response  no response   no response",
     "",
   ]);
   const json = await runIn({ admin: admins }, "cluster", "members", "--opinions", "--json");
@@ -345,7 +345,7 @@ Deno.test("knot cluster members --opinions takes websockets for no trouble with 
     peerViews: () => Promise.resolve(new Map([["au", [alive]]]) as never),
   });
   const { stdout } = await runIn({ admin: admins }, "cluster", "members", "--opinions");
-  assert.equal(stdout.split("\n")[1], "au       -          alive 1.3 ms");
+  assert.equal(stdout.split("\n")[1], "au       -            alive 1.3 ms");
 });
 
 Deno.test("knot cluster members needs a running server, and says which one it looked for", async () => {

@@ -54,12 +54,12 @@ Deno.test("knot cluster forget --stolen changes the key, and lists what is on th
   });
   const { stdout } = await runIn({ admin }, "cluster", "forget", "gb", "--stolen");
   for (
-    const line of [/Removed a:3100, id n1/, /12 password hashes/, /3 one-time-code/, /2 template variables: db, smtp/]
+    const line of [/Removed a:3100, id n1/, /12 password hashes/, /3 TOTP/, /2 template variables: db, smtp/]
   ) {
     assert.match(stdout, line);
   }
   assert.ok(!stdout.includes("service passwords"));
-  assert.match((await runIn({ admin }, "cluster", "forget", "gb", "--stolen", "--end-sessions")).stdout, /Ended 40/);
+  assert.match((await runIn({ admin }, "cluster", "forget", "gb", "--stolen", "--end-sessions")).stdout, /Revoked 40/);
   assert.deepEqual(asked, [{ member: "gb", endSessions: false }, { member: "gb", endSessions: true }]);
   assert.equal((await runIn({ admin }, "cluster", "forget", "gb", "--end-sessions")).code, 1);
 });

@@ -19,7 +19,7 @@ async function leave(reached: number, others: number): Promise<string> {
 }
 
 Deno.test("knot cluster leave says how many servers heard it, and what to do where none did", async () => {
-  assert.match(await leave(2, 2), /notified stops; 2 peers$/m);
+  assert.match(await leave(2, 2), /stopping; notified 2 peers$/m);
   assert.match(await leave(1, 3), /notified 1 peer, which will inform the remaining 2/);
   assert.match(await leave(0, 2), /no peer was reachable: run knot cluster forget n1/);
   assert.match(await leave(0, 0), /it was the only member/);

@@ -87,5 +87,5 @@ Deno.test("knot ping takes a server that is no URL as wrong usage", async () => 
 Deno.test("knot ping says where a name led", async () => {
   const io = { addressesOf: () => Promise.resolve(["127.0.1.1"]) };
   const { stderr } = await runIn({ io }, "ping", "--server", "http://knot1:3000");
-  assert.equal(stderr, "knot: Cannot reach http://knot1:3000: no network (knot1 leads to 127.0.1.1)\n");
+  assert.equal(stderr, "knot: Cannot reach http://knot1:3000: no network (knot1 resolves to 127.0.1.1)\n");
 });

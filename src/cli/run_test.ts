@@ -55,8 +55,8 @@ Deno.test("knot admin --help says what to do in place of the original's other co
 Deno.test("wrong usage is one line that helps, and exit code 2", async () => {
   const mistakes: Array<[args: string[], line: RegExp]> = [
     [["srever"], /^knot: unknown command 'srever': did you mean server\?\n$/],
-    [["help", "srever"], /^knot: unknown command 'srever': there is server, .*\n$/],
-    [["help", "admin", "nobody"], /^knot: unknown command 'nobody': there is create-user, .*\n$/],
+    [["help", "srever"], /^knot: unknown command 'srever'; available commands: server, .*\n$/],
+    [["help", "admin", "nobody"], /^knot: unknown command 'nobody'; available commands: create-user, .*\n$/],
     [["server", "--liste", ":1"], /^knot: unknown option '--liste': did you mean --listen\?\n$/],
     [["server", "--listen"], /^knot: option '-l, --listen <ADDRESS>' argument missing: see knot server --help\n$/],
     [["users", "rm", "ann"], /^knot: unknown command 'rm': see knot users --help\n$/],

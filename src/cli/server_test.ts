@@ -85,7 +85,7 @@ Deno.test("knot server prints warnings on standard error and starts", async () =
   server.finish(0);
   const ran = await runIn({ startServer: server.startServer }, "server", "--tls-skip-verify");
   assert.equal(ran.code, 0);
-  assert.match(ran.stderr, /^knot: warning: --tls-skip-verify: tls\.skip_verify: certificates .* are not verified/);
+  assert.match(ran.stderr, /^knot: warning: --tls-skip-verify: tls\.skip_verify: peer certificates are not verified/);
 });
 
 Deno.test("knot server logs warnings as JSON where the log is JSON", async () => {
@@ -98,11 +98,11 @@ Deno.test("knot server logs warnings as JSON where the log is JSON", async () =>
 });
 
 Deno.test("knot server tells why it did not start as JSON where the log is JSON", async () => {
-  const startServer = () => Promise.reject(new Error('Cannot listen on ":3000": another program uses this port'));
+  const startServer = () => Promise.reject(new Error('Cannot listen on ":3000": the port is already in use'));
   const ran = await runIn({ startServer }, "server", "--log-format", "json");
   const { level, message, reason } = JSON.parse(ran.stderr);
   assert.deepEqual([ran.code, level, message], [1, "error", "Server failed to start"]);
-  assert.equal(reason, 'Cannot listen on ":3000": another program uses this port');
+  assert.equal(reason, 'Cannot listen on ":3000": the port is already in use');
 });
 
 Deno.test("knot server stops gracefully on the first signal", async () => {

@@ -12,7 +12,7 @@ Deno.test("a link is packed as what it leads to, and a device not at all", async
     await Deno.symlink("notes.txt", `${folder}/link`);
     const { packFiles } = systemIo();
     assert.match(await new Response(packFiles(`${folder}/link`, "list") as BodyInit).text(), /^list\0[^]*milk/);
-    assert.throws(() => packFiles("/dev/null", "list"), /not a regular file or directory/);
+    assert.throws(() => packFiles("/dev/null", "list"), /neither a file nor a directory/);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

@@ -1,4 +1,4 @@
-import { timezoneNamed } from "../base/mod.ts";
+import { normalizeTimezone } from "../base/mod.ts";
 import { parseHostPort } from "./address.ts";
 import { ENGINE_DEFAULTS } from "./engine_keys.ts";
 import type { Values } from "./keys.ts";
@@ -119,5 +119,5 @@ function systemHostname(): string {
 
 /** Returns the system time zone. With an empty or offset `TZ`, the runtime reports a name that it then rejects. */
 function systemTimezone(): string {
-  return timezoneNamed(new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "") ?? "UTC";
+  return normalizeTimezone(new Intl.DateTimeFormat().resolvedOptions().timeZone ?? "") ?? "UTC";
 }

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { timezoneNamed } from "../base/mod.ts";
+import { normalizeTimezone } from "../base/mod.ts";
 import { bindProblem, clusterAddressProblem, networkProblem, urlProblem, withAsciiHost } from "./address.ts";
 import { ENGINE_KEYS } from "./engine_keys.ts";
 import { SCHEDULER_KEYS } from "./scheduler_keys.ts";
@@ -140,8 +140,8 @@ export const KEYS = {
   },
   "server.timezone": {
     schema: checkedText(
-      (value) => value === "" || timezoneNamed(value) ? undefined : 'be an IANA time zone, such as "Europe/London"',
-      (value) => timezoneNamed(value) ?? value,
+      (value) => value === "" || normalizeTimezone(value) ? undefined : 'be an IANA time zone, such as "Europe/London"',
+      (value) => normalizeTimezone(value) ?? value,
     ),
     form: "text",
     flag: "timezone",
@@ -178,7 +178,7 @@ export const KEYS = {
     form: "path",
     flag: "data-dir",
     environment: "KNOT_DATA_DIR",
-    placeholder: "FOLDER",
+    placeholder: "DIR",
     help: "data directory (default ./knot-data)",
   },
   "server.cluster.key": {
@@ -298,7 +298,7 @@ export const KEYS = {
     form: "integer",
     flag: "totp-window",
     environment: "KNOT_TOTP_WINDOW",
-    placeholder: "CODES",
+    placeholder: "STEPS",
     help: "number of TOTP time steps accepted before and after the current one (default 1)",
   },
   "server.totp.issuer": {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { loadWith } from "./sources_fixture.ts";
+import { loadWith } from "../../tests/fakes/config_fixture.ts";
 
 function nomadSettings(env: Record<string, string>) {
   const loaded = loadWith({ env });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { generateKey } from "../cli/genkey.ts";
-import { CLUSTER_KEY, loadWith, warningsOf } from "./sources_fixture.ts";
+import { CLUSTER_KEY, loadWith, warningsOf } from "../../tests/fakes/config_fixture.ts";
 import { weakness } from "./weak_key.ts";
 
 const repeated = (piece: string) => piece.repeat(32).slice(0, 32);

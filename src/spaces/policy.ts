@@ -1,5 +1,5 @@
 import { OPERATOR } from "../accounts/mod.ts";
-import { type Clock, timezoneNamed } from "../base/mod.ts";
+import { type Clock, normalizeTimezone } from "../base/mod.ts";
 import { isGone } from "../node/mod.ts";
 import { isFrozenByMove } from "./move.ts";
 import type { Template } from "../resources/mod.ts";
@@ -105,7 +105,7 @@ export function nextStopOf(
   template: Template,
   nowMs: number,
 ): { readonly atMs: number; readonly cause: string } | undefined {
-  const timezone = template.schedule_enabled ? timezoneNamed(detailsOf(space)?.timezone ?? "") : undefined;
+  const timezone = template.schedule_enabled ? normalizeTimezone(detailsOf(space)?.timezone ?? "") : undefined;
   const { isOpen, untilMs } = timezone ? scheduleAt(template.schedule, { nowMs, timezone }) : ALWAYS_OPEN;
   const byUptimeMs = (space.state?.since_ms ?? nowMs) + maxUptimeMsOf(template);
   const atMs = Math.min(isOpen ? untilMs : nowMs, byUptimeMs);

@@ -34,7 +34,7 @@ Deno.test("bindSockets() says that a port is taken, whichever protocol took it, 
   const { port } = udp.addr as Deno.NetAddr;
   assert.throws(() => bindSockets({ hosts: ["127.0.0.1"], port }), {
     message:
-      `Cannot listen on "127.0.0.1:${port}": another program uses this port (TCP or UDP); stop it, or set server.cluster.bind_addr to another one`,
+      `Cannot listen on "127.0.0.1:${port}": the port is already in use (TCP or UDP); stop the other process, or set server.cluster.bind_addr to another one`,
   });
   udp.close();
   close(bindSockets({ hosts: ["127.0.0.1"], port }));

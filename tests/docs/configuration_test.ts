@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { generateKey } from "../../src/cli/genkey.ts";
-import { loadWith } from "../../src/config/sources_fixture.ts";
+import { loadWith } from "../fakes/config_fixture.ts";
 import { makeCertificates } from "../e2e/certificates.ts";
 import { tempDirectory } from "../fakes/temp_directory.ts";
 import { codeBlocks } from "./markdown.ts";

@@ -44,7 +44,7 @@ interface EditOptions {
   readonly set: readonly string[];
 }
 
-/** `knot spaces …`: one's environments, on whichever server they run. */
+/** `knot spaces …`: manages spaces on any server. */
 export function spacesCommand(io: Io): Command {
   return new Command("spaces")
     .description("manage and connect to spaces")

@@ -7,7 +7,7 @@ import {
   Permission,
   username,
 } from "../../accounts/mod.ts";
-import { formatRfc3339, line, list, suggestTimezone, timezoneNamed } from "../../base/mod.ts";
+import { formatRfc3339, line, list, normalizeTimezone, suggestTimezone } from "../../base/mod.ts";
 import { readFields } from "../../records/mod.ts";
 import { defineKind, type ItemOf } from "../definition.ts";
 import { choiceField, flagField, quotaFields, recordsField, textField, wordsField } from "../fields.ts";
@@ -31,8 +31,8 @@ const CHOOSE_USERS = [2, 10];
 /** Fits 1,000 groups, repeated in the form's base, and 16,384 characters of SSH keys at up to nine bytes each. */
 const USER_BYTES_MAX = 256 * 1024;
 
-const timezone = line.max(64).overwrite((text) => timezoneNamed(text) ?? text)
-  .refine((text) => timezoneNamed(text) !== undefined, {
+const timezone = line.max(64).overwrite((text) => normalizeTimezone(text) ?? text)
+  .refine((text) => normalizeTimezone(text) !== undefined, {
     error: ({ input }) => `must be an IANA time zone, such as ${suggestTimezone(String(input))}`,
   });
 

@@ -36,6 +36,6 @@ Deno.test("the summary agrees with the table for every combination of peer state
     const context = JSON.stringify(peer);
     assert.ok(summary.includes(`${count("State", /^Alive/)} of ${total} servers alive`), context);
     assert.ok(summary.includes(`In sync</dt><dd>${count("Sync", /^In sync/)} of ${total}<`), context);
-    assert.equal(summary.includes("Healthy"), count("Sync", /^In sync$/) === total, context);
+    assert.equal(summary.includes("Healthy"), count("Sync", /^In sync\d+ records$/) === total, context);
   }
 });

@@ -38,8 +38,6 @@ const COLUMNS = [
   { label: "Spaces", numeric: true },
   { label: "Free memory", numeric: true },
   { label: "Last contact" },
-  { label: "Round trip", numeric: true },
-  { label: "Records", numeric: true },
   { label: "Sync" },
 ] as const;
 
@@ -100,15 +98,19 @@ export const ServerRow: FC<RowContext & { member: MemberStatus }> = ({ member, r
         {freeMemoryMib === undefined ? "–" : formatBytes(freeMemoryMib * 2 ** 20)}
       </td>
       <td role="cell" data-label="Last contact">
-        {member.self
-          ? <span class="quiet">–</span>
-          : <Moment atMs={member.lastContactMs} nowMs={nowMs} never="never" isPast />}
+        {member.self ? <span class="quiet">–</span> : (
+          <div>
+            <Moment atMs={member.lastContactMs} nowMs={nowMs} never="never" isPast />
+            {member.roundTripMs === undefined
+              ? null
+              : <div class="small quiet" title="Round-trip time">RTT {roundTripText(member)}</div>}
+          </div>
+        )}
       </td>
-      <td role="cell" class="number" data-label="Round trip">{roundTripText(member)}</td>
-      <td role="cell" class="number" data-label="Records">{records?.toLocaleString("en") ?? "–"}</td>
       <td role="cell" data-label="Sync">
         <div>
           <DataState member={member} />
+          {records === undefined ? null : <div class="small quiet">{records.toLocaleString("en")} records</div>}
         </div>
       </td>
     </tr>

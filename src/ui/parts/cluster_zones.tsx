@@ -49,7 +49,7 @@ export const ClusterZones: FC<ClusterZonesProps> = ({ members, views, spaces }) 
           <div class="card">
             <div class="row">
               <strong>{name}</strong>
-              {at === 0 ? <span class="tag own">this server</span> : null}
+              {at === 0 ? <span class="tag own">local</span> : null}
               <span class="small quiet end">{spacesText(members, spaces)}</span>
             </div>
             <ul class="servers">

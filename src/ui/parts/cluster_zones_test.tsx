@@ -33,7 +33,7 @@ Deno.test("a link between other zones that fails one way, or needs others, is a 
   const oneWay = pictureWith([[gb.id, seen(us.id)], [us.id, seen(gb.id, { state: "suspect" })]]);
   assert.match(oneWay, /gb to us 72 ms, 1 of 2 links/);
   assert.match(oneWay, /class="link warn"/);
-  assert.match(pictureWith([[gb.id, seen(us.id, { path: "relayed" })]]), /gb to us through others/);
+  assert.match(pictureWith([[gb.id, seen(us.id, { path: "relayed" })]]), /gb to us indirect/);
   assert.match(pictureWith([]), /au to us 1\.3 ms\./, "nobody has answered yet");
 });
 

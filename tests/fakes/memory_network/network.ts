@@ -112,7 +112,7 @@ export class MemoryNetwork {
   /** Puts a transport on the network. @throws when another one listens at its address */
   attach(transport: MemoryTransport): void {
     const { address } = transport;
-    if (this.#hosts.has(address)) throw new Error(`Cannot listen on "${address}": another program uses this port`);
+    if (this.#hosts.has(address)) throw new Error(`Cannot listen on "${address}": the port is already in use`);
     this.#hosts.set(address, transport);
     this.#silent.delete(address);
   }

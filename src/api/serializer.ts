@@ -26,7 +26,7 @@ function fieldsShown<T extends ResourceMetadata>(kind: Kind, where: { readonly i
 }
 
 /** Returns the response schema. It declares only types, because stored values may predate the validation rules. */
-export function shownSchema(kind: Kind, { isListed, more = {} }: { isListed: boolean; more?: z.ZodRawShape }) {
+export function responseSchema(kind: Kind, { isListed, more = {} }: { isListed: boolean; more?: z.ZodRawShape }) {
   const fields = Object.entries(kind.fields).map(([name, field]) => [name, typeOf(field)] as const);
   const common = { created_at: z.string(), updated_at: z.string(), in_conflict: z.boolean() };
   const restricted = hasAllowlists(kind.records[0]) && { applies_to_nobody: z.boolean().optional() };

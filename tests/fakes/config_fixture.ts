@@ -1,5 +1,5 @@
-import type { FileOwnership } from "./file_ownership.ts";
-import { type ConfigSources, loadConfig, type LoadResult } from "./load.ts";
+import type { FileOwnership } from "../../src/config/file_ownership.ts";
+import { type ConfigSources, loadConfig, type LoadResult } from "../../src/config/load.ts";
 
 /** A key as `knot genkey` makes it. */
 export const CLUSTER_KEY = "sQ7mXw2KcRzV9bTn4HdLpY6fJgA1uE8N";
