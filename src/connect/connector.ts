@@ -1,6 +1,6 @@
 import type { Principal } from "../accounts/mod.ts";
 import type { LogLine, LogOptions, PullProgress } from "../drivers/mod.ts";
-import type { ConnectAction, Space } from "../spaces/mod.ts";
+import { type ConnectAction, rejectWhileMoving, type Space } from "../spaces/mod.ts";
 import type { AccessGuard } from "./access_guard.ts";
 import { type ActivitySink, withActivity } from "./activity.ts";
 import { exportVolumes, writeFiles } from "./archives.ts";
@@ -114,7 +114,13 @@ export class SpaceConnector implements Connector {
       usage: () => inside(({ driver, instance }) => driver.usage(instance)),
       pullProgress: () => Promise.resolve(pullProgress(spaceId)),
       readFiles: (path) => inside(({ driver, instance }) => driver.files.read(instance, path)),
-      writeFiles: (target, archive) => inside((local) => writeFiles(local, target, archive)),
+      writeFiles: (target, archive) =>
+        inside((local) => {
+          // Engines also write into stopped containers, and such files would miss the copy.
+          const moving = rejectWhileMoving(local.space);
+          if (moving) throw new ConnectError("rejected", moving.reason);
+          return writeFiles(local, target, archive);
+        }),
       isDirectory: (path) => inside(({ driver, instance }) => driver.files.isDirectory(instance, path)),
       exportVolumes: () => inside(exportVolumes),
     };

@@ -2,6 +2,7 @@ import { OPERATOR, type OwnerIndex } from "../accounts/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { readFields } from "../records/mod.ts";
 import type { Resources } from "../resources/mod.ts";
+import { isFrozenByMove } from "./move.ts";
 import { type Space, spaceOf, statusOf } from "./space.ts";
 
 const NO_LIMITS = { max_spaces: 0, compute_units: 0, storage_units: 0, max_tunnels: 0 };
@@ -41,8 +42,9 @@ export function spacesOf({ node, owned }: Pick<QuotaDeps, "node" | "owned">, use
   return records.map((record) => spaceOf(node, record));
 }
 
-/** Checks whether a space counts against the compute quota: while it starts, runs or stops. */
+/** Checks whether a space counts against the compute quota: while it starts, runs or stops, or a move has paused it. */
 export function usesCompute(space: Space): boolean {
+  if (isFrozenByMove(space) && space.move_state?.resume?.run) return true;
   return !["stopped", "failed"].includes(statusOf(space));
 }
 

@@ -82,7 +82,9 @@ const MissingServers: FC<{ servers: readonly MissingServer[] }> = ({ servers }) 
       <div>
         <strong>Entries from these servers are missing:</strong>
         <ul>
-          {servers.map(({ server, reason }) => <li>{reason.includes(server) ? reason : `${server}: ${reason}`}</li>)}
+          {servers.map(({ server, reason }) => (
+            <li>{reason.startsWith(`Server ${server} `) ? reason : `${server}: ${reason}`}</li>
+          ))}
         </ul>
       </div>
     </div>

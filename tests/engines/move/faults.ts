@@ -8,8 +8,8 @@ import { type RealEngine, TEST_IMAGE } from "../real_engine.ts";
 import type { MoveFixture } from "./fixture.ts";
 import { DEADLINE_MS, manifest, requestMove, shell, SPACE_PATH, untilMoveEnds, untilRunning } from "./space.ts";
 
-/** The size of the volume disks that the faults need. */
-export const VOLUME_DISK_BYTES = 128 << 20;
+/** The size of the volume disks that the faults need. They also hold the agent. */
+export const VOLUME_DISK_BYTES = 384 << 20;
 
 /** One move, with servers by index. */
 interface Round extends MoveFixture {
