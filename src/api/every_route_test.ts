@@ -38,13 +38,14 @@ const isForEngines = (path: string) => /^\/((api|proxy)\/(spaces|volumes)|logs|s
 async function idIn(fixture: ApiFixture, path: string, by: "id" | "name"): Promise<string> {
   const { users, groups, roles, templates, variables, tokens } = fixture.resources;
   const { principal } = await fixture.signIn("root");
-  fixture.clock.advance(2_000); // Else these are too many sign-ins.
+  fixture.clock.advance(120_000); // Stays within the rate limit for new sessions.
   const name = `old${by}`;
-  switch (path.split("/")[2]) {
+  switch (isForEngines(path) ? "spaces" : path.split("/")[2]) {
     case "sessions":
       return fixture.accounts.sessions.list(principal)[0].session_id;
     case "spaces": {
-      const fields = { name, user_id: principal.userId };
+      await templates.create(OPERATOR, { name: "open", platform: "manual", with_terminal: true, with_ssh: true });
+      const fields = { name, user_id: principal.userId, template_id: templates.idOf("open")! };
       const id = fixture.node.findByName("space", "name", name, principal.userId)?.id ?? crypto.randomUUID();
       await fixture.node.write([{ op: "create", kind: "space", id, fields }]);
       return by === "name" ? name : id;
@@ -70,12 +71,12 @@ Deno.test("every route: for a stranger, without its permission, with it, by name
   await using fixture = await apiFixture({ config: { ipRateLimiting: false } });
   await fixture.admin();
   await fixture.user("nobody");
-  const nobody = (await fixture.signIn("nobody")).sessionToken;
   let number = 0, asked = 0;
   for (const { method, path, handler } of fixture.api.app.routes) {
     const [access, route] = [accessOf(handler), `${method} ${path}`];
     if (access === undefined || ELSEWHERE.includes(route)) continue;
     asked++;
+    const nobody = (await fixture.signIn("nobody")).sessionToken;
     const hasBody = method === "POST" || method === "PUT";
     const good = () => JSON.parse(JSON.stringify(BODIES[route] ?? {}).replaceAll("NAME", `name${++number}`));
     const statusOf = async (
@@ -92,7 +93,7 @@ Deno.test("every route: for a stranger, without its permission, with it, by name
       return (await fixture.send(method, `${address}?permission=0`, { as, ...sent })).status;
     };
     const root = async () => { // Anew: a route may have ended the session.
-      fixture.clock.advance(2_000); // Else these are too many sign-ins.
+      fixture.clock.advance(120_000); // Stays within the rate limit for new sessions.
       return (await fixture.signIn("root")).sessionToken;
     };
     if (access.kind !== "open") assert.equal(await statusOf({}), 401, `${route} for a stranger`);
