@@ -11,6 +11,7 @@ const KEYSTROKE_INTERVAL_MS = 5;
 const DOWNLOAD_MB = 200;
 /** Adds up to one GB per path. */
 const ROUNDS = 5;
+const SSHD_LIFETIME_MS = 30 * 60_000;
 
 /** Measures the SSH rows of the access benchmark. */
 export async function sshRows(): Promise<Row[]> {
@@ -37,7 +38,10 @@ async function startSshd(machine: Workstation): Promise<Background> {
     "AuthenticationMethods=publickey",
   ];
   const command = `/usr/sbin/sshd -De -f /dev/null -h $HOME/host -o ${options.join(" -o ")}`;
-  const sshd = machine.start(`unshare --mount sh -ec 'mount -t tmpfs tmpfs /run; mkdir /run/sshd; exec ${command}'`);
+  const sshd = machine.start(
+    `unshare --mount sh -ec 'mount -t tmpfs tmpfs /run; mkdir /run/sshd; exec ${command}'`,
+    SSHD_LIFETIME_MS,
+  );
   await sshd.prints(/Server listening/);
   return sshd;
 }

@@ -58,9 +58,9 @@ export class Workstation implements AsyncDisposable {
   }
 
   /** Spawns a shell script with piped streams. Killing the result ends all of the script's processes. */
-  spawn(script: string): Deno.ChildProcess {
+  spawn(script: string, timeoutMs = DEADLINE_MS): Deno.ChildProcess {
     return new Deno.Command("timeout", {
-      args: [String(DEADLINE_MS / 1000), "sh", "-c", script],
+      args: [String(timeoutMs / 1000), "sh", "-c", script],
       cwd: this.home,
       env: this.#env,
       clearEnv: true,
@@ -71,8 +71,8 @@ export class Workstation implements AsyncDisposable {
   }
 
   /** Starts a shell script and collects its output. */
-  start(script: string): Background {
-    const child = this.spawn(script);
+  start(script: string, timeoutMs?: number): Background {
+    const child = this.spawn(script, timeoutMs);
     const output = { stdout: "", stderr: "" };
     const collect = async (name: keyof typeof output) => {
       for await (const text of child[name].pipeThrough(new TextDecoderStream())) output[name] += text;
