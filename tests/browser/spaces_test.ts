@@ -24,7 +24,7 @@ const PATHS = [
 /** Until a page shows news, in ms. */
 const NEWS_MS = 300;
 
-Deno.test("people use their spaces in a real browser", { ignore: !browserIsInstalled() }, async (test) => {
+Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalled() }, async (test) => {
   await using scene = await spaceScene();
   await using browser = await openBrowser();
   const context = await browser.newContext({ viewport: { width: 1280, height: 600 }, reducedMotion: "reduce" });
@@ -35,7 +35,7 @@ Deno.test("people use their spaces in a real browser", { ignore: !browserIsInsta
   const complaints: string[] = [];
   page.on("pageerror", (error) => complaints.push(String(error)));
 
-  await test.step("a row changes in its place, and takes neither focus, scroll nor an open menu", async () => {
+  await test.step("a row updates in place, keeping focus, scroll position and open menus", async () => {
     await page.goto(`${scene.url}/spaces`);
     await page.evaluate("globalThis.sameDocument = true");
     const playground = rowOf(page, "playground");
@@ -54,13 +54,13 @@ Deno.test("people use their spaces in a real browser", { ignore: !browserIsInsta
     assert.equal(await page.evaluate("globalThis.sameDocument"), true);
   });
 
-  await test.step("what others do is seen at once, and read out", async () => {
+  await test.step("changes by others appear immediately and are announced", async () => {
     await scene.spaces.service.act(scene.ana, scene.ids["web-shop"], "stop");
     await rowOf(page, "web-shop").getByText("Stopped").waitFor();
     await page.locator("#news").filter({ hasText: "web-shop: Stopped" }).waitFor({ state: "attached" });
   });
 
-  await test.step("a deleted space comes back, and says so although news come first", async () => {
+  await test.step("restoring a space is confirmed even if a live update arrives first", async () => {
     await scene.spaces.service.delete(scene.ana, scene.ids.playground, { force: true });
     await page.route("**/undelete", async (route) => {
       const response = await route.fetch({ maxRedirects: 0 });
@@ -73,7 +73,7 @@ Deno.test("people use their spaces in a real browser", { ignore: !browserIsInsta
     await rowOf(page, "playground").getByText("Stopped").waitFor();
   });
 
-  await test.step("another template asks other questions, and keeps what was typed", async () => {
+  await test.step("another template shows its custom fields and keeps the input", async () => {
     await page.getByRole("link", { name: "New space" }).click();
     await page.getByLabel("Description").fill("a trial");
     await page.getByRole("radio", { name: /Node\.js/ }).check();
@@ -107,7 +107,7 @@ Deno.test("people use their spaces in a real browser", { ignore: !browserIsInsta
     scene.node.setStatus({ members });
   });
 
-  await test.step("no page has a machine-found barrier or scrolls sideways", async () => {
+  await test.step("no page has accessibility violations or scrolls horizontally", async () => {
     for (const path of PATHS) {
       await page.goto(scene.url + path);
       assert.deepEqual(await problemsAt(page, [1280, 800, 390]), [], path);

@@ -103,13 +103,13 @@ Deno.test("the demo shows its servers and the sign-in, and leaves nothing behind
   }
 });
 
-Deno.test("the demo explains itself when it is called wrongly", async () => {
+Deno.test("the demo prints its usage for invalid options", async () => {
   const { code, stderr } = await demo(["--servers", "many"]).output();
   assert.equal(code, 2);
   assert.match(new TextDecoder().decode(stderr), /--servers N/);
 });
 
-Deno.test("the demo says what the machine lacks, and the way out", async () => {
+Deno.test("the demo reports an unmet requirement with its remedy", async () => {
   await withFolder(async (folder) => {
     const file = join(folder, "knot");
     assert.match(
@@ -126,7 +126,7 @@ Deno.test("the demo says what the machine lacks, and the way out", async () => {
   });
 });
 
-Deno.test("the demo tells at once of a server that ends, with its last lines and its exit code", async () => {
+Deno.test("the demo reports a server's exit code and log tail immediately", async () => {
   await withFolder(async (folder) => {
     const binary = await fakeKnot(folder, "echo the roof leaks >&2; exit 3");
     const errors = await failure(["--binary", binary], { env: { TMPDIR: folder } });
@@ -135,7 +135,7 @@ Deno.test("the demo tells at once of a server that ends, with its last lines and
   });
 });
 
-Deno.test("the demo ends at once when it is stopped before it is ready, and leaves nothing behind", async () => {
+Deno.test("an interrupted start exits immediately and leaves nothing behind", async () => {
   await withFolder(async (folder) => {
     const binary = await fakeKnot(folder, `echo $$ >> ${folder}/pids; exec sleep 1000`);
     const process = demo(["--binary", binary], { env: { TMPDIR: folder } });
@@ -152,7 +152,7 @@ Deno.test("the demo ends at once when it is stopped before it is ready, and leav
   });
 });
 
-Deno.test("a cluster names the server that does not come, and what was waited for", async () => {
+Deno.test("a stalled cluster start names the server and the awaited step", async () => {
   await withFolder(async (folder) => {
     const binary = await fakeKnot(folder, "exec sleep 1000");
     const progress = new ProgressWatch({ stalledAfterMs: 300 });

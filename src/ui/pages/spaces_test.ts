@@ -62,7 +62,7 @@ Deno.test("an admin goes from nothing to a running space and back, without scrip
   assert.match(await text("/spaces"), /Restored the space[\s\S]*>debian<\/a>/);
 });
 
-Deno.test("whoever manages nothing begins with their spaces, and sees no others", async () => {
+Deno.test("a developer lands on their own spaces and sees no others", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   const [ann] = [await developer(fixture, "ann"), await developer(fixture, "ben")];
@@ -84,7 +84,7 @@ Deno.test("whoever manages nothing begins with their spaces, and sees no others"
   );
 });
 
-Deno.test("two clicks make one space", async () => {
+Deno.test("a double click creates one space", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   await template(fixture);
   const root = await fixture.visitor("root");
@@ -94,7 +94,7 @@ Deno.test("two clicks make one space", async () => {
   assert.equal(fixture.node.count("space"), 1);
 });
 
-Deno.test("choosing another template asks its questions, and keeps what was typed", async () => {
+Deno.test("choosing another template shows its custom fields and keeps the input", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const box = await template(fixture);
   const shop = await template(fixture, { name: "Web Shop", custom_fields: [{ name: "branch", description: "" }] });
@@ -116,7 +116,7 @@ Deno.test("choosing another template asks its questions, and keeps what was type
   assert.deepEqual(fixture.node.list("space")[0].fields.custom_fields, [{ name: "branch", value: "main" }]);
 });
 
-Deno.test("a template that is taken away meanwhile is named, and what was typed stays", async () => {
+Deno.test("a template that is removed while the form is open is reported, and the input is kept", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const box = await template(fixture);
   await template(fixture, { name: "Other" });
@@ -135,7 +135,7 @@ Deno.test("a template that is taken away meanwhile is named, and what was typed 
   assert.doesNotMatch(none, />Template id</, "nobody typed an id");
 });
 
-Deno.test("a failure stands where it happened, with its reason and the way out", async () => {
+Deno.test("a failed space shows its reason and a remedy", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   const ann = await developer(fixture, "ann");
@@ -154,7 +154,7 @@ Deno.test("a failure stands where it happened, with its reason and the way out",
   assert.match(html, /Start again/);
 });
 
-Deno.test("a space on a server that is not reached waits, and says for whom and since when", async () => {
+Deno.test("a space on an unreachable server shows which server it waits for, and since when", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   const ann = await developer(fixture, "ann", [Permission.ViewLogs]);
@@ -182,7 +182,7 @@ Deno.test("a space on a server that is not reached waits, and says for whom and 
   assert.match(await page("/spaces"), /server was removed from the cluster/);
 });
 
-Deno.test("the script gets the parts that change alone, and leaves the message for the next page", async () => {
+Deno.test("a live refresh returns no page frame and does not consume the flash message", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   await space(fixture, await developer(fixture, "ann"), { name: "web", template_id });
@@ -194,7 +194,7 @@ Deno.test("the script gets the parts that change alone, and leaves the message f
   assert.match(await (await ann.get("/spaces")).text(), /Saved space “web”[\s\S]*the shop/);
 });
 
-Deno.test("an edit says first what somebody else changed meanwhile", async () => {
+Deno.test("an edit reports a concurrent change before overwriting it", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   const ann = await developer(fixture, "ann");
@@ -212,7 +212,7 @@ Deno.test("an edit says first what somebody else changed meanwhile", async () =>
   assert.deepEqual((await Promise.all(both)).map(({ status }) => status), [303, 409], "at the same moment");
 });
 
-Deno.test("a changed template is offered, and says whom it reaches", async () => {
+Deno.test("a template change offers an update and lists the affected spaces", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   const ann = await developer(fixture, "ann");
@@ -238,7 +238,7 @@ Deno.test("a changed template is offered, and says whom it reaches", async () =>
   });
 });
 
-Deno.test("another template is chosen under Edit, and asks its questions", async () => {
+Deno.test("changing a space's template requests the new custom fields", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const [branch, disk] = ["branch", "disk"].map((name) => ({ name, description: "" }));
   const template_id = await template(fixture, { custom_fields: [branch] });
@@ -266,7 +266,7 @@ Deno.test("another template is chosen under Edit, and asks its questions", async
   assert.match(await (await annes.get("/spaces/web")).text(), /The next start recreates the container from “Web Shop”/);
 });
 
-Deno.test("an update that fails is told, and the space runs on", async () => {
+Deno.test("a failed update is reported, and the space keeps running", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   const ann = await developer(fixture, "ann");
@@ -285,7 +285,7 @@ Deno.test("an update that fails is told, and the space runs on", async () => {
   assert.match(await (await annes.get("/spaces/web")).text(), /Running/);
 });
 
-Deno.test("the log and what was done are on a space's page, for those who may see them", async () => {
+Deno.test("a space's page shows its activity, and its log only with View Logs", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const template_id = await template(fixture);
   const ann = await developer(fixture, "ann");

@@ -4,7 +4,7 @@ import { memberStatus, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 
 const HOME = "old-home";
 
-Deno.test("unused volumes are shown to their owner, and deleted after a question", async () => {
+Deno.test("unused volumes are shown to their owner and deleted after confirmation", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const role = await fixture.role("developer", [Permission.UseSpaces]);
   const [ann] = [await fixture.user("ann", { roles: [role] }), await fixture.user("ben", { roles: [role] })];
