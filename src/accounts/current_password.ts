@@ -24,7 +24,7 @@ export class CurrentPasswordCheck {
   }
 
   /** Returns a rejection unless `password` is the user's current password. */
-  async refusal(user: RecordView, password: string): Promise<Rejection | undefined> {
+  async verify(user: RecordView, password: string): Promise<Rejection | undefined> {
     if (passwordHashOf(user) === "") {
       return wrong("is not set for this account: ask an administrator to make this change");
     }

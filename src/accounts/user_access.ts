@@ -58,7 +58,7 @@ export class UserAccess {
   }
 
   /** Returns a rejection if the principal may not manage the user. */
-  refusal(principal: Principal, user: RecordView | undefined): Rejection | undefined {
+  authorize(principal: Principal, user: RecordView | undefined): Rejection | undefined {
     // Checked first to avoid revealing whether the user exists.
     if (!principal.can(Permission.ManageUsers)) return NO_PERMISSION;
     return user === undefined || holdsAll(principal, permissionsOfUser(this.#deps.node, user)) ? undefined : OUTRANKED;
@@ -68,7 +68,7 @@ export class UserAccess {
   mayChange(principal: Principal, userId: string): boolean {
     if (principal.userId === userId) return true;
     const user = this.#deps.node.get("user", userId);
-    return user !== undefined && this.refusal(principal, user) === undefined;
+    return user !== undefined && this.authorize(principal, user) === undefined;
   }
 
   /** Returns the caller's decrypted secrets, or undefined for the operator. */
@@ -118,7 +118,7 @@ export class UserAccess {
 
   /** Returns a rejection unless `password` is the user's current password. */
   async checkCurrentPassword(user: RecordView, password: string): Promise<Rejection | undefined> {
-    return await this.#deps.ownPassword.refusal(user, password);
+    return await this.#deps.ownPassword.verify(user, password);
   }
 
   /** Revokes the user's other sessions and, with `withTokens`, their tokens if another user made the change. */
@@ -149,7 +149,7 @@ export class UserAccess {
     const { node, entropy, audit } = this.#deps;
     const user = node.get("user", userId);
     const isOwn = principal.userId !== "" && principal.userId === userId;
-    const rejected = isOwn && !hasScopedToken(principal) ? undefined : this.refusal(principal, user);
+    const rejected = isOwn && !hasScopedToken(principal) ? undefined : this.authorize(principal, user);
     if (rejected) return rejected;
     if (!user) return { kind: "not_found" };
     const unproved = isOwn ? await this.checkCurrentPassword(user, currentPassword) : undefined;

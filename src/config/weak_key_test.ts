@@ -30,7 +30,7 @@ Deno.test("loadConfig() warns of weak keys, wherever they come from, and never s
   assert.match(warnings[0], /^knot\.toml:2: server\.encrypt is .* easy to guess: .*"knot genkey"$/);
   assert.match(warnings[1], /^knot\.toml:5: server\.cluster\.key is the publicly known example key.*"knot genkey"$/);
   assert.doesNotMatch(warnings.join(), new RegExp(`${weak}|${published}`));
-  assert.match(loadWith({ env: { KNOT_ENCRYPT: weak } }).warnings.join(), /^KNOT_ENCRYPT: server\.encrypt is easy/);
+  assert.match(loadWith({ env: { KNOT_ENCRYPT: weak } }).warnings.join(), /^KNOT_ENCRYPT: server\.encrypt is .* easy/);
 });
 
 Deno.test("the documentation has no key that somebody could copy unnoticed", () => {

@@ -105,7 +105,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     if (isRejection(record)) return record;
     const { id, kind, sets } = record;
     const change: Change = { task: "delete", principal, id, record, given: {}, sets };
-    const rejected = this.rules.refuse?.(change);
+    const rejected = this.rules.validate?.(change);
     if (rejected) return rejected;
     const name = this.nameOf(id);
     const outcome = await this.#commit(
@@ -204,7 +204,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
   }
 
   async #stored(change: Change): Promise<Stored | Rejection> {
-    const rejected = this.rules.refuse?.(change) ?? this.#unknownRecords(change) ?? await this.#takenNames(change);
+    const rejected = this.rules.validate?.(change) ?? this.#unknownRecords(change) ?? await this.#takenNames(change);
     return rejected ?? await this.rules.store?.(change) ?? { values: change.given };
   }
 

@@ -148,7 +148,7 @@ export interface Rules<
   /** Authorizes an operation. By default, the kind's permission is required. */
   access?(principal: Principal, task: Change["task"], record: RecordView | undefined): Rejection | undefined;
   /** Validates a change beyond its field schemas. */
-  refuse?(change: Change<Fields & Inputs>): Rejection | undefined;
+  validate?(change: Change<Fields & Inputs>): Rejection | undefined;
   /** Transforms the input into stored values. Defaults to identity. */
   store?(change: Change<Fields & Inputs>): Stored | Rejection | Promise<Stored | Rejection>;
   /** Wraps the write, for example to hold a lock. */

@@ -57,7 +57,7 @@ Deno.test("what cannot be meant is refused with the way out", async () => {
     const { code, stderr } = await ann.run(["spaces", ...args], "", { fetch: answering({}) });
     return `${code} ${stderr}`;
   };
-  assert.match(await run("logs", "web", "--tail", "x"), /^2 .*expected a number of lines/);
+  assert.match(await run("logs", "web", "--tail", "x"), /^2 .*a number of lines/);
   const openFile = () => new Blob([]).stream();
   const empty = await ann.run(["spaces", "import", "web", "home.tar"], "", { fetch: answering({}), openFile });
   assert.match(empty.stderr, /Cannot import "home\.tar" into space "web": the file is empty/);

@@ -69,7 +69,7 @@ export const role = defineKind({
       updated_at: "",
       version: "0000000000000000",
     }],
-    refuse: ({ principal, record, given }) =>
+    validate: ({ principal, record, given }) =>
       lacks(principal, parsePermissions(record?.fields.permissions)) ?? lacks(principal, given.permissions ?? []),
   }),
 });

@@ -169,7 +169,7 @@ export const template = defineKind({
   example: { name: "debian", create: "--set platform=docker --file debian.yaml", edit: "--set zones=au,gb" },
   rules({ node, zone, yaml }) {
     return {
-      refuse({ task, id, record, given }) {
+      validate({ task, id, record, given }) {
         if (task !== "delete") {
           return checkHealthTarget(record, given) ?? checkSchedule(record, given) ??
             checkSetupSupport(node, given.on_create_script, given.on_start_script);

@@ -59,7 +59,7 @@ export const token = defineKind({
         const may = task === "delete" ? access.mayChange(principal, owner) : principal.userId === owner;
         return may ? undefined : NOT_FOUND;
       },
-      refuse({ task, principal, given: { expires_after = "" } }): Rejection | undefined {
+      validate({ task, principal, given: { expires_after = "" } }): Rejection | undefined {
         if (task !== "create") return undefined;
         if (expires_after !== "" && endMs(expires_after) <= node.agreedWallMs()) {
           return { kind: "invalid", fields: { expires_after: "must be in the future" } };

@@ -87,8 +87,8 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
     access: (principal, task, record) =>
       task === "update" && isOwn(principal, record) && !hasScopedToken(principal)
         ? undefined
-        : access.refusal(principal, record),
-    refuse(change) {
+        : access.authorize(principal, record),
+    validate(change) {
       const { task, principal, record, given } = change;
       if (task === "delete") return isOwn(principal, record) ? NOT_YOURSELF : undefined;
       const foreign = Object.keys(given).filter((name) => !OWN_FIELDS.has(name));

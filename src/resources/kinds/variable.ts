@@ -72,7 +72,7 @@ export const variable = defineKind({
         is_managed: false,
         ...(fields.protected && { value: "" }),
       }),
-      refuse: ({ record, given: { local } }) =>
+      validate: ({ record, given: { local } }) =>
         record !== undefined && local !== undefined && local !== (record.kind === LOCAL) && !hasLegacyLocalMark(record)
           ? LOCAL_STAYS
           : undefined,

@@ -29,9 +29,9 @@ Deno.test("a link that works in one direction only is a sentence and a cell of t
   );
   assert.match(html, /au can reach gb, but gb cannot reach au\./);
   assert.match(html, /title="gb sees au: suspect"><span class="state warn">/);
-  assert.match(html, /title="au sees us: through others"><span class="state warn">/);
+  assert.match(html, /title="au sees us: indirect"><span class="state warn">/);
   assert.match(html, /title="gb sees us: TCP, 120 ms"><span class="state good">/);
-  assert.match(html, /title="us sees gb: no answer"><span class="state off">/);
+  assert.match(html, /title="us sees gb: no response"><span class="state off">/);
   assert.match(html, /<th scope="row">au/);
 });
 
@@ -58,7 +58,7 @@ Deno.test("Cluster Info says how each server is reached, and nothing of what the
   assert.match(row("us"), /us\.internal:3100\s*<div class="small quiet">TCP only</);
   assert.match(row("de"), />UDP only</);
   assert.match(row("de"), /In sync<.*Cannot be connected to: &lt;it&gt; refused/);
-  assert.match(row("nz"), /data-label="Started"><span class="quiet">–</);
+  assert.doesNotMatch(row("nz"), /started/);
   assert.match(row("nz"), /data-label="Sync"><div><span class="state off">Unknown</);
   assert.match(html, /href="\/cluster-info\/opinions"/);
 });

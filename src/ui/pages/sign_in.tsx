@@ -187,7 +187,7 @@ function PasswordFields({ site, email }: { site: Site; email: string }) {
         )
         : null}
       <button class={site.sso ? "button" : "button primary"} type="submit">Sign in</button>
-      <p class="small quiet">Forgot your password? Ask an administrator to reset it.</p>
+      <p class="small quiet">Forgot your password? Ask an administrator.</p>
     </>
   );
 }
