@@ -92,5 +92,14 @@ cat >image/config.json <<END
  "config": {"Env": ["PATH=/bin"], "Cmd": ["sh", "-c", "trap exit TERM; sleep 2147483647 & wait"]},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$(sha256sum <image/layer.tar | cut -c-64)"]}}
 END
-echo "[{\"Config\": \"config.json\", \"RepoTags\": [\"$IMAGE\", \"$PAUSE\"], \"Layers\": [\"layer.tar\"]}]" >image/manifest.json
-tar -C image -cf images.tar manifest.json config.json layer.tar
+# A variant with GNU tar, which restores more metadata, and an sh and setsid that do not prefer BusyBox's built-in tar.
+mkdir -p image/gnu/bin
+cp -L /bin/sh /usr/bin/setsid /bin/tar image/gnu/bin
+ldd /bin/tar | grep -o '/[^ ]*' | xargs cp -L --parents -t image/gnu
+tar -C image/gnu -cf image/gnu.tar .
+jq ".rootfs.diff_ids += [\"sha256:$(sha256sum <image/gnu.tar | cut -c-64)\"]" image/config.json >image/gnu.json
+cat >image/manifest.json <<END
+[{"Config": "config.json", "RepoTags": ["$IMAGE", "$PAUSE"], "Layers": ["layer.tar"]},
+ {"Config": "gnu.json", "RepoTags": ["$IMAGE-gnu"], "Layers": ["layer.tar", "gnu.tar"]}]
+END
+tar -C image -cf images.tar manifest.json config.json layer.tar gnu.json gnu.tar
