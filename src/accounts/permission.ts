@@ -99,7 +99,6 @@ export const PERMISSIONS: readonly PermissionInfo[] = [
     group: "Spaces",
     description: "Transfer your spaces to another user.",
     scope: "spaces",
-    isSelfService: true,
   },
   {
     id: Permission.ShareSpaces,

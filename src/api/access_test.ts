@@ -8,6 +8,8 @@ import { accessOf } from "./mod.ts";
 
 /** Routes for everybody: a closed list. */
 const OPEN = [
+  "GET /agents/knot_agent_linux_amd64.zip",
+  "GET /agents/knot_agent_linux_arm64.zip",
   "GET /health",
   "GET /healthz",
   "GET /readyz",
@@ -35,6 +37,9 @@ const SIGNED_IN = [
   "GET /api/templates",
   "GET /api/templates/:id",
   "GET /api/templates/:id/nodes",
+  "GET /api/templates/:id/zones",
+  "GET /api/users/whoami/git-key",
+  "POST /api/users/whoami/git-key",
   "GET /api/tokens",
   "POST /api/tokens",
   "PUT /api/tokens/:id",
@@ -45,8 +50,15 @@ const SIGNED_IN = [
   "GET /api/events",
 ];
 
-/** What they answer cannot go without its secrets. */
+/** GET routes that reveal secrets, open a connection or prepare a change, so the `read` scope does not cover them. */
 const WHOLE = [
+  "GET /api/users/whoami/git-key",
+  "GET /api/spaces/:id/move/plan",
+  "GET /proxy/spaces/:id/ssh",
+  "GET /proxy/spaces/:id/ssh/",
+  "GET /proxy/spaces/:id/port/:port",
+  "GET /space-io/:id/run",
+  "GET /space-io/:id/copy",
   "GET /proxy/spaces/:id/terminal/:shell",
   "GET /api/templates/:id/export",
   "GET /api/spaces/:id/files",
@@ -88,7 +100,8 @@ async function pathOf(fixture: ApiFixture, route: Route): Promise<string> {
         ? fixture.resources.users.idOf("root") ?? "somebody"
         : fixture.node.list("space")[0].id,
   };
-  return route.path.replace(":id", await ids[route.path.split("/")[2]]()).replace(":name", "branch");
+  const collection = /^\/(logs|space-io)\//.test(route.path) ? "spaces" : route.path.split("/")[2];
+  return route.path.replace(":id", await ids[collection]()).replace(":name", "branch").replace(":port", "8080");
 }
 
 async function populated(): Promise<ApiFixture> {
@@ -214,7 +227,8 @@ Deno.test("a token with the scope read reaches every GET, changes nothing and re
     assert.doesNotMatch(text, /SECRET|scrypt/, name);
     const isReading = name.startsWith("GET ") && !WHOLE.includes(name);
     const isElsewhere = status === 421; // The space is on no server here.
-    assert.equal(isElsewhere ? 200 : status, isReading ? 200 : 403, `${name}: ${text}`);
+    const success = name === "GET /api/spaces/:id/move" ? 404 : 200; // The space has never moved.
+    assert.equal(isElsewhere ? 200 : status, isReading ? success : 403, `${name}: ${text}`);
   }
   for (const path of ["/api/users/whoami", "/api/templates/debian", "/api/templatevars/region"]) {
     assert.match((await fixture.send("GET", path, { as })).text, /SECRET/, `${path} shows its owner the secret`);
@@ -233,7 +247,7 @@ Deno.test("a token that is narrowed to a part reaches this part, and who it belo
     templates: "/api/templates",
     variables: "/api/templatevars",
     metrics: "/metrics",
-    spaces: "/api/(spaces|volumes)",
+    spaces: "/(api/spaces|api/volumes|api/ssh|logs|space-io)",
     mcp: "nothing",
     methods: "nothing",
     tunnels: "nothing",
@@ -243,7 +257,7 @@ Deno.test("a token that is narrowed to a part reaches this part, and who it belo
     for (const route of routesOf(fixture)) {
       const { name, method, path } = route;
       if (OPEN.includes(name) || method === "DELETE") continue; // The records are needed for the next scope.
-      const isPart = new RegExp(`^${prefix}(/|$)`).test(path.replace("/proxy/", "/api/"));
+      const isPart = new RegExp(`^${prefix}(/|$)`).test(path.replace("/proxy/", "/api/")) && !path.endsWith("/git-key");
       const { status, text } = await ask(fixture, token, route);
       assert.equal(status !== 403, isPart || everywhere.includes(name), `${name} with ${scope}: ${status} ${text}`);
     }

@@ -1,4 +1,5 @@
 import { type Context, Hono } from "hono";
+import { hasScopedToken } from "../accounts/mod.ts";
 import type { GitKeyOutcome, User } from "../resources/mod.ts";
 import { respond, respondOk, setCopiesHeader } from "./respond.ts";
 import { ApiError } from "./api_error.ts";
@@ -45,12 +46,15 @@ export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn
     return respondOk(c, await change(c, ["ssh_public_key", "github_username"]));
   });
   routes.put("/whoami/ssh-private-key", signedIn, async (c) => respondOk(c, await change(c, ["ssh_private_key"])));
-  const gitKey = (c: Context, outcome: GitKeyOutcome) => {
+  const gitKey = async (c: Context<SignedIn>, operation: () => Promise<GitKeyOutcome>) => {
+    // Reading counts as a change too, because it generates the key at first use.
+    if (hasScopedToken(c.var.principal)) throw new ApiError(403, "The Git key requires a token without scopes");
+    const outcome = await operation();
     if (outcome.kind !== "key") throw rejectionError(outcome, "user");
     return respond(c, { public_key: outcome.publicKey });
   };
-  routes.get("/whoami/git-key", signedIn, async (c) => gitKey(c, await gitKeys.publicKey(own(c).id)));
-  routes.post("/whoami/git-key", signedIn, async (c) => gitKey(c, await gitKeys.rotate(c.var.principal)));
+  routes.get("/whoami/git-key", signedIn, (c) => gitKey(c, () => gitKeys.publicKey(own(c).id)));
+  routes.post("/whoami/git-key", signedIn, (c) => gitKey(c, () => gitKeys.rotate(c.var.principal)));
   routes.get("/preferences/nav", signedIn, (c) => respond(c, { starred: own(c).starred }));
   routes.put("/preferences/nav", signedIn, async (c) => {
     setCopiesHeader(c, await change(c, ["starred"]));
