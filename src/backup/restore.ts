@@ -16,7 +16,7 @@ export interface RestoreOptions extends DecryptionKeys {
   readonly server: RestoreTarget["server"];
   /** Version of this program. */
   readonly version: string;
-  /** Required for knot's own backups. An upstream backup always starts a new cluster. */
+  /** Required for knot's own backups, except in a dry run. An upstream backup always starts a new cluster. */
   readonly mode?: { readonly kind: "replace" } | { readonly kind: "new_cluster"; readonly clusterKey: string };
   /** Verifies the backup and reports, without writing anything. */
   readonly dryRun?: boolean;
@@ -51,13 +51,13 @@ async function planRestore(bytes: Uint8Array, options: RestoreOptions): Promise<
   if (mode?.kind === "replace") {
     throw new BackupError("it is a backup of upstream knot, which always starts a new cluster. Omit --replace");
   }
-  return planUpstreamImport(backup, target);
+  return await planUpstreamImport(backup, target);
 }
 
 function planArchiveRestore(
   { header, rows }: Archive,
   target: RestoreTarget,
-  { mode, version }: RestoreOptions,
+  { mode, version, dryRun }: RestoreOptions,
 ): RestorePlan {
   const release = (text: string) => text.split(".", 2).join(".");
   if (release(header.version).localeCompare(release(version), "en", { numeric: true }) > 0) {
@@ -65,7 +65,7 @@ function planArchiveRestore(
       `a newer version of knot wrote it (${header.version}; this is ${version}). Upgrade knot first`,
     );
   }
-  if (mode === undefined) {
+  if (mode === undefined && !dryRun) {
     throw new BackupError(
       `choose --replace to recover the server "${header.hostname}" with its identity, ` +
         "or --new-cluster for a rollback or rehearsal",
@@ -78,6 +78,9 @@ function planArchiveRestore(
         "starting, or protected variables, TOTP secrets and private keys stay unreadable.",
     ),
   ];
+  if (mode === undefined) {
+    return { source, rows, notes: [...notes, warning("A real restore requires --replace or --new-cluster.")] };
+  }
   if (mode.kind === "replace") {
     notes.push(warning(`This data directory has the identity of ${header.hostname}. Never run both at the same time.`));
     return { source, rows, notes };

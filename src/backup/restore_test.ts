@@ -52,10 +52,11 @@ Deno.test("truncated, altered and newer backups are rejected and change nothing"
   assert.deepEqual(filesIn(directory.path), []);
 });
 
-Deno.test("a dry run reports a different server.encrypt and writes nothing", async () => {
+Deno.test("a dry run needs no mode, reports a different server.encrypt and writes nothing", async () => {
   using directory = tempDirectory();
   const report = await restore(await archive({ ...HEADER, encrypt_check: "sealed:1:AAAA" }), directory.path, {
     dryRun: true,
+    mode: undefined,
   });
   assert.match(report.notes[0].message, /server.encrypt differs/);
   assert.deepEqual(filesIn(directory.path), []);

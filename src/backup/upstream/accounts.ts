@@ -7,8 +7,8 @@ import { decryptField, type UpstreamEntry } from "./file.ts";
 import type { Candidate, Importer } from "./importer.ts";
 import { flag, parseTimeMs, proposeDisplayName, strings, text } from "./values.ts";
 
-/** Upstream's quotas are unsigned 32-bit numbers. Resetting a large one to 0 would make it unlimited. */
-const quota = (max: number) => z.int().min(0).nullish().transform((value) => Math.min(value ?? 0, max));
+/** 0 means unlimited, so an oversized quota becomes the maximum, and an unreadable one the strictest limit. */
+const quota = (max: number) => z.int().min(0).nullish().catch(1).transform((value) => Math.min(value ?? 0, max));
 const Quotas = z.object({
   max_spaces: quota(10_000),
   compute_units: quota(2 ** 31 - 1),
@@ -16,7 +16,7 @@ const Quotas = z.object({
   max_tunnels: quota(2 ** 31 - 1),
 });
 const Role = z.object({ permissions: z.array(z.int()).nullish() });
-const User = Quotas.extend({
+const User = z.object({
   active: flag,
   roles: strings,
   groups: strings,
@@ -32,10 +32,12 @@ const DISPLAY_NAMES = { field: "name", propose: proposeDisplayName, ignoreCase: 
 
 /** Imports groups. */
 export function importGroups(importer: Importer, entries: readonly UpstreamEntry[]): void {
-  const groups = importer.select(entries, "group", "group_id", Quotas);
+  const groups = importer.select(entries, "group", "group_id", z.unknown());
   const schema = KINDS.groups.fields.name.rule as z.ZodType<string>;
   const names = importer.assignNames(groups, { ...DISPLAY_NAMES, kind: "group", schema });
-  for (const group of groups) importer.add("group", group, { ...group.data, name: names.get(group.id)! });
+  for (const group of groups) {
+    importer.add("group", group, { ...readQuotas(importer, group), name: names.get(group.id)! });
+  }
 }
 
 /** Imports roles, except the built-in admin role. Permission numbers mean the same in both products. */
@@ -79,7 +81,7 @@ export function importUsers(importer: Importer, entries: readonly UpstreamEntry[
     const roles = importer.existing(label, "role", data.roles.filter((role) => role !== ADMIN_ROLE_ID));
     if (data.roles.includes(ADMIN_ROLE_ID)) roles.push(ADMIN_ROLE_ID);
     importer.add("user", user, {
-      ...Quotas.parse(data),
+      ...readQuotas(importer, user),
       ...importer.readFields(user, KINDS.users.fields, ["preferred_shell", "timezone", "github_username"]),
       ...readCredentials(importer, user),
       username: usernames.get(id)!,
@@ -98,6 +100,15 @@ export function importUsers(importer: Importer, entries: readonly UpstreamEntry[
       "set server.totp.enabled = true, or a password alone signs them in",
     );
   }
+}
+
+function readQuotas(importer: Importer, { label, entry }: Candidate<unknown>): z.output<typeof Quotas> {
+  const quotas = Quotas.parse(entry);
+  for (const [name, value] of Object.entries(quotas)) {
+    if (value === (entry[name] ?? 0)) continue;
+    importer.note("changed", label, `${name} ${JSON.stringify(entry[name])} is invalid or too large; now ${value}`);
+  }
+  return quotas;
 }
 
 function readCredentials(

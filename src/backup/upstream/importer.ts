@@ -1,14 +1,15 @@
 import type { z } from "zod";
 import { check } from "../../base/mod.ts";
-import { applyWrite, normaliseName, type RecordState, type Value } from "../../records/mod.ts";
+import { applyWrite, normaliseName, type RecordState, type Value, viewRecord } from "../../records/mod.ts";
 import type { Field } from "../../resources/mod.ts";
 import type { RestoreNote, RestoreTarget } from "../restore_plan.ts";
 import type { UpstreamEntry } from "./file.ts";
+import { repairValue } from "./values.ts";
 
 /** An upstream record that is not deleted and whose essential fields are valid. */
 export interface Candidate<T> {
   readonly id: string;
-  /** How the report refers to the record: `group "backend"`. */
+  /** How the report refers to the record: `group "backend"` or `space "db" of ann`. */
   readonly label: string;
   readonly data: T;
   readonly entry: UpstreamEntry;
@@ -41,6 +42,11 @@ export class Importer {
     return this.#records.has(`${kind}/${id}`);
   }
 
+  /** Returns the fields of the imported records of one kind. */
+  fieldsOf(kind: string): Readonly<Record<string, Value>>[] {
+    return this.records.filter((state) => state.kind === kind).map((state) => viewRecord(state, "").fields);
+  }
+
   note(kind: RestoreNote["kind"], label: string, detail: string): void {
     this.notes.push({ kind, message: `${label}: ${detail}` });
   }
@@ -53,7 +59,7 @@ export class Importer {
     const candidates: Candidate<T>[] = [];
     for (const [id, copies] of Map.groupBy(entries, (entry) => entry[idField] || entry)) {
       const entry = copies.reduce((a, b) => Number(b.updated_at) > Number(a.updated_at) ? b : a);
-      const label = `${noun} "${entry.name ?? entry.username ?? ""}"`;
+      const label = this.#label(noun, entry);
       const checked = check(schema, entry);
       if (copies.some((copy) => copy.is_deleted || copy.is_deleting)) {
         this.note("skipped", label, "deleted in upstream");
@@ -88,7 +94,7 @@ export class Importer {
     return names;
   }
 
-  /** Reads the named fields by their definitions. An invalid value is reported and replaced by the default. */
+  /** Reads the named fields by their definitions. An invalid value is reported, and repaired or reset. */
   readFields(
     { entry, label }: Candidate<unknown>,
     definitions: Readonly<Record<string, Pick<Field, "rule" | "default">>>,
@@ -99,8 +105,10 @@ export class Importer {
       if ((entry[name] ?? "") === "") return [name, fallback];
       const checked = check(rule, entry[name]);
       if (checked.ok) return [name, checked.value];
-      this.note("changed", label, `${name} was reset to its default: it ${Object.values(checked.fields)[0]}`);
-      return [name, fallback];
+      const { value, action } = repairValue(rule, entry[name]) ??
+        { value: fallback, action: "was reset to its default" };
+      this.note("changed", label, `${name} ${action}: it ${Object.values(checked.fields)[0]}`);
+      return [name, value];
     }));
   }
 
@@ -123,6 +131,13 @@ export class Importer {
     const result = applyWrite(undefined, { op: "create", kind, id, fields, sets }, author);
     if (result.kind === "applied") this.#records.set(`${kind}/${id}`, result.state);
     else this.note("skipped", label, "reason" in result ? result.reason : result.kind);
+  }
+
+  /** Includes the owner of a space or token, because many users choose the same names. */
+  #label(noun: string, entry: UpstreamEntry): string {
+    const label = `${noun} "${entry.name ?? entry.username ?? ""}"`;
+    const owner = this.#records.get(`user/${entry.user_id}`);
+    return owner === undefined ? label : `${label} of ${viewRecord(owner, "").fields.username}`;
   }
 }
 

@@ -8,11 +8,11 @@ import { importGroups, importRoles, importTokens, importUsers } from "./accounts
 import { KNOWN_LISTS, type UpstreamBackup, type UpstreamEntry } from "./file.ts";
 import { Importer } from "./importer.ts";
 import { importSpaces } from "./spaces.ts";
-import { importTemplates, importVariables } from "./templates.ts";
+import { importTemplates, importVariables, validateTemplates } from "./templates.ts";
 import { parseTimeMs } from "./values.ts";
 
 /** Converts an upstream backup into the database of a new cluster's first server. */
-export function planUpstreamImport(backup: UpstreamBackup, target: RestoreTarget): RestorePlan {
+export async function planUpstreamImport(backup: UpstreamBackup, target: RestoreTarget): Promise<RestorePlan> {
   const upstreamNodeId = String(backup.CfgValues.find(({ name }) => name === "node_id")?.value ?? "");
   const isUuidV7 = idTimeMs(upstreamNodeId) !== undefined;
   const nodeId = isUuidV7 ? upstreamNodeId : recordId(target.nowMs, target.entropy(RECORD_ID_ENTROPY_BYTES));
@@ -22,6 +22,7 @@ export function planUpstreamImport(backup: UpstreamBackup, target: RestoreTarget
   importUsers(importer, backup.Users.flatMap(({ User }) => User ? [User] : []));
   importTokens(importer, backup.Users.flatMap(({ Tokens }) => Tokens));
   importTemplates(importer, backup.Templates);
+  await validateTemplates(importer);
   importVariables(importer, backup.TemplateVars);
   importSpaces(importer, backup.Users.flatMap(({ Spaces }) => Spaces), upstreamNodeId);
   reportUnsupported(importer, backup);

@@ -15,11 +15,11 @@ import { planUpstreamImport } from "./plan.ts";
 const sample = upstreamBackup();
 const [deletedUser, , ann, bob] = sample.Users;
 
-function importBackup(backup: object, encrypt = UPSTREAM_SERVER_KEY) {
+async function importBackup(backup: object, encrypt = UPSTREAM_SERVER_KEY) {
   const sealer = createSealer(encrypt, systemEntropy);
   const server = { dataDir: "", encrypt, zone: "au", totp: { enabled: true, window: 1, issuer: "" } };
   const target = { server, sealer, entropy: systemEntropy, nowMs: Date.UTC(2026, 11, 26) };
-  const { rows, notes } = planUpstreamImport(
+  const { rows, notes } = await planUpstreamImport(
     parseUpstreamBackup(Buffer.from(JSON.stringify(backup)), undefined),
     target,
   );
@@ -37,8 +37,8 @@ function importBackup(backup: object, encrypt = UPSTREAM_SERVER_KEY) {
   };
 }
 
-Deno.test("an upstream backup keeps its IDs, secrets, shares and volumes", () => {
-  const { rows, list, find, open, report } = importBackup(sample);
+Deno.test("an upstream backup keeps its IDs, secrets, shares and volumes", async () => {
+  const { rows, list, find, open, report } = await importBackup(sample);
   const kinds = ["user", "group", "role", "template", "template_variable", "local_variable", "api_token", "space"];
   assert.deepEqual(kinds.map((kind) => list(kind).length), [4, 2, 2, 3, 4, 1, 3, 4]);
   assert.equal(rows.filter(({ key }) => key[0] === "audit").length, 37);
@@ -54,16 +54,16 @@ Deno.test("an upstream backup keeps its IDs, secrets, shares and volumes", () =>
     const expected of [
       /skipped "welcome" in Scripts/,
       /skipped standalone volume "datasets"/,
-      /"web-shop": was running/,
+      /"web-shop" of ann: was running/,
     ]
   ) {
     assert.match(report, expected);
   }
-  assert.doesNotMatch(report, /^(renamed|changed)/m);
+  assert.doesNotMatch(report, /^(renamed|changed|warning template)/m);
   assert.ok(!rows.some(({ value }) => Buffer.from(value).includes(ann.Tokens[0].token_id)));
 });
 
-Deno.test("deleted and malformed upstream records grant no access", () => {
+Deno.test("deleted and malformed upstream records grant no access", async () => {
   const backup = upstreamBackup();
   backup.Groups[0].is_deleted = true;
   backup.Roles[1].is_deleted = true;
@@ -74,7 +74,7 @@ Deno.test("deleted and malformed upstream records grant no access", () => {
   backup.Users[2].Tokens[0].is_deleted = true;
   backup.Users[0].Tokens = [{ ...ann.Tokens[0], token_id: "orphan", user_id: deletedUser.User.user_id }];
   backup.Users[2].Spaces[0].user_id = deletedUser.User.user_id;
-  const { find, values, report } = importBackup(backup);
+  const { find, values, report } = await importBackup(backup);
   assert.deepEqual(find("template", "Database").sets.groups, [backup.Groups[0].group_id]);
   assert.partialDeepStrictEqual(find("template", "Database").fields, {
     with_run_command: false,
@@ -88,9 +88,9 @@ Deno.test("deleted and malformed upstream records grant no access", () => {
   assert.match(report, /skipped space "db": its owner is deleted.*-data/);
 });
 
-Deno.test("duplicate, reserved and invalid names are replaced without displacing valid ones", () => {
+Deno.test("duplicate, reserved and invalid names are replaced without displacing valid ones", async () => {
   const named = (idField: string, names: string[]) => names.map((name, index) => ({ [idField]: `id${index}`, name }));
-  const { values, report } = importBackup({
+  const { values, report } = await importBackup({
     Groups: named("group_id", ["dev", "Dev", "dev (2)", " ", "a\u202eb"]),
     Roles: named("role_id", ["Admin"]),
     TemplateVars: named("templatevar_id", ["image", "image", "1-x"]),
@@ -110,15 +110,45 @@ Deno.test("duplicate, reserved and invalid names are replaced without displacing
   assert.match(report, /No active admin/);
 });
 
-Deno.test("encrypted upstream fields open with server.encrypt, and are reported without it", () => {
+Deno.test("encrypted upstream fields open with server.encrypt, and are reported without it", async () => {
   const backup = upstreamBackup();
   backup.TemplateVars[0].value = ann.User.ssh_private_key;
-  const { find, open } = importBackup(backup);
+  const { find, open } = await importBackup(backup);
   assert.match(open(find("template_variable", "db_password").fields.protected_value), /PRIVATE KEY/);
   assert.match(
-    importBackup(backup, "").report,
+    (await importBackup(backup, "")).report,
     /private key of user "ann": cannot be decrypted.*"db_password".*looks encrypted/s,
   );
+});
+
+Deno.test("an invalid value keeps its valid part, and never makes a quota unlimited", async () => {
+  const backup = upstreamBackup();
+  const web = { name: "web", port: 80, protocol: "http" };
+  Object.assign(backup.Templates[0], {
+    ports: [{ ...web, port: 0 }, web],
+    description: "d".repeat(5_000),
+    compute_units: 2 ** 32 - 1,
+  });
+  backup.Groups[0].max_spaces = "five";
+  const { find, report } = await importBackup(backup);
+  const { ports, description, compute_units } = find("template", "Database").fields;
+  assert.deepEqual([ports, description, compute_units], [[web], "d".repeat(4_096), 2 ** 31 - 1]);
+  assert.equal(find("group", "backend").fields.max_spaces, 1);
+  assert.match(report, /ports lost .*"port":0/);
+  assert.match(report, /group "backend": max_spaces "five" is invalid/);
+});
+
+Deno.test("templates that cannot run, script health checks and zone changes are reported", async () => {
+  const backup = upstreamBackup();
+  Object.assign(backup.Templates[0], { job: "image: ${{ oops", health_check_type: "custom" });
+  backup.Templates[1].platform = "manual";
+  backup.Users[2].Spaces[0].zone = "gb";
+  const { find, report } = await importBackup(backup);
+  assert.equal(find("template", "Database").fields.health_check_type, "none");
+  assert.match(report, /"Database": its custom health check/);
+  assert.match(report, /"Database": needs an edit before use: job, line 1/);
+  assert.match(report, /"Debian": .*platform "manual"/);
+  assert.match(report, /"db" of ann: moves from zone "gb" to "au"/);
 });
 
 Deno.test("an unreadable upstream backup is rejected with its cause", () => {

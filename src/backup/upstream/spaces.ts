@@ -108,6 +108,14 @@ function reportCaveats(
       `was running and is imported as stopped; stop upstream's container or job ${workload} before starting it`,
     );
   }
+  const { zone } = importer.target.server;
+  if (isLocal && data.zone !== "" && data.zone !== zone) {
+    importer.note(
+      "changed",
+      label,
+      `moves from zone "${data.zone}" to "${zone}", where other templates and variables may apply; check server.zone`,
+    );
+  }
   if (!isLocal && data.node_id !== "" && data.template_hash !== "") {
     importer.note(
       "warning",

@@ -1,7 +1,7 @@
 import { z } from "zod";
-import { lineKey, proposeIdentifier } from "../../base/mod.ts";
+import { lineKey, proposeIdentifier, systemClock } from "../../base/mod.ts";
 import { KINDS } from "../../resources/mod.ts";
-import { claimedZones } from "../../templates/mod.ts";
+import { claimedZones, describeIssue, validateSpecification, YamlReader } from "../../templates/mod.ts";
 import { decryptField, type UpstreamEntry } from "./file.ts";
 import type { Importer } from "./importer.ts";
 import { flag, proposeDisplayName, strings, text } from "./values.ts";
@@ -17,6 +17,8 @@ const Template = z.object({
   volumes: text,
 });
 const Variable = z.object({ zones: strings, value: text, protected: flag, restricted: flag, local: flag });
+
+const UNSUPPORTED_PLATFORMS = ["manual", "apple"];
 
 /** Base64 of at least a nonce, one byte and a tag. */
 const MAY_BE_CIPHERTEXT = /^(?=.{40})[A-Za-z0-9+/]+={0,2}$/;
@@ -49,6 +51,18 @@ export function importTemplates(importer: Importer, entries: readonly UpstreamEn
       );
     }
     const values = importer.readFields(template, fields, otherFields);
+    if (values.health_check_type === "custom") {
+      // Run as a shell command, the script would always fail, and could restart the template's spaces in a loop.
+      values.health_check_type = "none";
+      importer.note(
+        "changed",
+        label,
+        "its custom health check is an upstream script and was disabled; rewrite it as a shell command",
+      );
+    }
+    if (entry.with_vscode_tunnel) {
+      importer.note("skipped", `VS Code tunnel of ${label}`, "enable SSH or the browser editor instead");
+    }
     if (values.schedule instanceof Array && values.schedule.length === 0 && data.schedule_enabled) {
       importer.note(
         "warning",
@@ -60,6 +74,25 @@ export function importTemplates(importer: Importer, entries: readonly UpstreamEn
       zones,
       groups: appliesToNobody ? groups : liveGroups,
     });
+  }
+}
+
+/** Warns about the imported templates whose spaces cannot start here. */
+export async function validateTemplates(importer: Importer): Promise<void> {
+  const yaml = new YamlReader(systemClock);
+  for (const fields of importer.fieldsOf("template")) {
+    const warn = (cause: string) =>
+      importer.note("warning", `template "${fields.name}"`, `needs an edit before use: ${cause}`);
+    const specification = {
+      platform: String(fields.platform),
+      job: String(fields.job),
+      volumes: String(fields.volumes),
+    };
+    if (UNSUPPORTED_PLATFORMS.includes(specification.platform)) {
+      warn(`the platform "${specification.platform}" is not supported`);
+    }
+    const { errors } = await validateSpecification(specification, { yaml, userId: "" });
+    for (const error of errors) warn(describeIssue(error));
   }
 }
 
