@@ -142,7 +142,7 @@ function valueOf(schema: Schema): fc.Arbitrary<unknown> {
     }
     case "integer":
     case "number":
-      return fc.integer({ min: minimum, max: maximum });
+      return fc.integer({ min: minimum, max: Math.min(maximum, Number.MAX_SAFE_INTEGER) });
     case "boolean":
       return fc.boolean();
     case "array":
