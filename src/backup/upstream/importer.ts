@@ -103,7 +103,7 @@ export class Importer {
     return Object.fromEntries(names.map((name) => {
       const { rule, default: fallback } = definitions[name];
       if ((entry[name] ?? "") === "") return [name, fallback];
-      const checked = check(rule, entry[name]);
+      const checked = check<Value>(rule, entry[name]);
       if (checked.ok) return [name, checked.value];
       const { value, action } = repairValue(rule, entry[name]) ??
         { value: fallback, action: "was reset to its default" };

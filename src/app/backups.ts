@@ -1,0 +1,30 @@
+import product from "../../deno.json" with { type: "json" };
+import { createSealer } from "../accounts/mod.ts";
+import { logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
+import { BackupSchedule, createBackup } from "../backup/mod.ts";
+import type { KnotConfig } from "../config/mod.ts";
+import type { ClusterNode } from "../node/mod.ts";
+import type { SnapshotStore } from "../storage/mod.ts";
+
+/** Streams a backup of an open store. */
+export function backUp({ server: { encrypt, hostname } }: KnotConfig, store: SnapshotStore): AsyncIterable<Uint8Array> {
+  const sealer = createSealer(encrypt, entropy);
+  return createBackup({ store, sealer, hostname, version: product.version, clock, log: logger("backup") });
+}
+
+/** Starts scheduled backups, if they are configured. */
+export function scheduleBackups(
+  config: KnotConfig,
+  node: ClusterNode,
+  store: SnapshotStore,
+): BackupSchedule | undefined {
+  if (config.server.backup.dir === "") return undefined;
+  return new BackupSchedule({
+    config: config.server.backup,
+    nodeId: node.status().nodeId,
+    createBackup: () => backUp(config, store),
+    isReady: () => node.status().readiness.kind === "ready",
+    clock,
+    log: logger("backup"),
+  });
+}

@@ -1,0 +1,76 @@
+import { Hono } from "hono";
+import product from "../../deno.json" with { type: "json" };
+import { apiRoutes } from "../api/mod.ts";
+import { logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
+import type { BackupSchedule } from "../backup/mod.ts";
+import type { CertificateFiles } from "../certificates/mod.ts";
+import { type KnotConfig, parseHostPort } from "../config/mod.ts";
+import type { Spaces } from "../hosting/mod.ts";
+import { createWebProxy } from "../proxy/mod.ts";
+import { SingleSignOn } from "../sso/mod.ts";
+import { noWebsocketClusterBody, type Transport, type WebsocketTransport } from "../transport/mod.ts";
+import { uiRoutes } from "../ui/mod.ts";
+import { normalizedPath, serveWeb, type WebServer } from "../web/mod.ts";
+import type { CoreServices } from "./services.ts";
+import { readCaCerts } from "./tls.ts";
+
+/** Dependencies of {@link serveRoutes}. */
+export interface RouteDeps extends CoreServices {
+  readonly spaces: Spaces;
+  readonly backups: BackupSchedule | undefined;
+  readonly web: WebServer;
+  readonly transport: Transport | undefined;
+}
+
+/** Binds the web listener, which responds with 503 until {@link serveRoutes} is called. */
+export function openWeb(
+  { server: { listen, trustedProxies } }: KnotConfig,
+  tls: CertificateFiles | undefined,
+): WebServer {
+  const { host, port } = parseHostPort(listen)!; // Validated when the configuration was loaded.
+  return serveWeb(startupRoutes(undefined), {
+    listen,
+    host,
+    port,
+    tls,
+    trustedProxies,
+    clock,
+    log: logger("server"),
+  });
+}
+
+/** Serves the API, the web UI and the spaces' web ports until `stack` is disposed. */
+export function serveRoutes(
+  config: KnotConfig,
+  { web, transport, backups, spaces, ...core }: RouteDeps,
+  stack: AsyncDisposableStack,
+): void {
+  const { server } = config;
+  const common = { ...core, spaces, version: product.version, zone: server.zone, clock };
+  const webProxy = createWebProxy({ ...common, ...spaces, entropy, log: logger("proxy") }, server);
+  stack.defer(() => webProxy?.close());
+  const api = apiRoutes({ ...common, webProxy, backups, log: logger("api") });
+  stack.defer(() => api.close());
+  const ssoDeps = { ...common, config: server.oidc, timezone: server.timezone, entropy, log: logger("sso") };
+  const sso = server.oidc.issuer === ""
+    ? undefined
+    : stack.use(new SingleSignOn({ ...ssoDeps, caCerts: readCaCerts(config) }));
+  const ui = uiRoutes({ ...common, webProxy, sso, log: logger("ui") });
+  stack.defer(() => ui.close());
+  web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app), webProxy);
+}
+
+/** Creates the app that handles requests during startup. */
+export function startupRoutes(transport: Transport | undefined): Hono {
+  return clusterRoute(transport).all(
+    "*",
+    (c) => c.json({ error: "The server is starting" }, 503, { "Retry-After": "1" }),
+  );
+}
+
+/** Creates the endpoint for WebSocket peers, which also reports a transport mismatch. */
+function clusterRoute(transport: Transport | WebsocketTransport | undefined): Hono {
+  const app = new Hono({ getPath: normalizedPath });
+  if (transport !== undefined && "clusterRoute" in transport) return app.get("/cluster", transport.clusterRoute);
+  return app.get("/cluster", (c) => c.json(noWebsocketClusterBody(transport ? "host_port" : "none"), 404));
+}

@@ -1,0 +1,38 @@
+import { type Accounts, createAccounts } from "../accounts/mod.ts";
+import { logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
+import type { KnotConfig } from "../config/mod.ts";
+import type { Links } from "../links/mod.ts";
+import { AuditRows, type ClusterNode } from "../node/mod.ts";
+import { createResources, type Resources } from "../resources/mod.ts";
+import type { RecordStore } from "../storage/mod.ts";
+
+/** The components that spaces and routes are built on. */
+export interface CoreServices {
+  readonly node: ClusterNode;
+  readonly links: Links;
+  readonly accounts: Accounts;
+  readonly resources: Resources;
+  /** The server's public URL. */
+  readonly url: string;
+}
+
+/** Creates accounts and resources, which close with `stack`. */
+export function openServices(
+  config: KnotConfig,
+  { node, url, store }: { node: ClusterNode; url: string; store: RecordStore },
+  stack: AsyncDisposableStack,
+): Pick<CoreServices, "accounts" | "resources"> {
+  const { dataDir, encrypt, authIpRateLimiting, totp, oidc, zone, timezone, auditRetentionDays } = config.server;
+  const accounts = createAccounts({
+    node,
+    clock,
+    entropy,
+    log: logger("accounts"),
+    config: { dataDir, url, encrypt, timezone, ipRateLimiting: authIpRateLimiting, totp, oidc },
+    audit: { store: new AuditRows(store), zone, retentionDays: auditRetentionDays },
+  });
+  const resources = createResources({ node, clock, entropy, accounts, zone, timezone, log: logger("resources") });
+  stack.defer(() => accounts.close());
+  stack.defer(() => resources.close());
+  return { accounts, resources };
+}

@@ -1,0 +1,72 @@
+import { logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
+import { type KnotConfig, parseHostPort } from "../config/mod.ts";
+import { Agents, connectOverLinks, serveSpaceConnections } from "../connect/mod.ts";
+import { hostRoutes, openEngine, openSchedulers } from "../drivers/mod.ts";
+import { Editors } from "../editor/mod.ts";
+import { createSpaces, type Spaces } from "../hosting/mod.ts";
+import type { CoreServices } from "./services.ts";
+
+/** Starts drivers, reconciler and connections to spaces. They stop with `stack`. */
+export function startSpaces(
+  config: KnotConfig,
+  { node, links, accounts, resources, url }: CoreServices,
+  stack: AsyncDisposableStack,
+): Spaces {
+  const { server } = config;
+  const { dataDir, zone } = server;
+  const agents = new Agents({
+    config: { ...server.agent, cacheDir: `${dataDir}/agent` },
+    clock,
+    log: logger("agent"),
+  });
+  stack.defer(() => agents.close());
+  const editors = stack.use(
+    new Editors({ ...server.codeServer, cacheDir: `${dataDir}/editor`, log: logger("editor") }),
+  );
+  const spaces = createSpaces({
+    node,
+    nodeId: node.status().nodeId,
+    resources,
+    accounts,
+    engines: containerEngines(config),
+    network: { ranges: server.localContainers.networkRanges, hostRoutes },
+    schedulers: openSchedulers(server, { clusterId: () => node.status().clusterId, clock }).map((driver) =>
+      stack.use(driver)
+    ),
+    clock,
+    entropy,
+    log: logger("spaces"),
+    server: {
+      url,
+      zone,
+      timezone: server.timezone,
+      wildcardDomain: server.wildcardDomain,
+      nomad: server.nomad,
+      configured: server.templateValues,
+    },
+    withSetup: true,
+    links,
+    remote: connectOverLinks(links),
+    agent: (local) => agents.of(local),
+    editor: (local) => Promise.resolve(editors.ensureStarted(local)),
+    announce(drivers) {
+      node.announce({ runtimes: drivers.filter((name) => name === "docker" || name === "podman") });
+      node.announceServices({ drivers });
+    },
+  });
+  spaces.start();
+  stack.defer(() => spaces.close());
+  if (server.ssh.listen !== "") {
+    const sshPort = spaces.ssh.listen(parseHostPort(server.ssh.listen)!);
+    node.announceServices({ sshAddress: `${new URL(url).hostname}:${sshPort}` });
+  }
+  serveSpaceConnections({ links, connector: spaces.connector, clock });
+  return spaces;
+}
+
+/** Returns the configured engines in order of preference. They need not be running. */
+function containerEngines({ server: { docker, podman, localContainers } }: KnotConfig) {
+  const settings = { docker, podman };
+  const names = [...new Set([...localContainers.runtimePref, "docker", "podman"] as const)];
+  return names.filter((name) => settings[name].host !== "").map((name) => openEngine({ name, ...settings[name] }));
+}
