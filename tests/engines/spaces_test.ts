@@ -48,10 +48,7 @@ async function useIt(api: ApiClient): Promise<void> {
       "into the folder",
     );
     const back = await run("cp", "web-shop:/home/ann", ".");
-    assert.deepEqual([back.code, back.stderr], [
-      0,
-      "knot: warning: skipped link ann/link: it points outside the destination\n",
-    ]);
+    assert.deepEqual([back.code, back.stderr], [0, ""]);
     assert.equal(await Deno.readTextFile(`${folder}/ann/notes.txt`), "milk\n");
     assert.equal((await run("export", "web-shop", "home.tar")).code, 0);
     await run("exec", "web-shop", "--", "rm", "/home/notes.txt");
