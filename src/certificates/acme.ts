@@ -2,9 +2,10 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { type Clock, type Logger, pause, writeDurableFile } from "../base/mod.ts";
 import type { KnotConfig } from "../config/mod.ts";
+import { parseCertificate } from "../web/mod.ts";
 import { serveChallenges } from "./challenge_server.ts";
 import { orderCertificate } from "./order.ts";
-import { type CertificateFiles, parseCertificate } from "./watch.ts";
+import type { CertificateFiles } from "./watch.ts";
 
 const HOUR_MS = 3_600_000;
 /** Share of its lifetime after which a certificate is renewed. */

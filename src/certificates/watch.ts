@@ -1,5 +1,5 @@
-import { X509Certificate } from "node:crypto";
 import { type Clock, decodeText, type Logger, pause } from "../base/mod.ts";
+import { parseCertificate } from "../web/mod.ts";
 
 /** Polling also sees replaced symlinks and mounted secrets, which file system events miss. */
 const POLL_MS = 3_000;
@@ -37,7 +37,9 @@ export function watchCertificate({ files, reload, onExpiry, clock, log }: WatchO
       } catch (error) {
         log.error("Cannot reload the TLS certificate; the previous one stays in use", {
           path: files.certFile,
-          reason: String(error),
+          reason: String(error).includes("KeyMismatch")
+            ? `the key in "${files.keyFile}" belongs to another certificate`
+            : String(error),
         });
       }
       seen = pem;
@@ -46,9 +48,4 @@ export function watchCertificate({ files, reload, onExpiry, clock, log }: WatchO
   }
   void poll();
   return { [Symbol.dispose]: () => stop.abort() };
-}
-
-/** Parses the first certificate of a PEM file. @throws {Error} if there is none */
-export function parseCertificate(pem: string): X509Certificate {
-  return new X509Certificate(pem.slice(pem.indexOf("-----BEGIN CERTIFICATE")));
 }

@@ -16,3 +16,4 @@ export {
 } from "./cookies.ts";
 export { isCrossSite } from "./cross_site.ts";
 export { serveWeb, type VirtualHosts, type WebOptions, type WebServer } from "./server.ts";
+export { parseCertificate } from "./certificate.ts";

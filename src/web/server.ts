@@ -1,5 +1,6 @@
 import type { Hono } from "hono";
 import { type Clock, decodeText, isLoopback, type Logger, withTimeout } from "../base/mod.ts";
+import { parseCertificate } from "./certificate.ts";
 import { createRequestFilter } from "./request_filter.ts";
 import { Listener } from "./listener.ts";
 
@@ -40,7 +41,7 @@ export interface WebServer {
   /**
    * Reloads the certificate and key, and returns whether they changed.
    *
-   * @throws {Error} if the files are invalid; the previous certificate stays in use
+   * @throws {Error} if the files are invalid or expired; the previous certificate stays in use
    */
   renewCertificate(): boolean;
   shutdown(): Promise<void>;
@@ -105,6 +106,8 @@ export function serveWeb(
       if (renewed === undefined || JSON.stringify(renewed) === JSON.stringify(pair)) return false;
       // Validate the certificate on a spare port before replacing the listener.
       Deno.listenTls({ hostname: listeners[0].hostname, port: 0, ...renewed }).close();
+      const { validTo } = parseCertificate(renewed.cert);
+      if (Date.parse(validTo) < clock.wallMs()) throw new Error(`the new certificate expired on ${validTo}`);
       pair = renewed;
       for (const listener of listeners) listener.renew(renewed);
       return true;

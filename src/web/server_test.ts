@@ -85,6 +85,8 @@ Deno.test("serveWeb() takes up a renewed certificate while a request is under wa
     slow.resolve(new Response("whole"));
     strictEqual(await (await underWay).text(), "whole");
 
+    await renewCertificate(folder, { notBefore: new Date("2020-01-01"), notAfter: new Date("2020-02-01") });
+    throws(() => web.renewCertificate(), /expired on Feb/);
     await Deno.copyFile(`${folder}/ca.key`, tls.keyFile);
     throws(() => web.renewCertificate(), /KeyMismatch/);
     await Deno.writeTextFile(tls.certFile, "");

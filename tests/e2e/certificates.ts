@@ -32,11 +32,11 @@ export async function makeCertificates(directory: string): Promise<Certificates>
 }
 
 /** Replaces the certificate and key in `directory` with new ones from the same CA. */
-export async function renewCertificate(directory: string): Promise<Certificates> {
+export async function renewCertificate(directory: string, period = validity()): Promise<Certificates> {
   const file = (name: string) => join(directory, name);
   const caKey = x509.PemConverter.decodeFirst(await Deno.readTextFile(file("ca.key")));
   const certificate = await x509.X509CertificateGenerator.create({
-    ...validity(),
+    ...period,
     subject: "CN=localhost",
     issuer: CA_NAME,
     publicKey: (await generateKeys(file("tls.key"))).publicKey,

@@ -108,7 +108,7 @@ export class Importer {
       const { value, action } = repairValue(rule, entry[name]) ??
         { value: fallback, action: "was reset to its default" };
       this.note("changed", label, `${name} ${action}: it ${Object.values(checked.fields)[0]}`);
-      return [name, value];
+      return [name, value as Value];
     }));
   }
 
