@@ -62,7 +62,7 @@ Deno.test("exec in a stopped space returns 400", () =>
     }]);
   }));
 
-Deno.test("the log tail defaults to 1,000 lines and is capped at 10,000", () =>
+Deno.test("the log tail defaults to 1,000 lines and has no upper limit", () =>
   withSpace(async ({ engine, ask }) => {
     const tails: unknown[] = [];
     engine.logs = (_, { tail } = {}) => {
@@ -72,5 +72,5 @@ Deno.test("the log tail defaults to 1,000 lines and is capped at 10,000", () =>
     for (const query of ["", "?tail=0", "?tail=20", "?tail=20000", "?tail=-1", "?tail=all"]) {
       await (await ask(`logs${query}`)).text();
     }
-    assert.deepEqual(tails, [1_000, 0, 20, 10_000, 10_000, 10_000]);
+    assert.deepEqual(tails, [1_000, 0, 20, 20_000, undefined, undefined]);
   }));

@@ -97,13 +97,13 @@ export class Importer {
   /** Reads the named fields by their definitions. An invalid value is reported, and repaired or reset. */
   readFields(
     { entry, label }: Candidate<unknown>,
-    definitions: Readonly<Record<string, Pick<Field, "rule" | "default">>>,
+    definitions: Readonly<Record<string, Field>>,
     names: readonly string[],
   ): Record<string, Value> {
-    return Object.fromEntries(names.map((name) => {
+    return Object.fromEntries(names.map((name): [string, Value] => {
       const { rule, default: fallback } = definitions[name];
       if ((entry[name] ?? "") === "") return [name, fallback];
-      const checked = check<Value>(rule, entry[name]);
+      const checked = check(rule, entry[name]);
       if (checked.ok) return [name, checked.value];
       const { value, action } = repairValue(rule, entry[name]) ??
         { value: fallback, action: "was reset to its default" };
