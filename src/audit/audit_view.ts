@@ -5,7 +5,8 @@ import type { Links } from "../links/mod.ts";
 import type { MemberStatus, Node } from "../node/mod.ts";
 
 const SERVICE = "audit.find";
-const DEFAULT_TIMEOUT_MS = 12_000;
+/** Below the CLI's response timeout of 10 s, so that an unresponsive member yields a partial result, not an error. */
+const DEFAULT_TIMEOUT_MS = 8_000;
 
 /** The logs to search: this server's, or those of all members. */
 export type AuditScope = "server" | "cluster";
