@@ -93,7 +93,9 @@ export class Agents {
     let stderr = "", hint = "";
     try {
       const { tool, startScript, hasLibraries } = await this.#package(await architectureOf(space));
-      const process = await space.exec({ command: ["sh", "-c", startScript, "sh", await ensureTool(space, tool)] });
+      const command = ["sh", "-c", startScript, "sh", await ensureTool(space, tool)];
+      // SFTP resolves `~` and relative paths against the agent's working directory.
+      const process = await space.exec({ command, workdir: "~" });
       if (!hasLibraries) hint = ". On this server the image must provide glibc";
       client = new AgentClient(stdioOf(process, (bytes) => {
         stderr += new TextDecoder().decode(bytes.subarray(0, MAX_DIAGNOSTIC_LENGTH - stderr.length));
