@@ -1,8 +1,8 @@
 import { type Accounts, auditEventOf, OPERATOR, Permission, type Principal, withinScopes } from "../accounts/mod.ts";
-import type { CancelTimer, Clock } from "../base/mod.ts";
+import { BoundedMap, type CancelTimer, type Clock } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { authorize, type ConnectAction, findSpace, type Space } from "../spaces/mod.ts";
-import { ConnectError, type ConnectRequest } from "./connection.ts";
+import { ConnectError, type ConnectRequest, spaceMoved } from "./connection.ts";
 
 /** Interval at which open connections are authorized again. Polling also catches credentials that expire. */
 const RECHECK_INTERVAL_MS = 1_000;
@@ -21,6 +21,8 @@ export interface AccessGuardDeps {
 
 interface Watch {
   readonly request: ConnectRequest;
+  /** The space's host when the connection was opened. */
+  readonly hostId: string | undefined;
   readonly onRevoked: (error: ConnectError) => void;
 }
 
@@ -28,7 +30,7 @@ interface Watch {
 export class AccessGuard {
   readonly #deps: AccessGuardDeps;
   readonly #watches = new Set<Watch>();
-  readonly #auditedAtMs = new Map<string, number>();
+  readonly #auditedAtMs = new BoundedMap<string, number>(RECENT_AUDITS_MAX);
   #cancelRecheck: CancelTimer | undefined;
 
   constructor(deps: AccessGuardDeps) {
@@ -68,9 +70,12 @@ export class AccessGuard {
     );
   }
 
-  /** Calls `onRevoked` once if a request stops being authorized. Returns a function that ends the watch. */
+  /**
+   * Calls `onRevoked` once if a request stops being authorized, or if its space changes host, so that the client
+   * reconnects to the new one. Returns a function that ends the watch.
+   */
   watch(request: ConnectRequest, onRevoked: Watch["onRevoked"]): () => void {
-    const watch = { request, onRevoked };
+    const watch = { request, onRevoked, hostId: findSpace(this.#deps.node, request.spaceId)?.node_id };
     this.#watches.add(watch);
     this.#schedule();
     return () => {
@@ -109,7 +114,6 @@ export class AccessGuard {
   #isRepeated(key: string): boolean {
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - (this.#auditedAtMs.get(key) ?? -Infinity) < AUDIT_PERIOD_MS) return true;
-    if (this.#auditedAtMs.size >= RECENT_AUDITS_MAX) this.#auditedAtMs.clear();
     this.#auditedAtMs.set(key, nowMs);
     return false;
   }
@@ -128,7 +132,8 @@ export class AccessGuard {
     this.#cancelRecheck = undefined;
     for (const watch of this.#watches) {
       try {
-        this.check(watch.request);
+        const { space } = this.check(watch.request);
+        if (space.node_id !== watch.hostId) this.#revoke(watch, spaceMoved(space));
       } catch (cause) {
         this.#revoke(watch, new ConnectError("forbidden", "Your access to this space has ended", { cause }));
       }

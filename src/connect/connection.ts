@@ -199,3 +199,8 @@ export class ConnectError extends Error {
     return new ConnectError(code, cause instanceof Error ? cause.message : String(cause), { cause });
   }
 }
+
+/** Creates the error for a connection that leads to a space's previous host. */
+export function spaceMoved({ name }: Space): ConnectError {
+  return new ConnectError("unavailable", `Space "${name}" has moved to another server. Try again`);
+}

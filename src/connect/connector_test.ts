@@ -74,3 +74,11 @@ Deno.test("the host rejects a forwarded request whose credential belongs to anot
     code: "not_found",
   });
 });
+
+Deno.test("a connection closes with a temporary error when its space changes host", async () => {
+  await using fixture = await connectFixture();
+  using forward = await fixture.connect(fixture.ann, "forward");
+  await fixture.node.write([{ op: "update", kind: "space", id: fixture.spaceId, fields: { node_id: "elsewhere" } }]);
+  fixture.clock.advance(1_000);
+  assert.equal(forward.closed.reason?.code, "unavailable");
+});

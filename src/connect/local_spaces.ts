@@ -2,7 +2,7 @@ import { type Clock, pause } from "../base/mod.ts";
 import type { DriverInstance, DriverRegistry } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { findSpace, hasNewOwner, type Space, statusOf } from "../spaces/mod.ts";
-import { ConnectError, type ExecRequest, type LocalSpace } from "./connection.ts";
+import { ConnectError, type ExecRequest, type LocalSpace, spaceMoved } from "./connection.ts";
 import { drainProcesses, launch, type LaunchedProcess } from "./launch.ts";
 
 /** Terminals reconnect to a restarted server before it has probed its drivers, which takes seconds at most. */
@@ -97,7 +97,7 @@ export class LocalSpaces {
     const space = findSpace(this.#deps.node, spaceId);
     if (space === undefined) throw new ConnectError("not_found", "The space was deleted");
     if (space.node_id === this.#deps.nodeId) return space;
-    throw new ConnectError("unavailable", `Space "${space.name}" has moved to another server. Try again`);
+    throw spaceMoved(space);
   }
 }
 
