@@ -160,6 +160,8 @@ export class LaunchedProcess implements Process {
   readonly #banner = Promise.withResolvers<Banner | undefined>();
   #searchBytesLeft = BANNER_OFFSET_MAX;
   #hasExited = false;
+  #nextSize: TerminalSize | undefined;
+  #resized = Promise.resolve();
   #hungUp: Promise<void> | undefined;
 
   constructor(process: Process, options: LaunchedProcessOptions) {
@@ -182,8 +184,16 @@ export class LaunchedProcess implements Process {
     return this.#process.closeInput();
   }
 
+  /** Applies the latest size, one request at a time: an engine may reorder concurrent requests. */
   resize(size: TerminalSize): Promise<void> {
-    return this.#process.resize(size);
+    const apply = () => {
+      const latest = this.#nextSize!;
+      this.#nextSize = undefined;
+      return this.#process.resize(latest);
+    };
+    if (this.#nextSize === undefined) this.#resized = this.#resized.then(apply, apply);
+    this.#nextSize = size;
+    return this.#resized;
   }
 
   exitCode(): Promise<number | undefined> {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { EchoShell } from "../../tests/fakes/echo_shell.ts";
-import type { Command } from "../drivers/mod.ts";
+import type { Command, TerminalSize } from "../drivers/mod.ts";
 import { launch } from "./launch.ts";
 
 async function launchRecorded(script: string) {
@@ -23,4 +23,21 @@ Deno.test("a process that has exited is not signaled, and its output has no bann
   const output = await Array.fromAsync(process.output, ({ bytes }) => new TextDecoder().decode(bytes));
   await process.hangUp();
   assert.deepEqual([output, commands.length], [["done\n"], 1]);
+});
+
+Deno.test("resizes during a pending one are merged, and the last size wins", async () => {
+  const applied: number[] = [];
+  const engine = Promise.withResolvers<void>();
+  const resize = ({ columns }: TerminalSize) => {
+    applied.push(columns);
+    return engine.promise;
+  };
+  const exec = ({ command }: Command) => Promise.resolve(Object.assign(new EchoShell(command), { resize }));
+  const process = await launch(exec, { command: [] }, { spaceId: "s", shell: "sh", environment: [] });
+  const resizes = [];
+  for await (const columns of [81, 82, 83, 84]) resizes.push(process.resize({ columns, rows: 24 }));
+  assert.deepEqual(applied, [81]);
+  engine.resolve();
+  await Promise.all(resizes);
+  assert.deepEqual(applied, [81, 84]);
 });

@@ -10,6 +10,8 @@ import { Scrollback } from "./scrollback.ts";
 const DETACH_TIMEOUT_MS = 10 * 60_000;
 /** Input that the program has not read yet. Longer text belongs in a file. */
 const PENDING_INPUT_BYTES_MAX = 1024 * 1024;
+/** The least that a pending message counts for, so that empty and tiny ones are bounded too. */
+const MESSAGE_BYTES_MIN = 32;
 /** Pause between reads while detached, so that a program with endless output costs little CPU. */
 const DETACHED_READ_PAUSE_MS = 5;
 /** Clients whose input messages are counted. */
@@ -134,7 +136,7 @@ export class TerminalSession {
   /** Returns false if too much input is pending. */
   #write(bytes: Uint8Array, writer: string): boolean {
     this.#options.onTraffic();
-    const { length } = bytes;
+    const length = Math.max(bytes.length, MESSAGE_BYTES_MIN);
     if (this.#pendingInputBytes + length > PENDING_INPUT_BYTES_MAX) return false;
     if (writer !== "") this.#countInput(writer);
     this.#pendingInputBytes += length;

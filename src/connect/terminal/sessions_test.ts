@@ -125,3 +125,12 @@ Deno.test("a client is disconnected when more than 1 MiB of its input is unread"
   for (let count = 0; count < 5; count++) client.type("x".repeat(256 * 1024));
   assert.match(JSON.stringify((await client.rest()).at(-1)), /not reading its input/);
 });
+
+Deno.test("empty messages count toward the limit of unread input", async () => {
+  await using fixture = await connectFixture();
+  const client = await attach(fixture);
+  client.type("x".repeat(1023 * 1024));
+  for (let count = 0; count < 100; count++) client.type("");
+  client.detach();
+  assert.match(JSON.stringify((await client.rest()).at(-1)), /not reading its input/);
+});
