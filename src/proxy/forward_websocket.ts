@@ -10,6 +10,8 @@ import { responseHeaders } from "./headers.ts";
 
 /** Largest message, and largest backlog toward the application: the runtime cannot pause a client's WebSocket. */
 const BACKLOG_BYTES_MAX = 16 * 1024 * 1024;
+/** A queued message takes far more memory than its bytes if it is tiny, so their number is bounded too. */
+const BACKLOG_MESSAGES_MAX = 65_536;
 /** Unsent bytes toward the client at which the application is paused. */
 const PAUSE_BYTES = 1024 * 1024;
 /** The runtime has no drain event for WebSockets. */
@@ -44,7 +46,9 @@ export async function forwardWebSocket(
     });
     const respond = (create: () => Response) => resolve(Promise.try(create));
     app.on("error", reject);
-    app.on("open", () => respond(() => upgrade(request, app, clock)));
+    app.on("upgrade", (accepted) => {
+      app.on("open", () => respond(() => withCookies(upgrade(request, app, clock), accepted)));
+    });
     app.on("unexpected-response", (_request, response) => {
       respond(() => declined(response));
       app.terminate();
@@ -63,6 +67,11 @@ function declined({ statusCode, headers }: IncomingMessage): Response {
     status: statusCode,
     headers: responseHeaders(headers).filter(([name]) => !name.startsWith("content-")),
   });
+}
+
+function withCookies(response: Response, { headers }: IncomingMessage): Response {
+  for (const cookie of responseHeaders({ "set-cookie": headers["set-cookie"] })) response.headers.append(...cookie);
+  return response;
 }
 
 function upgrade(request: Request, app: AppSocket, clock: Clock): Response {
@@ -92,8 +101,11 @@ function upgrade(request: Request, app: AppSocket, clock: Clock): Response {
       resumeWhenDrained();
     }));
   app.on("close", (code, reason) => whenOpen(() => client.close(sendable(code), reason.toString())));
+  let backlogMessages = 0;
   client.onmessage = ({ data }) => {
-    if (app.bufferedAmount < BACKLOG_BYTES_MAX) return app.send(data);
+    if (app.bufferedAmount < BACKLOG_BYTES_MAX && ++backlogMessages <= BACKLOG_MESSAGES_MAX) {
+      return app.send(data, () => backlogMessages--);
+    }
     client.close(Close.TooBig, "The application is not reading its WebSocket");
     app.terminate();
   };

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { createHash, createHmac, timingSafeEqual } from "node:crypto";
 import type { ClusterSecret } from "../accounts/mod.ts";
-import type { Entropy } from "../base/mod.ts";
+import { BoundedMap, type Entropy } from "../base/mod.ts";
 import type { Endpoint } from "./hosts.ts";
 
 const TICKET_TTL_MS = 30_000;
@@ -44,7 +44,7 @@ export class PortSessions {
   readonly #deps: PortSessionsDeps;
   readonly #nonceName: string;
   /** Session IDs of cookies whose signature has been checked, which saves two HMACs per request. */
-  readonly #verified = new Map<string, string>();
+  readonly #verified = new BoundedMap<string, string>(VERIFIED_MAX);
 
   constructor(deps: PortSessionsDeps) {
     this.#deps = deps;
@@ -89,7 +89,6 @@ export class PortSessions {
     const context = cookieContext(audience);
     const key = `${context} ${cookie}`;
     const sessionId = this.#verified.get(key) ?? this.#verify(cookie, context);
-    if (this.#verified.size >= VERIFIED_MAX) this.#verified.clear();
     if (sessionId !== undefined) this.#verified.set(key, sessionId);
     return sessionId;
   }
