@@ -8,6 +8,7 @@ import { ApiError } from "./api_error.ts";
 import type { AuthMiddleware } from "./auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "./deps.ts";
 import { withConnection } from "./space_connection.ts";
+import { upgradeRequest } from "./streams/sockets.ts";
 import { TerminalSocket } from "./terminal_socket.ts";
 import { spaceIn } from "./spaces.ts";
 
@@ -37,7 +38,7 @@ export function terminalRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: H
         connection.close();
         return respond(c, { status: true });
       }
-      const { socket, response } = upgraded(c);
+      const { socket, response } = upgradeRequest(c.req.raw, { idleTimeout: IDLE_TIMEOUT_S });
       const terminal = new TerminalSocket(socket, { connection, request, clock: deps.clock });
       sockets.add(terminal);
       connection.closed.addEventListener("abort", () => sockets.delete(terminal));
@@ -63,14 +64,6 @@ function parseRequest(c: Context): TerminalRequest {
       rows: numberIn(c, "rows", DIMENSION_MAX) || DEFAULT_SIZE.rows,
     },
   };
-}
-
-function upgraded(c: Context): Deno.WebSocketUpgrade {
-  try {
-    return Deno.upgradeWebSocket(c.req.raw, { idleTimeout: IDLE_TIMEOUT_S });
-  } catch (error) {
-    throw new ApiError(400, `Invalid WebSocket upgrade: ${(error as Error).message}`);
-  }
 }
 
 /** Parses a query parameter; undefined unless it is an integer from 0 to `max`. */

@@ -27,7 +27,7 @@ export class Sockets {
     using cleanup = new DisposableStack();
     cleanup.use(connection);
     if (c.req.header("Upgrade")?.toLowerCase() !== "websocket") return respond(c, { status: true });
-    const { socket, response } = upgradeRequest(c.req.raw);
+    const { socket, response } = upgradeRequest(c.req.raw, { idleTimeout: IDLE_TIMEOUT_S });
     const stream = fromWebSocket(socket, { text });
     this.#open.add(stream);
     cleanup.defer(() => this.#open.delete(stream));
@@ -43,9 +43,10 @@ export class Sockets {
   }
 }
 
-function upgradeRequest(request: Request): Deno.WebSocketUpgrade {
+/** Upgrades a request to a WebSocket. @throws {ApiError} 400 if its handshake is invalid. */
+export function upgradeRequest(request: Request, options: Deno.UpgradeWebSocketOptions): Deno.WebSocketUpgrade {
   try {
-    return Deno.upgradeWebSocket(request, { idleTimeout: IDLE_TIMEOUT_S });
+    return Deno.upgradeWebSocket(request, options);
   } catch (error) {
     throw new ApiError(400, `Invalid WebSocket handshake: ${(error as Error).message}`);
   }
