@@ -4,7 +4,7 @@ import { seededRandom } from "../../src/base/mod.ts";
 import { timed } from "../../tests/e2e/mod.ts";
 import { MOVE_FAULTS, runFaultRound, VOLUME_DISK_BYTES } from "../../tests/engines/move/faults.ts";
 import { startMoveFixture } from "../../tests/engines/move/fixture.ts";
-import { createMovableSpace, requestMove, untilMoveEnds } from "../../tests/engines/move/space.ts";
+import { createMovableSpace, requestMove, untilMoveEnds, untilRunning } from "../../tests/engines/move/space.ts";
 import { stopRequest } from "../stop_request.ts";
 
 const FILES = 500;
@@ -17,8 +17,11 @@ export async function soakMoves(args: readonly string[]): Promise<number | undef
   await using fixture = await startMoveFixture({ servers: 3, volumeDiskBytes: VOLUME_DISK_BYTES });
   const [api] = fixture.cluster.admins;
   await createMovableSpace(api, { files: FILES });
-  // The faults are spread over the duration of an undisturbed move.
+  // The faults are spread over the duration of an undisturbed move. The first one is slower and does not count.
   await requestMove(api, "gb");
+  await untilMoveEnds(api);
+  await untilRunning(api);
+  await requestMove(api, "au");
   const { elapsedMs } = await timed(() => untilMoveEnds(api));
   const random = seededRandom(options.seed);
   const faults = Object.keys(MOVE_FAULTS) as (keyof typeof MOVE_FAULTS)[];
