@@ -105,7 +105,8 @@ export class DriverRegistry {
     while (!signal.aborted) {
       const error = await driver.probe().then(() => undefined, (error: DriverError) => error);
       if (error !== undefined && error.message !== logged) {
-        const level = error.message.split("; ").every((attempt) => NOT_INSTALLED.test(attempt)) ? "info" : "warn";
+        const isMissing = error.message.split("; ").every((attempt) => NOT_INSTALLED.test(attempt));
+        const level = isMissing && !driver.capabilities.shared ? "info" : "warn"; // Schedulers are configured explicitly.
         log[level]("Driver is unavailable", { driver: driver.name, reason: error.message });
       }
       logged = error?.message;

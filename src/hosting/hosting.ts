@@ -207,7 +207,7 @@ function createReconciler(
   const reconciler: Reconciler = new Reconciler({
     ...shared,
     executor: new Executor({ ...shared, beforeStop: (instance) => localSpaces.drain(instance) }),
-    adoption: new Adoption(shared),
+    adoption: new Adoption({ ...shared, zone: server.zone }),
     retention: new VolumeRetention(shared),
   });
   return { reconciler, health, workloads };

@@ -4,8 +4,8 @@ import { type Clock, pause } from "../base/mod.ts";
 import { type ByteStream, type IncomingChannel, messagesOf, sendJson, StreamError } from "../channels/mod.ts";
 import { type Driver, DRIVER_TITLES, type DriverRegistry, type VolumeAccess, type Workload } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
-import { bindingOf, type Claims, isClaimed, parseBinding, type Workloads } from "../reconciler/mod.ts";
-import { findSpace, shortHash, type Space } from "../spaces/mod.ts";
+import { bindingOf, type Claims, isClaimed, movedVolumeName, parseBinding, type Workloads } from "../reconciler/mod.ts";
+import { findSpace, type Space } from "../spaces/mod.ts";
 import { ArchiveDigest, type ArchiveSummary, describeDifference } from "./archive_digest.ts";
 import type { VolumeCopies } from "./copies.ts";
 import { type MoveLinks, type MoveOffer, type MoveProgress, RECEIVE_SERVICE, type TargetMessage } from "./protocol.ts";
@@ -88,7 +88,7 @@ class IncomingMove {
   /** Renders the job as it will run here, with fresh names for the arriving volumes. */
   async #plan(space: Space): Promise<{ driver: Driver; workload: Workload; volumes: Record<string, string> }> {
     const { workloads, drivers } = this.#deps;
-    const { moveId, bindings } = this.#offer;
+    const { bindings } = this.#offer;
     const rendered = await workloads.render(space);
     const driver = drivers.forPlatform(rendered.template.platform);
     if (await isClaimed(driver, space.space_id)) {
@@ -112,7 +112,7 @@ class IncomingMove {
       }
     }
     const volumes = Object.fromEntries(
-      bindings.map((binding) => [binding, `${space.space_id}-${shortHash([moveId, binding])}`]),
+      bindings.map((binding) => [binding, movedVolumeName(binding, this.#offer)]),
     );
     const names = new Map(
       rendered.job.volumes.map((volume) => [volume.name, volumes[bindingOf(volume)] ?? volume.name]),

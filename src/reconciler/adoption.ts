@@ -1,6 +1,9 @@
+import { OPERATOR } from "../accounts/mod.ts";
 import type { Driver, DriverInstance, DriverRegistry, SpaceVolume } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
+import type { Resources } from "../resources/mod.ts";
 import { findSpace, type Space, spaceOf } from "../spaces/mod.ts";
+import { zoneAllowed } from "../templates/mod.ts";
 import type { StatusWriter } from "./status_writer.ts";
 import type { VolumeLedger } from "./volumes/ledger.ts";
 
@@ -8,6 +11,8 @@ import type { VolumeLedger } from "./volumes/ledger.ts";
 export interface AdoptionDeps {
   readonly node: Node;
   readonly nodeId: string;
+  readonly zone: string;
+  readonly resources: Resources;
   readonly drivers: DriverRegistry;
   readonly ledger: VolumeLedger;
   readonly status: StatusWriter;
@@ -33,31 +38,61 @@ export class Adoption {
     return true;
   }
 
-  /** Adopts the spaces that only left volumes behind, and records the volumes of imported spaces. */
+  /** Adopts the spaces that only left volumes behind, and records the volumes of imported and moved spaces. */
   async byVolumes(): Promise<void> {
     const { node, nodeId, drivers, ledger } = this.#deps;
     const members = new Set(node.status().members.map(({ id }) => id));
-    const isCandidate = ({ space_id, node_id, volume_data }: Space) =>
-      node_id === nodeId ? Object.keys(volume_data).length > 0 && !ledger.get(space_id) : !members.has(node_id);
+    const isCandidate = ({ space_id, node_id, volume_data, move_state }: Space) =>
+      node_id === nodeId
+        ? (Object.keys(volume_data).length > 0 || move_state !== undefined) && !ledger.get(space_id)
+        : !members.has(node_id);
     for (const driver of drivers.available.filter(({ capabilities }) => !capabilities.shared)) {
-      const candidates = node.list("space").map((record) => spaceOf(node, record)).filter(isCandidate);
+      const spaces = node.list("space").map((record) => spaceOf(node, record));
+      const candidates = spaces.filter(isCandidate);
       if (candidates.length === 0) return;
+      const inherited = new Set(spaces.filter(({ node_id }) => node_id === nodeId).flatMap(inheritedVolumes));
       const volumes = await driver.volumes.list();
       for (const { space_id } of candidates) {
         const space = findSpace(node, space_id);
-        if (space && isCandidate(space) && this.#isLeftBehind(space, volumes)) {
+        if (space && isCandidate(space) && this.#isLeftBehind(space, volumes, inherited)) {
           await this.#adopt(space, driver, volumes);
         }
       }
     }
   }
 
-  /** Volumes that this server created itself do not count: they are stale copies from before a move. */
-  #isLeftBehind({ space_id, node_id, volume_data }: Space, volumes: readonly SpaceVolume[]): boolean {
-    if (volumes.some(({ spaceId, serverId }) => spaceId === space_id && serverId === node_id)) return true;
-    const named = Object.values(volume_data);
-    return named.length > 0 &&
-      named.every(({ id }) => volumes.some(({ name, serverId }) => name === id && serverId !== this.#deps.nodeId));
+  /** Adopts this zone's imported spaces that upstream knot assigned to no server: on Nomad, or never started. */
+  async byZone(): Promise<void> {
+    const { node, status } = this.#deps;
+    for (const { id } of node.list("space").filter(({ fields }) => fields.node_id === "")) {
+      const space = findSpace(node, id);
+      if (space?.node_id === "" && this.#canHost(space)) await status.reportHost(space);
+    }
+  }
+
+  /** Checks that this server can run a space, and that no other server's engine can hold its files. */
+  #canHost(space: Space): boolean {
+    const { resources, drivers, zone } = this.#deps;
+    const template = resources.templates.get(OPERATOR, space.template_id);
+    if (template === undefined) return false;
+    if (space.zone === "" ? !zoneAllowed(template.zones, zone) : space.zone !== zone) return false;
+    const hasFiles = space.state?.has_started || inheritedVolumes(space).length > 0;
+    return drivers.available.some(({ name, capabilities }) =>
+      hasFiles ? capabilities.shared && template.platform === name : [name, "container"].includes(template.platform)
+    );
+  }
+
+  /**
+   * Volumes that this server created itself do not count: they are stale copies from before a move.
+   *
+   * @param inherited volumes of this server's own spaces. Another host can have different ones of the same names.
+   */
+  #isLeftBehind(space: Space, volumes: readonly SpaceVolume[], inherited: ReadonlySet<string>): boolean {
+    const { nodeId } = this.#deps;
+    if (volumes.some(({ spaceId, serverId }) => spaceId === space.space_id && serverId === space.node_id)) return true;
+    const names = inheritedVolumes(space);
+    return names.some((name) => space.node_id === nodeId || !inherited.has(name)) &&
+      names.every((name) => volumes.some((volume) => volume.name === name && volume.serverId !== nodeId));
   }
 
   #isFormerMember(serverId: string | undefined): boolean {
@@ -74,4 +109,8 @@ export class Adoption {
     );
     if (space.node_id !== nodeId) await status.reportHost(space);
   }
+}
+
+function inheritedVolumes({ volume_data }: Space): string[] {
+  return Object.values(volume_data).map(({ id }) => id);
 }

@@ -164,6 +164,7 @@ export class Reconciler {
       if (known.has(spaceId) && !isPeers) this.enqueue(spaceId);
     }
     await adoption.byVolumes();
+    await adoption.byZone();
     await workloads.identifyVolumes();
   }
 

@@ -1,6 +1,7 @@
 import { OPERATOR, type Rejection } from "../accounts/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import type { Template } from "../resources/mod.ts";
+import { SCHEDULERS } from "../templates/mod.ts";
 import { rejectWhileMoving } from "./move.ts";
 import type { RunPolicies } from "./policy.ts";
 import { fitsComputeQuota, type Quota, type QuotaDeps, quotaOf, usesCompute } from "./quota.ts";
@@ -123,7 +124,11 @@ const ENGINES: Readonly<Record<string, string>> = {
 };
 
 /** Explains what to do when no server can run a template. */
-export function placementAdvice({ platform }: Template): string {
+export function placementAdvice({ platform }: Pick<Template, "platform">): string {
+  if (SCHEDULERS.some((name) => name === platform)) {
+    return `A server of its zones needs [server.${platform}] in its configuration. ` +
+      "If it has that, the server's log shows why knot cannot use the scheduler.";
+  }
   const engine = ENGINES[platform];
   if (engine === undefined) return `knot does not run the platform "${platform}". Choose "container" in the template.`;
   return `A server of its zones needs ${engine}. Install it there: knot detects it automatically. ` +

@@ -74,7 +74,8 @@ function checkSpace({ node, resources }: TransferDeps, space: Space): Rejection 
   if (mixedVersions !== undefined) return { kind: "wrong_state", reason: mixedVersions };
   if (usesCompute(space)) return { kind: "wrong_state", reason: `Stop space "${space.name}" before transferring it` };
   const volumes = resources.templates.get(OPERATOR, space.template_id)?.volumes ?? "";
-  if (detailsOf(space)?.has_user_volumes ?? declaresUserVolume(volumes)) {
+  // A stopped space has no instance on a scheduler, so its last one counts.
+  if (detailsOf(space)?.has_user_volumes ?? (space.details?.has_user_volumes || declaresUserVolume(volumes))) {
     return invalid("volumes", "include one that belongs to the current owner, so the space cannot be transferred");
   }
 }

@@ -51,13 +51,18 @@ export interface Placement {
 
 type Status = Pick<Instance, "state" | "reason"> & { readonly exitCode?: number };
 
+/** Checks whether an allocation runs, may be running, or is about to run. */
+export function isLive({ ClientStatus }: Allocation): boolean {
+  return ["pending", "running", "unknown"].includes(ClientStatus);
+}
+
 /** Selects the allocation of the job's main group, ignoring finished ones from before its registration. */
 export function currentAllocation(job: JobStub, allocations: readonly Allocation[]): Allocation | undefined {
   const newestFirst = allocations.filter(({ TaskGroup, Namespace }) =>
     TaskGroup === job.Meta?.[META.group] && Namespace === job.Namespace
   )
     .sort((a, b) => b.CreateIndex - a.CreateIndex);
-  return newestFirst.find(({ ClientStatus }) => ["pending", "running", "unknown"].includes(ClientStatus)) ??
+  return newestFirst.find(isLive) ??
     newestFirst.find(({ CreateIndex }) => !job.Stop && CreateIndex >= job.JobModifyIndex);
 }
 

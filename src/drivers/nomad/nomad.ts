@@ -33,6 +33,7 @@ import {
   placementFailure,
 } from "./job_status.ts";
 import { taskLog, type TaskRef } from "./logs.ts";
+import { rejectRunningPredecessor } from "./predecessor.ts";
 import { VariableStore } from "./variables.ts";
 import { NomadVolumes } from "./volumes.ts";
 
@@ -102,6 +103,7 @@ export class Nomad implements Scheduler {
   }
 
   async translate(workload: Workload): Promise<Submission> {
+    await rejectRunningPredecessor(this.#api, workload);
     const parse = (JobHCL: string) =>
       this.#api.json<JobSpec>({ operation: "parse the job", method: "PUT", path: "/jobs/parse", body: { JobHCL } });
     const source = workload.job.kind === "container"

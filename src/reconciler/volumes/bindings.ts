@@ -9,6 +9,8 @@ import type { JobVolume } from "../../templates/mod.ts";
 
 const UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/;
 const SUFFIX_LENGTH = 8;
+/** Captures the move's sequence number and the binding's hash; see {@link movedVolumeName}. */
+const MOVED_NAME = /-m(\d+)-([\da-f]{8})[\da-f]{8}$/;
 
 /** The volumes of one space in one runtime. */
 export interface VolumeHolder {
@@ -31,6 +33,14 @@ export function bindingOf({ owner, key }: { owner: JobVolume["owner"] | "image";
 export function parseBinding(binding: string): { owner: string; userId: string; key: string } {
   const [owner, userId, ...key] = binding.split(":");
   return { owner, userId, key: key.join(":") };
+}
+
+/** Returns a fresh name for a move's copy of a volume. A host that has lost its ledger finds the binding by this name. */
+export function movedVolumeName(
+  binding: string,
+  { spaceId, moveId, sequence }: { spaceId: string; moveId: string; sequence: number },
+): string {
+  return `${spaceId}-m${sequence}-${suffixOf(binding)}${suffixOf(moveId)}`;
 }
 
 /**
@@ -58,12 +68,12 @@ export function resolveVolume(
     return owners.every((other) => other.owner === volume.owner && (other.owner !== "user" || other.userId === userId));
   };
   if (name !== TOOLS_VOLUME && holders.filter((holder) => holds(holder, name)).every(canShare)) return name;
-  return `${volume.name}-${shortHash([binding, volume.owner === "space" && own.space_id]).slice(0, SUFFIX_LENGTH)}`;
+  return `${volume.name}-${suffixOf([binding, volume.owner === "space" && own.space_id])}`;
 }
 
 /**
- * Returns the bindings for volumes that a space holds by name only. A volume is recognized by its rendered name or, if
- * the user or space has been renamed, as the only mounted one whose name fits the key.
+ * Returns the bindings for volumes that a space holds by name only. A volume is recognized as the copy of the latest
+ * move, by its rendered name or, if the user or space has been renamed, as the only mounted one whose name fits the key.
  *
  * @param isSameSpec the template is unchanged since the volumes were mounted
  */
@@ -81,6 +91,7 @@ export function identifyVolumes(
     }
   };
   const isPrivate = (name: string) => !others.some((other) => other.space.user_id !== userId && holds(other, name));
+  bindWhere((volume, _, name) => name === latestMovedCopy(own, bindingOf(volume, userId)));
   bindWhere((volume, rendered, name) => rendered === volume.name && !own.dropped.includes(name));
   // Each binding removes a candidate, which can make another match unique.
   for (const _ of volumes) {
@@ -94,6 +105,18 @@ export function identifyVolumes(
 /** Checks whether a space has, or once had, a volume. */
 export function holds({ volumes }: Pick<VolumeHolder, "volumes">, name: string): boolean {
   return Object.values(volumes).includes(name);
+}
+
+/** Finds the volume that the latest move to this host created for a binding. */
+export function latestMovedCopy({ volumes, dropped }: VolumeHolder, binding: string): string | undefined {
+  const sequenceOf = (name: string) => Number(MOVED_NAME.exec(name)?.[1]);
+  return Object.values(volumes)
+    .filter((name) => MOVED_NAME.exec(name)?.[2] === suffixOf(binding) && !dropped.includes(name))
+    .sort((a, b) => sequenceOf(b) - sequenceOf(a)).at(0);
+}
+
+function suffixOf(value: unknown): string {
+  return shortHash(value).slice(0, SUFFIX_LENGTH);
 }
 
 function fitsKey(name: string, key: string): boolean {

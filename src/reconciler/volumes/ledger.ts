@@ -6,7 +6,7 @@ import type { Node, Write } from "../../node/mod.ts";
 import type { RecordView } from "../../records/mod.ts";
 import { type DeletedSpaces, RestorableFields, RETENTION_MS, shortHash, type Space } from "../../spaces/mod.ts";
 import type { JobVolume } from "../../templates/mod.ts";
-import { bindingOf, holds, identifyVolumes, resolveVolume } from "./bindings.ts";
+import { bindingOf, holds, identifyVolumes, latestMovedCopy, resolveVolume } from "./bindings.ts";
 
 const Names = z.array(z.string()).catch(() => []);
 const NameMap = z.record(z.string(), z.string()).catch(() => ({}));
@@ -218,7 +218,8 @@ export class VolumeLedger implements DeletedSpaces {
   async reserveImageVolume(spaceId: string, target: string): Promise<string> {
     let name = `${spaceId}${target.replace(/[^\w.]+/g, "-").slice(0, 40)}-${shortHash(target).slice(0, 6)}`;
     await this.update(spaceId, (entry) => {
-      name = entry.bindings[bindingOf({ owner: "image", key: target })] ??= name;
+      const binding = bindingOf({ owner: "image", key: target });
+      name = entry.bindings[binding] ??= latestMovedCopy(entry, binding) ?? name;
       entry.dropped = entry.dropped.filter((other) => other !== name);
       addVolume(entry, name, name);
     });
@@ -300,6 +301,7 @@ export class VolumeLedger implements DeletedSpaces {
 /** Checks whether an entry already reflects a space and its instances, as it does before most steps. */
 function isTracked(entry: LedgerEntry | undefined, space: Space, instances: readonly Instance[]): boolean {
   if (entry === undefined) return instances.length === 0;
+  if (entry.has_departed) return false; // The space has returned.
   return Object.entries(entry.space).every(([name, value]) => isDeepStrictEqual(value, space[name as keyof Space])) &&
     instances.every(({ requestId, volumes = [] }) =>
       requestId in entry.origins &&

@@ -3,7 +3,7 @@ import type { DriverRegistry } from "../../drivers/mod.ts";
 import type { Node } from "../../node/mod.ts";
 import { RETENTION_MS } from "../../spaces/mod.ts";
 import type { Claims } from "../claims/claims.ts";
-import { holds } from "./bindings.ts";
+import { holds, parseBinding } from "./bindings.ts";
 import type { LedgerEntry, VolumeLedger } from "./ledger.ts";
 
 /** Interval at which elapsed retention time is saved. */
@@ -49,7 +49,7 @@ export class VolumeRetention {
     }
   }
 
-  /** Keeps volumes that another space holds, and those that knot does not manage. */
+  /** Keeps volumes that another space holds, those of a previous owner, and those that knot does not manage. */
   async #expire(entry: LedgerEntry): Promise<void> {
     const { node, drivers, ledger, log } = this.#deps;
     const driver = drivers.require(entry.engine), { volumes } = driver;
@@ -58,10 +58,17 @@ export class VolumeRetention {
     for (const { name, spaceId } of await volumes.list()) {
       if (!holds(entry, name) || (spaceId === undefined && !entry.adopted.includes(name))) continue;
       if (ledger.neighborsOf(entry).some((other) => holds(other, name))) continue;
+      if (belongsToPreviousOwner(entry, name)) continue;
       await volumes.remove(name);
       removed.push(name);
     }
     await node.write([{ op: "delete", kind: "kept_volume", id: entry.space_id }]);
     log.info("Removed the volumes of a deleted space", { space: entry.space.name, volumes: removed.join(", ") });
   }
+}
+
+/** A user's volume stays theirs when the space is transferred. */
+function belongsToPreviousOwner({ bindings, space }: LedgerEntry, name: string): boolean {
+  return Object.keys(bindings).filter((binding) => bindings[binding] === name).map(parseBinding)
+    .some(({ owner, userId }) => owner === "user" && userId !== space.user_id);
 }

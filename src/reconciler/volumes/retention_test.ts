@@ -72,3 +72,14 @@ Deno.test("the volumes of a space without record or tombstone never expire", asy
   await server.clock.run(8 * DAY_MS);
   assert.deepEqual(await server.volumes(), ["lost-home"]);
 });
+
+Deno.test("a user's volume does not expire with a space that they transferred", async () => {
+  const server = new QuietServer();
+  await server.begin({ job: JSON.stringify({ volumes: ["USER-home", "SPACE-data"] }) });
+  const id = await server.ranOnce("web", "home");
+  await server.during(server.host.disk.write([{ op: "update", kind: "space", id, fields: { user_id: "bob" } }]));
+  await server.delete(id);
+  await server.during(server.spaces.ledger.update(id, (entry) => entry.deleted_ms = 7 * DAY_MS));
+  await server.clock.run(2 * 60 * MINUTE_MS);
+  assert.deepEqual(await server.volumes(), ["ana-home"]);
+});

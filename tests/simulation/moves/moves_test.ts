@@ -50,6 +50,18 @@ Deno.test("a deleted space cannot be restored from the outdated copy at the sour
   assert.deepEqual([a, b].map(({ spaces }) => spaces!.ledger.deleted().length), [0, 1]);
 });
 
+Deno.test("a stopped space that was moved away and back can be restored after its deletion", async () => {
+  using world = await MoveWorld.start(1);
+  const [a, b] = world.hosts;
+  await world.during(a.spaces!.service.act(OPERATOR, SPACE_ID, "stop"));
+  for (const target of [b, a]) {
+    await world.move(a, target);
+    await world.settle();
+  }
+  await world.during(a.spaces!.service.delete(OPERATOR, SPACE_ID));
+  assert.deepEqual([a, b].map(({ spaces }) => spaces!.ledger.deleted().length), [1, 0]);
+});
+
 Deno.test("a copy that fails verification is deleted, and the space restarts at the source", async () => {
   using world = await MoveWorld.start(1);
   const [a, b] = world.hosts;
