@@ -119,7 +119,14 @@ export class SingleSignOn implements Disposable {
       await this.#users.link(principal.userId, identity);
       return { kind: "linked", next: flow.next };
     } catch (error) {
-      const properties = { ip: caller.ip, user_agent: caller.userAgent, subject: identity.subject, via: "SSO" };
+      const properties = {
+        ip: caller.ip,
+        user_agent: caller.userAgent,
+        subject: identity.subject,
+        email: identity.email ?? "",
+        provider_groups: identity.groups.join(", "),
+        via: "SSO",
+      };
       accounts.audit.record({
         actor: "",
         actorType: "User",

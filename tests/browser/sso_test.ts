@@ -41,8 +41,12 @@ Deno.test("single sign-on against a real provider", async (t) => {
     await using page = await signIn(`${first.url}/account`, "ann");
     assert.equal(page.url(), `${second.url}/account`);
     assert.equal(await whoami(page), "ann");
-    const { groups, roles } = await admin.get("/api/users/ann");
-    assert.deepEqual([groups, roles.length], [[group_id], 1]);
+    assert.equal(await page.locator("[name=current_password]").count(), 0);
+    await page.fill("[name=git_name]", "Ann Lee");
+    await page.getByRole("button", { name: "Save profile" }).click();
+    await page.locator('[name=git_name][value="Ann Lee"]').waitFor();
+    const { groups, roles, git_name } = await admin.get("/api/users/ann");
+    assert.deepEqual([groups, roles.length, git_name], [[group_id], 1, "Ann Lee"]);
   });
 
   await t.step("a removed group membership applies at the next sign-in", async () => {

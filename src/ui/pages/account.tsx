@@ -161,7 +161,11 @@ function accountPage(
     <>
       <PageTitle title="My account" />
       <div class="stack">
-        <ProfileCard user={user} attempt={attempt?.form === "profile" ? attempt : undefined} />
+        <ProfileCard
+          user={user}
+          hasPassword={hasPassword}
+          attempt={attempt?.form === "profile" ? attempt : undefined}
+        />
         {hasPassword && <PasswordCard user={user} attempt={attempt?.form === "password" ? attempt : undefined} />}
         {site.sso && (
           <SsoCard provider={site.sso.name} user={user} attempt={attempt?.form === "sso" ? attempt : undefined} />
@@ -183,7 +187,7 @@ function accountPage(
   return page(c, site, head, content);
 }
 
-function ProfileCard({ user, attempt }: { user: User; attempt?: Attempt }) {
+function ProfileCard({ user, hasPassword, attempt }: { user: User; hasPassword: boolean; attempt?: Attempt }) {
   const stored = {
     id: user.id,
     email: user.email,
@@ -201,21 +205,32 @@ function ProfileCard({ user, attempt }: { user: User; attempt?: Attempt }) {
         ids={{ current_password: "profile-password" }}
       />
       <input type="hidden" name="base" value={attempt?.base ?? encodeBase(stored)} />
-      <TextField
-        name="email"
-        label="Email"
-        inputmode="email"
-        value={textOf(values.email)}
-        required
-        autocomplete="email"
-        errors={errors}
-      />
-      <CurrentPassword
-        id="profile-password"
-        required={false}
-        errors={errors}
-        hint="Required only to change your email."
-      />
+      {hasPassword
+        ? (
+          <>
+            <TextField
+              name="email"
+              label="Email"
+              inputmode="email"
+              value={textOf(values.email)}
+              required
+              autocomplete="email"
+              errors={errors}
+            />
+            <CurrentPassword
+              id="profile-password"
+              required={false}
+              errors={errors}
+              hint="Required only to change your email."
+            />
+          </>
+        )
+        : (
+          <p>
+            <input type="hidden" name="email" value={user.email} />Your email is{" "}
+            <strong>{user.email}</strong>. Ask an administrator to change it.
+          </p>
+        )}
       <Preferences values={values} errors={errors} />
       <button class="button primary" type="submit">Save profile</button>
     </form>

@@ -168,6 +168,7 @@ export const TokenTable: FC<{ tokens: readonly Token[]; nowMs: number; children:
 /** Scopes offered in the UI. The others exist for upstream clients. */
 const SCOPE_CHOICES = [
   { value: "read", label: "Read", hint: "read-only access, excluding secrets" },
+  { value: "spaces", label: "Spaces", hint: "use spaces and connect to them" },
   { value: "metrics", label: "Metrics", hint: "for Prometheus" },
   { value: "users", label: "Users" },
   { value: "groups", label: "Groups" },
