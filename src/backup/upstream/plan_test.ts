@@ -159,3 +159,12 @@ Deno.test("an unreadable upstream backup is rejected with its cause", () => {
   assert.throws(() => parseUpstreamBackup(Buffer.from('{"name": 1}'), undefined), /not a backup/);
   assert.throws(() => parseUpstreamBackup(Buffer.from('{"Users": 1}'), undefined), /malformed at Users/);
 });
+
+Deno.test("a Nomad space keeps its job's ID and the volume names that a rename would change", async () => {
+  const backup = upstreamBackup();
+  const volume_data = { ann_db: { id: "ann_db", Namespace: "default" }, "/srv": { id: "/srv", Namespace: "_path" } };
+  Object.assign(backup.Users[2].Spaces[0], { node_id: undefined, container_id: "ann-db", volume_data });
+  const { fields } = (await importBackup(backup)).find("space", "db");
+  assert.deepEqual([fields.node_id, fields.upstream_container_id], ["", "ann-db"]);
+  assert.deepEqual(fields.volume_data, { ann_db: { id: "ann_db", type: "nomad" } });
+});

@@ -64,7 +64,7 @@ export function importSpaces(importer: Importer, entries: readonly UpstreamEntry
       zone: isLocal ? importer.target.server.zone : data.zone,
       node_id: nodeId,
       custom_fields: data.custom_fields ?? [],
-      volume_data: engineVolumes(importer, space),
+      volume_data: inheritedVolumes(importer, space),
       upstream_container_id: data.container_id,
       // Without `has_started`, a template's first-boot steps would run again on the old files.
       ...(data.template_hash !== "" && {
@@ -130,14 +130,14 @@ function reportCaveats(
   if (dropped.length > 0) importer.note("skipped", `${dropped.join(", ")} of ${label}`, "knot has no such feature");
 }
 
-/** Host paths and Nomad volumes need no mapping: the template names them again. */
-function engineVolumes(importer: Importer, { label, data }: SpaceCandidate): Value {
+/** Host paths, and Nomad volumes named after the space's ID, need no mapping: the template names them again. */
+function inheritedVolumes(importer: Importer, { id: spaceId, label, data }: SpaceCandidate): Value {
   const volumes: [string, Value][] = [];
   for (const [name, { id, Namespace }] of Object.entries(data.volume_data ?? {})) {
     if (ENGINE_NAMESPACES.includes(Namespace)) volumes.push([name, { id: id || name, type: "volume" }]);
     else if (Namespace === "_apple") {
       importer.note("skipped", `volume "${name}" of ${label}`, "Apple containers are not supported");
-    }
+    } else if (Namespace !== "_path" && !name.includes(spaceId)) volumes.push([name, { id: name, type: "nomad" }]);
   }
   return Object.fromEntries(volumes);
 }

@@ -10,6 +10,8 @@ const WAIT_MS_MAX = 60 * 60_000;
 
 /** How long to tolerate connection errors while polling. */
 const LOST_MS_MAX = 60_000;
+/** After this long, the cause of a delay is also printed without a terminal. */
+const QUIET_MS = 30_000;
 
 /** Returns a space's API path. */
 export function addressOf(name: string): string {
@@ -22,7 +24,7 @@ export async function settled(
   io: Io,
   { name, tried, state }: { name: string; tried: string; state: string },
 ): Promise<Fields> {
-  const endMs = io.nowMs() + WAIT_MS_MAX;
+  const endMs = io.nowMs() + WAIT_MS_MAX, quietUntilMs = io.nowMs() + QUIET_MS;
   let told = "", seenMs = io.nowMs();
   while (io.nowMs() < endMs) {
     const space = await remote.read({ path: addressOf(name), tried }).catch((error: Error) => {
@@ -39,12 +41,19 @@ export async function settled(
     if (space.state === "failed" || space.state === "stopped") { // A schedule, for example, can stop a starting space.
       throw new CommandFailure(printable(`${tried}: ${reason || "the space was stopped by another request"}`));
     }
-    const news = space.state === "waiting"
-      ? `waiting for ${space.node_hostname}, which is unreachable`
-      : `${space.state}${reason && `: ${reason}`}`;
-    if (news !== told && io.stdoutIsTerminal) io.stderr(`${printable(news)} …\n`);
-    told = news;
+    const news = space.state === "waiting" ? describeWait(space) : `${space.state}${reason && `: ${reason}`}`;
+    const isStalled = (reason !== "" || space.state === "waiting") && io.nowMs() >= quietUntilMs;
+    if (news !== told && (io.stdoutIsTerminal || isStalled)) {
+      io.stderr(`${printable(news)} …\n`);
+      told = news;
+    }
     await io.pause(POLL_MS);
   }
   throw new CommandFailure(`${tried}: timed out after an hour. Check its status with knot spaces show ${name}`);
+}
+
+function describeWait({ node_hostname }: Fields): string {
+  return node_hostname
+    ? `waiting for ${node_hostname}, which is unreachable`
+    : "waiting for the space's server to join the cluster";
 }

@@ -179,7 +179,7 @@ Deno.test("a space on an unreachable server shows which server it waits for, and
     /Waiting[\s\S]*knot-gb has been unreachable for 4 min\.[\s\S]*starts automatically/,
   );
   fixture.node.setStatus({ members: [] });
-  assert.match(await page("/spaces"), /server was removed from the cluster/);
+  assert.match(await page("/spaces"), /server is not in the cluster.*volumes stay on that machine/);
 });
 
 Deno.test("a live refresh returns no page frame and does not consume the flash message", async () => {

@@ -21,8 +21,9 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
   if (server.reach === "gone") {
     return (
       <p class="notice warn">
-        <strong>The space's server was removed from the cluster.</strong>{" "}
-        <a href={`${edit}#selected_node_id`}>Choose another server</a>
+        <strong>The space's server is not in the cluster.</strong>{" "}
+        Its volumes stay on that machine, which takes the space back when it joins.{" "}
+        <a href={`${edit}#selected_node_id`}>Choose another server</a> to continue without them.
       </p>
     );
   }
