@@ -127,3 +127,16 @@ Deno.test("validation warns about a variable whose value cannot be used, without
   assert.match(warning, /^job, line 2: with this zone's variables, the start fails: memory must be/);
   assert.doesNotMatch(warning, /secret/);
 });
+
+Deno.test("a bare Compose file, or a job without a platform, is not a valid template file", async () => {
+  await using fixture = await apiFixture();
+  for (
+    const [file, error] of [
+      ["services: {app: {image: a}}", /indent it under "job: \|"/],
+      ["image: a", /indent it under "job: \|"/],
+      ["name: a\njob: 'imgae: a'", /add "platform: container"/],
+    ] as const
+  ) {
+    assert.match((await fixture.resources.templateFiles.validateFile(OPERATOR, file)).errors[0].message, error);
+  }
+});

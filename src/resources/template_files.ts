@@ -195,6 +195,10 @@ export class TemplateFiles {
   async validateFile(principal: Principal, text: string): Promise<TemplateReview> {
     const file = await this.#parse(principal, text);
     if (file.kind === "unavailable") return { errors: issuesOf({ yaml: file.reason }), warnings: [] };
+    if (file.fields.job && file.fields.platform === undefined) { // The platform decides how the job is parsed.
+      const missing = issuesOf({ platform: 'is required with a job: add "platform: container", for example' });
+      return { errors: [...file.errors, ...missing], warnings: file.warnings };
+    }
     const checked = check(inputSchema(kind, "edit"), file.fields);
     const { errors, warnings } = checked.ok
       ? await this.validate(principal, { ...DEFAULTS, ...file.fields })
@@ -210,6 +214,11 @@ export class TemplateFiles {
     }
     const file = coerceToModel(read.value, { ...MODEL, features: MODEL });
     if (!isObject(file)) return invalidFile("must be a mapping of template fields");
+    if (!("job" in file) && ("services" in file || "image" in file)) {
+      return invalidFile(
+        'is a job, not a template: indent it under "job: |", and add "name" and "platform: container"',
+      );
+    }
     const { features = {}, ...fields } = file;
     if (!isObject(features)) return invalidFile('must have features as a mapping, such as "with_ssh: true"');
     for (const [name, value] of Object.entries(features)) {

@@ -78,7 +78,7 @@ Deno.test("a job that cannot start fails validation with the same message and li
       ["volumes: ['ab:/a:rx']", "a mode in volumes"],
       ["volumes: ['x:/a']", "a volume name of 2 or more"],
       ["volumes: ['${{ .user.username }}-home:home']", "an absolute path"],
-      ["volumes: ['${{ .var.registry }}/home:/home']", "a volume name"],
+      ["volumes: ['${{ .custom.size }}/home:/home']", "a volume name"],
       ["volumes: ['.:/app']", "a relative path on the server"],
       ["volumes: ['ab:/a', 'cd:/a/']", "mounted twice"],
       ["volumes: ['ab:/']", "below the root directory"],

@@ -5,8 +5,8 @@ import { type JobSpec, mapStrings } from "./job.ts";
 
 /** Numbers and durations cannot change the job's structure, and a placeholder would not parse there. */
 const PASTEABLE = /^(\d+(\.\d+)?|(\d+(ms|s|m|h))+)$/;
-/** Names of the values that only administrators can set. */
-const ADMIN_VALUE = /^\.(var|server|nomad)\./;
+/** Names of the values that only administrators can set. The name of a derived value lists all its sources. */
+const ADMIN_VALUE = /^(\.(var|server|nomad)\.\S+( |$))+$/;
 const WORD = /^\w[\w.@-]*$/;
 /** Fields of a task's `config` that grant access to the node. */
 const PRIVILEGED_FIELD = /^(privileged|cap_add|devices|security_opt|(network|pid|ipc|uts|userns)_mode)$/;

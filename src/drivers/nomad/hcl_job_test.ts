@@ -41,3 +41,7 @@ Deno.test("values that would be interpreted, leave their directory or grant priv
   ];
   for (const [task, value, error] of cases) await assert.rejects(substitute(task, value), error);
 });
+
+Deno.test("a value derived from both a variable and a custom field is restricted like a custom field", async () => {
+  await assert.rejects(() => substitute(mount("@:/data"), "/srv/../etc", ".var.root .custom.path"), /custom\.path/);
+});

@@ -4,6 +4,7 @@ import { VirtualClock } from "../../../tests/fakes/virtual_clock.ts";
 import type { JobContainer } from "../container_spec.ts";
 import type { JobValues } from "../job_values.ts";
 import { renderJob } from "../render_job.ts";
+import { validateText } from "../validate_text.ts";
 import { YamlReader } from "../yaml_reader.ts";
 
 const GIB = 2 ** 30;
@@ -100,4 +101,50 @@ Deno.test("a volume's owner follows from the values in its name, and its key sur
     const [before] = (await render(job)).volumes, [after] = (await render(job, renamed)).volumes;
     assert.deepEqual([after.owner, after.key], [owner, before.key], source);
   }
+});
+
+Deno.test("a variable can hold a directory on either side of a mount", async () => {
+  const values = { var: { base: "/srv/dev", sub: "a/b", cache: "npm" } };
+  for (
+    const [mount, source, target] of [
+      ["${{ .var.base }}/x:/y", "/srv/dev/x", "/y"],
+      ["${{ .var.base }}:${{ .var.base }}", "/srv/dev", "/srv/dev"],
+      ["/srv/${{ .var.sub }}:/${{ .var.sub }}", "/srv/a/b", "/a/b"],
+      ["{type: bind, source: '${{ .var.base }}', target: /y}", "/srv/dev", "/y"],
+      ["${{ .var.cache }}:/y", "npm", "/y"],
+    ]
+  ) {
+    const job = `image: a\nvolumes:\n- ${mount}`;
+    assert.deepEqual((await render(job, values)).container.mounts, [{ source, target, modes: [] }]);
+    assert.deepEqual(validateText(job, { format: "job" }).errors, []);
+  }
+});
+
+Deno.test("a variable cannot leave its directory, and a custom field cannot borrow its slashes", async () => {
+  const values = {
+    ...JOB_VALUES,
+    var: { base: "/srv", up: "a/../..", modes: "/a:/b", relative: "a/b", empty: "" },
+    custom: { path: "/etc" },
+  };
+  for (
+    const source of [
+      "/srv/${{ .var.up }}",
+      "${{ .var.modes }}",
+      "${{ .var.relative }}/x",
+      "${{ .var.empty }}/etc",
+      "${{ .var.base }}-cache",
+      "${{ .var.base }}/${{ .custom.path }}",
+      "${{ or .custom.path .var.base }}",
+      "${{ slice (print .var.base .custom.path) 4 }}",
+    ]
+  ) {
+    const { kind } = await renderJob({ job: `image: a\nvolumes:\n- ${source}:/y`, volumes: "" }, values, yaml);
+    assert.equal(kind, "broken", source);
+  }
+});
+
+Deno.test("Compose interpolation in the environment is a warning", () => {
+  const warnings = (value: string) => validateText(`image: a\nenvironment:\n  A: ${value}`, { format: "job" }).warnings;
+  for (const value of ["${PORT:-80}", "/opt/bin:$PATH"]) assert.match(warnings(value)[0].message, /not interpolated/);
+  for (const value of ["${{ .var.port }}", "pa$WORD"]) assert.deepEqual(warnings(value), []);
 });

@@ -74,6 +74,15 @@ export class Field {
     return this.#node.kind === "text" && this.#node.text === "" && this.#node.isQuoted === true;
   }
 
+  /** Whether the scalar starts with "/", or with a template variable that holds a directory or, if unknown, may. */
+  get isAbsolutePath(): boolean {
+    const [first] = this.#values;
+    if (first?.at !== 0 || !isVariable(first.name)) return this.raw.startsWith("/");
+    // Without a "/" after it, the variable is the prefix of a name, as in `${{ .var.team }}-cache`.
+    const isDirectory = this.raw.length === first.length || this.raw.includes("/");
+    return isDirectory && (!this.#context.isKnown(first.name) || first.text.startsWith("/"));
+  }
+
   /** Whether further errors would be discarded. */
   get hasTooManyErrors(): boolean {
     return this.#context.errors.length >= FINDINGS_MAX;
@@ -104,11 +113,12 @@ export class Field {
   /** Parses a scalar. Returns undefined if it is invalid or depends on an unknown value. */
   read<T>(format: Format<T>): T | undefined {
     if (this.#node.kind !== "text") return this.expected(format.expected);
-    const { placeholders, isKnown } = this.#context, rule = format.values;
-    const rejected = this.#values.find(({ name, text, at }) =>
-      isKnown(name) ? !rule.allows(text, at) : rule === NO_VALUES
-    );
-    if (rejected !== undefined) return this.error(`in ${this.path}, ${rejected.name} ${rule.message}`);
+    const { placeholders, isKnown } = this.#context;
+    for (const { name, text, at } of this.#values) {
+      const rule = isVariable(name) ? format.values.forVariables ?? format.values : format.values;
+      const isRejected = isKnown(name) ? !rule.allows(text, at) : rule === NO_VALUES;
+      if (isRejected) return this.error(`in ${this.path}, ${name} ${rule.message}`);
+    }
     if (!this.#isKnown) return undefined;
     return format.parse(placeholders.substitute(this.#node)) ?? this.expected(format.expected);
   }
@@ -225,6 +235,11 @@ export function either(...fields: Field[]): Field {
   const conflict = others.find(({ kind, source }) => kind !== "text" || source !== first.source);
   conflict?.error(`${conflict.path} conflicts with ${first.path}: remove one of them`);
   return first;
+}
+
+/** Checks that a value comes from template variables alone. The name of a derived value lists all its sources. */
+function isVariable(name: string): boolean {
+  return name.split(" ").every((source) => source.startsWith(".var."));
 }
 
 function childPath({ path }: Field, name: string): string {

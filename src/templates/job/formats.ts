@@ -7,6 +7,8 @@ export interface ValueRule {
   readonly message: string;
   /** @param at offset of the value in the string */
   allows(value: string, at: number): boolean;
+  /** Replaces this rule for template variables, which only administrators can set. */
+  readonly forVariables?: ValueRule;
 }
 
 /** The syntax of a scalar in a job. */
@@ -36,8 +38,16 @@ export const WORD_VALUES: ValueRule = {
 /** For paths: a value can neither leave its directory nor end its part of a mount. */
 export const PATH_SEGMENT_VALUES: ValueRule = {
   message: 'must be a single path segment: not empty, "." or "..", and without "/", ":" or invisible characters',
-  allows: (value) => value !== "" && value !== "." && value !== ".." && !/[/\\:\p{C}]|[^\P{Z} ]/u.test(value),
+  allows: isPathSegment,
+  forVariables: {
+    message: 'must be a path: not empty, and without "." or ".." segments, ":" or invisible characters',
+    allows: (value) => value.replace(/^\/|\/$/g, "").split("/").every(isPathSegment),
+  },
 };
+
+function isPathSegment(value: string): boolean {
+  return value !== "" && value !== "." && value !== ".." && !/[/\\:\p{C}]|[^\P{Z} ]/u.test(value);
+}
 
 /** Creates the format of strings that match `pattern`. */
 export function matching(pattern: RegExp, expected: string, values: ValueRule): Format<string> {

@@ -87,7 +87,7 @@ export class MountParser {
   }
 
   #parseTarget(field: Field): string | undefined {
-    if (!field.raw.startsWith("/")) return field.expected(CONTAINER_PATH.expected);
+    if (!field.isAbsolutePath) return field.expected(CONTAINER_PATH.expected);
     const target = field.read(CONTAINER_PATH);
     if (target === undefined) return undefined;
     const normalized = posix.normalize(`${target}/`);
@@ -98,11 +98,11 @@ export class MountParser {
   }
 
   #isPath(source: Field): boolean {
-    return /^[/.~]/.test(source.raw) || this.#volumes.paths.has(source.source);
+    return source.isAbsolutePath || /^[.~]/.test(source.raw) || this.#volumes.paths.has(source.source);
   }
 
   #parseSource(source: Field): string | undefined {
-    if (source.raw.startsWith("/") || this.#volumes.paths.has(source.source)) return source.read(HOST_PATH);
+    if (source.isAbsolutePath || this.#volumes.paths.has(source.source)) return source.read(HOST_PATH);
     // In Compose, "." is the project. Here it would be the server's working directory, which may hold its database.
     if (this.#isPath(source)) {
       return source.error(

@@ -8,6 +8,8 @@ const SIGNAL = matching(
   "a signal such as SIGINT",
   NO_VALUES,
 );
+/** `${NAME}`, or `$NAME` as a whole value or a part of a search path. */
+const INTERPOLATION = /\$\{[A-Za-z_]|(?:^|:)\$[A-Z_]+(?:$|[:/])/;
 /** Whitespace, a single-quoted string, a double-quoted string, an escaped character, or plain characters. */
 const SHELL_TOKEN = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)/gsy;
 
@@ -15,13 +17,19 @@ const SHELL_TOKEN = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)/gsy;
 export function parseProcess(job: Mapping): Partial<JobContainer> {
   return {
     command: parseCommand(job.get("command")),
-    environment: job.get("environment").pairs()
-      .map(([name, value]) => `${name.read(VARIABLE_NAME)?.trim()}=${value.read(STRING)}`),
+    environment: job.get("environment").pairs().map(parseVariable),
     workingDir: job.get("working_dir").optional({ ...CONTAINER_PATH, values: ANY_VALUE }),
     init: job.get("init").optional(BOOLEAN),
     stopSignal: job.get("stop_signal").optional(SIGNAL)?.toUpperCase(),
     stopGracePeriodMs: job.get("stop_grace_period").optional(DURATION),
   };
+}
+
+function parseVariable([name, value]: [Field, Field]): string {
+  if (INTERPOLATION.test(value.raw)) {
+    value.warn(`the value of ${name.shown} is not interpolated as in Compose: write it out, or use \${{ .var.NAME }}`);
+  }
+  return `${name.read(VARIABLE_NAME)?.trim()}=${value.read(STRING)}`;
 }
 
 /** Parses `entrypoint`. As in Compose, `[]` and `""` remove the image's entrypoint, and null keeps it. */
