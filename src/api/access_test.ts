@@ -57,6 +57,7 @@ const WHOLE = [
   "GET /proxy/spaces/:id/ssh",
   "GET /proxy/spaces/:id/ssh/",
   "GET /proxy/spaces/:id/port/:port",
+  "GET /proxy/spaces/:id/exec",
   "GET /space-io/:id/run",
   "GET /space-io/:id/copy",
   "GET /proxy/spaces/:id/terminal/:shell",

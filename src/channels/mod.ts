@@ -10,6 +10,7 @@ export { type ByteStream, chunksOf, closeStream, pipe, StreamError, writeAll } f
 export { fromDuplex, toDuplex } from "./duplex.ts";
 export { type Endpoint, EndpointStream } from "./endpoint_stream.ts";
 export { type IncomingChannel, Multiplexer, type MultiplexerOptions, type OpenedChannel } from "./multiplexer.ts";
+export { type OutputChunk, type Process, remoteProcess, serveProcess, type TerminalSize } from "./process.ts";
 export { ExactReader } from "./reader.ts";
 export { messagesOf, receiveValues, sendBytes, sendJson, sendValues } from "./messages.ts";
 export { fromWebSocket } from "./websocket.ts";

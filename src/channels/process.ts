@@ -1,7 +1,34 @@
 /** Both ends of a process over a channel. Standard streams are binary messages, tagged with their file descriptor. */
 
-import { type ByteStream, closeStream, messagesOf, sendBytes, sendJson } from "../../channels/mod.ts";
-import type { OutputChunk, Process, TerminalSize } from "../../drivers/mod.ts";
+import { type ByteStream, closeStream } from "./byte_stream.ts";
+import { messagesOf, sendBytes, sendJson } from "./messages.ts";
+
+/** Size of a terminal, in characters. */
+export interface TerminalSize {
+  readonly columns: number;
+  readonly rows: number;
+}
+
+/** A chunk of a command's output. With a PTY, all output is `stdout`. */
+export interface OutputChunk {
+  readonly stream: "stdout" | "stderr";
+  readonly bytes: Uint8Array;
+}
+
+/** A running command. */
+export interface Process {
+  /** Ends when the command exits or the connection drops. Applies backpressure. */
+  readonly output: AsyncIterable<OutputChunk>;
+  /** Writes to stdin, in call order. Resolves once the bytes are accepted. */
+  write(bytes: Uint8Array): Promise<void>;
+  /** Signals the end of stdin. */
+  closeInput(): Promise<void>;
+  resize(size: TerminalSize): Promise<void>;
+  /** Returns the exit code once `output` has ended; undefined if the command still runs or the code is lost. */
+  exitCode(): Promise<number | undefined>;
+  /** Closes the connection to the command. Idempotent. */
+  close(): void;
+}
 
 const TAGS = { stdout: 1, stderr: 2 } as const;
 /** Input is split, because the host holds each message in memory while the process reads it. */

@@ -1,8 +1,6 @@
-/** Size of a terminal, in characters. */
-export interface TerminalSize {
-  readonly columns: number;
-  readonly rows: number;
-}
+import type { Process, TerminalSize } from "../channels/mod.ts";
+
+export type { OutputChunk, Process, TerminalSize } from "../channels/mod.ts";
 
 /** A command to execute inside a space. */
 export interface Command {
@@ -14,27 +12,6 @@ export interface Command {
   /** Defaults to the workload's user. Only container engines support it. */
   readonly user?: string;
   readonly workdir?: string;
-}
-
-/** A chunk of a command's output. With a PTY, all output is `stdout`. */
-export interface OutputChunk {
-  readonly stream: "stdout" | "stderr";
-  readonly bytes: Uint8Array;
-}
-
-/** A running command. */
-export interface Process {
-  /** Ends when the command exits or the connection drops. Applies backpressure. */
-  readonly output: AsyncIterable<OutputChunk>;
-  /** Writes to stdin, in call order. Resolves once the bytes are accepted. */
-  write(bytes: Uint8Array): Promise<void>;
-  /** Signals the end of stdin. */
-  closeInput(): Promise<void>;
-  resize(size: TerminalSize): Promise<void>;
-  /** Returns the exit code once `output` has ended; undefined if the command still runs or the code is lost. */
-  exitCode(): Promise<number | undefined>;
-  /** Closes the connection to the command. Idempotent. */
-  close(): void;
 }
 
 /** Helper scripts print a few lines, but the space controls what they really print. */

@@ -101,6 +101,21 @@ async function dockerConventions(host: SpaceHost, machine: Workstation): Promise
   assert.deepEqual(lines.map((line) => line.replace(/^[€\ufffd]{150000,}$/, "long").slice(0, 80)), ["long", "last"]);
 }
 
+/** Uses the space of {@link dockerConventions}. */
+async function execModes(machine: Workstation): Promise<void> {
+  const inTerminal =
+    `stty rows 30 cols 100; knot spaces exec -it box sh -c 'tty; until stty size | grep 100; do sleep 0.1; done; exit 7'`;
+  const { code, stdout } = await machine.attempt(`script -qec "${inTerminal}" /dev/null`);
+  assert.equal(code, 7);
+  assert.match(stdout, /\/dev\/pts\/\d+.*30 100/s);
+  assert.equal(await machine.run("knot spaces exec -t box echo quick"), "quick");
+  await machine.run("knot spaces exec -d box sh -c 'until [ -e go ]; do sleep 0.1; done; touch finished'");
+  await machine.run(
+    "knot spaces exec -t box sh -c 'test -t 1 && touch go && until [ -e finished ]; do sleep 0.1; done'",
+  );
+  assert.equal((await machine.attempt("knot spaces exec -d box missing")).code, 127);
+}
+
 for (const name of ["docker", "podman"] as const) {
   Deno.test(`templates and commands on ${name}`, (test) =>
     withSpaceHost(name, async (host) => {
@@ -109,5 +124,6 @@ for (const name of ["docker", "podman"] as const) {
       await test.step("an upstream-style image stays up, and commands run as KNOT_USER", () =>
         upstreamImage(host, machine));
       await test.step("exec, cp and logs follow docker's conventions", () => dockerConventions(host, machine));
+      await test.step("exec allocates a terminal, or detaches", () => execModes(machine));
     }));
 }

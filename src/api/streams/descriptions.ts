@@ -18,6 +18,7 @@ export const STREAM_ROUTES = {
   "GET /proxy/spaces/{id}/ssh": webSocket("Tunnels SSH to a space", "multiplex"),
   "GET /proxy/spaces/{id}/ssh/": webSocket("Tunnels SSH to a space, at upstream's path", "multiplex"),
   "GET /proxy/spaces/{id}/port/{port}": webSocket("Tunnels TCP to a port of a space", "multiplex"),
+  "GET /proxy/spaces/{id}/exec": webSocket("Runs an interactive command in a space, over a multiplexer"),
   "GET /logs/{id}/stream": webSocket("Streams a space's log"),
   "GET /space-io/{id}/run": webSocket("Runs a shell line in a space"),
   "GET /space-io/{id}/copy": webSocket("Copies one file to or from a space"),

@@ -4,17 +4,22 @@ import { collect } from "../collect.ts";
 import { CommandFailure, RemoteExit } from "../failure.ts";
 import type { Io } from "../io.ts";
 import { type Call, remoteOf } from "../records/remote.ts";
+import { execOverSocket, type Invocation } from "./exec_socket.ts";
 import { BROKEN_PIPE, jsonLines } from "./output.ts";
 import { addressOf } from "./space.ts";
 
-const OPTION_WITH_VALUE = /^(?:--workdir|--env|-[it]*[we])$/;
+const OPTION_WITH_VALUE = /^(?:--workdir|--env|--user|-[dit]*[weu])$/;
+/** Starts its arguments in the background. If the program is missing, the shell reports that instead. */
+const DETACH = `command -v -- "$1" >/dev/null || exec "$1"; trap '' HUP; "$@" </dev/null >/dev/null 2>&1 &`;
 
 interface ExecOptions {
   readonly workdir?: string;
-  readonly env: readonly string[];
+  readonly env?: readonly string[];
   readonly interactive?: true;
   readonly stdin?: true;
   readonly tty?: true;
+  readonly detach?: true;
+  readonly user?: string;
 }
 
 /** Accepts options before and after the space's name, and leaves everything from the program on to the program. */
@@ -37,35 +42,63 @@ export function execCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .argument("<COMMAND...>", "program and arguments")
     .option("-w, --workdir <PATH>", "working directory, relative to the space's repository or home directory")
-    .option("-e, --env <KEY[=VALUE]>", "set an environment variable, or pass on a local one; repeatable", collect, [])
+    .option("-e, --env <KEY[=VALUE]>", "set an environment variable, or pass on a local one; repeatable", collect)
     .option("-i, --interactive", "pass on standard input")
     .option("--stdin", "same as --interactive")
-    .addOption(new Option("-t, --tty").hideHelp())
+    .option("-t, --tty", "allocate a terminal")
+    .option("-d, --detach", "run in the background, without input or output")
+    .addOption(new Option("-u, --user <USER>").hideHelp())
     .addHelpText(
       "after",
-      "\nExamples:\n  knot spaces exec web-shop npm test\n  knot spaces exec -i web-shop psql < dump.sql",
+      "\nExamples:\n  knot spaces exec web-shop npm test\n  knot spaces exec -i web-shop psql < dump.sql\n" +
+        "  knot spaces exec -it web-shop top",
     )
-    .action(async (name: string, command: string[], options: ExecOptions) => {
-      const tried = `Cannot run "${command[0]}" in space "${name}"`;
-      if (options.tty) throw new CommandFailure(`${tried} with a terminal: use knot spaces shell, or ssh -t`, "usage");
-      const request = execRequest(io, { ...options, path: `${addressOf(name)}/exec`, command });
-      const response = await remoteOf(io).call({ ...request, tried, isStream: true });
-      for await (const { stdout, stderr, exit_code } of jsonLines(response, tried)) {
-        if (typeof stdout === "string") io.writeBytes("stdout", Buffer.from(stdout, "base64"));
-        if (typeof stderr === "string") io.writeBytes("stderr", Buffer.from(stderr, "base64"));
-        if (io.hasNoReader()) throw new RemoteExit(BROKEN_PIPE);
-        if (typeof exit_code === "number") throw new RemoteExit(exit_code < 0 ? 1 : exit_code);
-      }
-      throw new CommandFailure(`${tried}: the server closed the connection`);
+    .action(async (space: string, program: string[], options: ExecOptions) => {
+      const invocation = invocationOf(io, { space, program, ...options });
+      const exitCode = invocation.interactive || invocation.tty ? await execOverSocket(io, invocation) : undefined;
+      throw new RemoteExit(exitCode ?? await execOverHttp(io, invocation));
     });
 }
 
-function execRequest(io: Io, options: ExecOptions & { path: string; command: string[] }): Omit<Call, "tried"> {
-  const { path, workdir = "", env, stdin, interactive = stdin } = options;
+function invocationOf(io: Io, options: ExecOptions & { space: string; program: string[] }): Invocation {
+  const { space, program, workdir = "", env = [], detach, user } = options;
+  const interactive = !detach && Boolean(options.interactive || options.stdin), tty = !detach && Boolean(options.tty);
+  const tried = `Cannot run "${program[0]}" in space "${space}"`;
+  if (user !== undefined) {
+    throw new CommandFailure([
+      `${tried} with --user: the template decides which user runs commands`,
+      'Use sudo if the image has it, or set "user" in the template\'s job',
+    ], "usage");
+  }
+  if (interactive && tty && !io.stdinIsTerminal) {
+    throw new CommandFailure(`${tried}: standard input is not a terminal. Use -i without -t`, "usage");
+  }
   const variables = env.flatMap((entry) =>
     entry.includes("=") ? entry : io.env[entry] === undefined ? [] : `${entry}=${io.env[entry]}`
   );
-  const command = variables.length === 0 ? options.command : ["env", "--", ...variables, ...options.command];
+  const command = [
+    ...variables.length > 0 ? ["env", "--", ...variables] : [],
+    ...detach ? ["sh", "-c", DETACH, "knot"] : [],
+    ...program,
+  ];
+  return { space, command, workdir, interactive, tty, tried };
+}
+
+/** Runs a command without a terminal, and returns its exit code. */
+async function execOverHttp(io: Io, invocation: Invocation): Promise<number> {
+  const { tried } = invocation;
+  const response = await remoteOf(io).call({ ...execRequest(io, invocation), tried, isStream: true });
+  for await (const { stdout, stderr, exit_code } of jsonLines(response, tried)) {
+    if (typeof stdout === "string") io.writeBytes("stdout", Buffer.from(stdout, "base64"));
+    if (typeof stderr === "string") io.writeBytes("stderr", Buffer.from(stderr, "base64"));
+    if (io.hasNoReader()) return BROKEN_PIPE;
+    if (typeof exit_code === "number") return exit_code < 0 ? 1 : exit_code;
+  }
+  throw new CommandFailure(`${tried}: the server closed the connection`);
+}
+
+function execRequest(io: Io, { space, command, workdir, interactive }: Invocation): Omit<Call, "tried"> {
+  const path = `${addressOf(space)}/exec`;
   if (!interactive) return { method: "POST", path, json: { command, workdir } };
   const query = new URLSearchParams([["workdir", workdir], ...command.map((part) => ["command", part])]);
   const first = { method: "POST", path, json: { command: ["true"] }, isStream: true } as const;

@@ -15,11 +15,17 @@ export class Tunnel implements Disposable {
   readonly #path: string;
   readonly #tried: string;
   #channels: Multiplexer | undefined;
+  #hasConnected = false;
 
-  constructor(io: Io, { space, target }: { space: string; target: "ssh" | `port/${number}` }) {
+  constructor(io: Io, { space, target }: { space: string; target: "ssh" | "exec" | `port/${number}` }) {
     this.#io = io;
     this.#path = `/proxy/spaces/${encodeURIComponent(space)}/${target}`;
     this.#tried = `Cannot connect to space "${space}"`;
+  }
+
+  /** Whether a handshake has succeeded, so that the server may have acted on a request. */
+  get hasConnected(): boolean {
+    return this.#hasConnected;
   }
 
   /** Checks access without upgrading, which unlike a WebSocket handshake reports the reason. @throws {CommandFailure} */
@@ -28,14 +34,15 @@ export class Tunnel implements Disposable {
   }
 
   /** Opens a connection. @throws {CommandFailure} */
-  async open(): Promise<ByteStream> {
+  async open(request: object = {}): Promise<ByteStream> {
     const channels = this.#channels ??= this.#connect();
     try {
-      return (await channels.open({})).stream;
+      return (await channels.open(request)).stream;
     } catch (error) {
       const { code, message } = StreamError.from(error);
       if (code === "disconnected") await this.check();
-      throw new CommandFailure(printable(`${this.#tried}: ${message}`));
+      const hint = this.#hasConnected ? "" : ". Check that any proxy in front of the server forwards WebSockets";
+      throw new CommandFailure(printable(`${this.#tried}: ${message}${hint}`));
     }
   }
 
@@ -49,6 +56,7 @@ export class Tunnel implements Disposable {
       headers: { Authorization: bearer(token) },
       caCerts: ca === undefined ? [] : [ca],
     });
+    socket.addEventListener("open", () => this.#hasConnected = true);
     const channels = new Multiplexer(fromWebSocket(socket), { role: "client", keepaliveMs: KEEPALIVE_MS });
     void channels.closed.then(() => this.#channels = undefined);
     return channels;

@@ -1,6 +1,13 @@
 /** The entry server's end of a space connection. */
 
-import { type ByteStream, type OpenedChannel, receiveValues, toReadableStream, writeAll } from "../../channels/mod.ts";
+import {
+  type ByteStream,
+  type OpenedChannel,
+  receiveValues,
+  remoteProcess,
+  toReadableStream,
+  writeAll,
+} from "../../channels/mod.ts";
 import type { Links } from "../../links/mod.ts";
 import {
   ConnectError,
@@ -10,7 +17,6 @@ import {
   type SpaceOperations,
 } from "../connection.ts";
 import { remoteListener } from "./listener.ts";
-import { remoteProcess } from "./process.ts";
 import {
   type ArgumentOf,
   fromLinkError,

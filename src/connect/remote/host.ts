@@ -8,12 +8,12 @@ import {
   type IncomingChannel,
   pipe,
   sendValues,
+  serveProcess,
   writeAll,
 } from "../../channels/mod.ts";
 import type { Links } from "../../links/mod.ts";
 import { ConnectError, type Connector, type ConnectRequest, type SpaceConnection } from "../connection.ts";
 import { serveListener } from "./listener.ts";
-import { serveProcess } from "./process.ts";
 import {
   type ArgumentOf,
   OPERATION_SERVICE,

@@ -42,13 +42,9 @@ export function commandCalls(client: EngineClient): Pick<Engine, "run"> {
       });
       const start = { operation, path: `/exec/${created.Id}/start`, body: { Detach: false, Tty: isTerminal } };
       const process = new EngineProcess(client, created.Id, start, await client.upgrade(start), isTerminal);
-      try {
-        if (isTerminal) await process.resize(terminal);
-        return process;
-      } catch (error) {
-        process.close();
-        throw error;
-      }
+      // Resizing fails if the command has already exited, but its output and exit code are still available.
+      if (isTerminal) await process.resize(terminal).catch(() => {});
+      return process;
     },
   };
 }
