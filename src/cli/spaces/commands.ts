@@ -97,9 +97,10 @@ function listCommand(io: Io): Command {
       });
       const spaces = rowsOf(await remote.read({ path: `/api/spaces?all_zones=true&user_id=${user_id}`, tried }));
       if (json) return printJson(io, spaces);
-      const rows = spaces.map(({ name, state, template_name, zone, node_hostname, description }) =>
-        [name, state, template_name, zone, node_hostname, description].map(String)
-      );
+      const rows = spaces.map((space) => {
+        const name = space.user_id === user_id ? space.name : `${space.username}--${space.name}`;
+        return [name, space.state, space.template_name, space.zone, space.node_hostname, space.description].map(String);
+      });
       io.stdout(
         tableOf([["NAME", "STATE", "TEMPLATE", "ZONE", "SERVER", "DESCRIPTION"], ...rows], { columns: io.columns }),
       );
@@ -122,9 +123,20 @@ function showCommand(io: Io): Command {
       const { status = "none", error } = Object(space.setup);
       if (space.repo) rows.push(["repo:", `${space.repo} ${space.branch}`.trim()]);
       if (status !== "none") rows.push(["setup:", error ? `${status}: ${error}` : status]);
-      if (space.quota_warning) rows.push(["warning:", String(space.quota_warning)]);
-      io.stdout(tableOf([...rows, ...portRows(space.published_ports)]));
+      io.stdout(tableOf([...rows, ...noticeRows(space, name), ...portRows(space.published_ports)]));
     });
+}
+
+/** Lists the conditions that may need the user's attention. */
+function noticeRows(space: Fields, name: string): string[][] {
+  const notices = {
+    health: space.health_known && (space.healthy ? "healthy" : "unhealthy"),
+    update: space.update_available && `available: run knot spaces update ${name}`,
+    update_failed: space.update_failed,
+    idle_stop_at: space.idle_stop_at && timeCell(String(space.idle_stop_at)),
+    warning: space.quota_warning,
+  };
+  return Object.entries(notices).filter(([, text]) => text).map(([label, text]) => [`${label}:`, String(text)]);
 }
 
 /** Formats published ports as `docker ps` does. Servers that run 0.2 report none. */
@@ -158,7 +170,7 @@ function createCommand(io: Io): Command {
         custom_fields: set.map((text) => fieldIn(text)),
       };
       const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, tried });
-      if (start) await act(remote, io, { name: String(space_id), shown: name, action: "start" });
+      if (start) await startNewSpace(remote, io, { id: String(space_id), name });
       if (json) printJson(io, { space_id });
       if (start) await followSetup(remote, io, { name, print: io.stderr });
       if (!json) {
@@ -169,6 +181,15 @@ function createCommand(io: Io): Command {
     });
 }
 
+async function startNewSpace(remote: Remote, io: Io, { id, name }: { id: string; name: string }): Promise<void> {
+  try {
+    await act(remote, io, { name: id, shown: name, action: "start" });
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error;
+    throw new CommandFailure([error.message, `The space was created. Retry with knot spaces start ${name}`]);
+  }
+}
+
 function actionCommand(io: Io, action: "start" | "stop" | "restart" | "update", description: string): Command {
   return new Command(action)
     .description(description)
@@ -176,7 +197,7 @@ function actionCommand(io: Io, action: "start" | "stop" | "restart" | "update", 
     .option("--no-wait", "return without waiting for completion")
     .action(async (name: string, { wait }: { wait: boolean }) => {
       await act(remoteOf(io), io, { name, shown: name, action, wait });
-      io.stdout(wait ? `Space "${name}" ${action === "stop" ? "has stopped" : "runs"}\n` : "");
+      io.stdout(wait ? `Space "${name}" ${action === "stop" ? "has stopped" : "is running"}\n` : "");
     });
 }
 
@@ -219,7 +240,10 @@ function editCommand(io: Io): Command {
           ...(set.length > 0 && { custom_fields: [...before.values()] }),
         };
         if (Object.keys(json).length === 0) {
-          throw new CommandFailure(`${tried}: specify --name, --description, --template or --set`, "usage");
+          throw new CommandFailure(
+            `${tried}: specify --name, --description, --template, --repo, --branch or --set`,
+            "usage",
+          );
         }
         await remote.call({ method: "PUT", path: addressOf(String(space.space_id)), json, tried });
         io.stdout(`Updated space "${given.name ?? name}"\n`);

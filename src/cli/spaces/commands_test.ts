@@ -39,7 +39,7 @@ Deno.test("a start is waited for through a lost line", async () => {
   };
   assert.deepEqual(await ann.run(["spaces", "start", "web"], "", { fetch }), {
     code: 0,
-    stdout: 'Space "web" runs\n',
+    stdout: 'Space "web" is running\n',
     stderr: "",
   });
 });
@@ -133,4 +133,14 @@ Deno.test("a space is given another template by its name", async () => {
   const changed = await ann.run(["spaces", "edit", "web", "--template", "Box"]);
   assert.equal(changed.stdout, 'Updated space "web"\n', changed.stderr);
   assert.equal(node.get("space", "s1")?.fields.template_id, "t1");
+});
+
+Deno.test("list qualifies the names of shared spaces, and show reports health and an available update", async () => {
+  await using ann = await desk();
+  const own = { name: "web", user_id: "1", update_available: true, health_known: true, healthy: false };
+  const spaces = [own, { name: "web", user_id: "2", username: "ben" }];
+  const listed = await ann.run(["spaces", "list"], "", { fetch: answering({ user_id: "1" }, { spaces }) });
+  assert.match(listed.stdout, /^web .*\nben--web /m);
+  const shown = await ann.run(["spaces", "show", "web"], "", { fetch: answering(own) });
+  assert.match(shown.stdout, /health: +unhealthy\nupdate: +available: run knot spaces update web/);
 });

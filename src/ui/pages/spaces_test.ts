@@ -220,9 +220,9 @@ Deno.test("a template change offers an update and lists the affected spaces", as
   await fixture.spaces.service.act(ann, id, "start");
   await until("the space runs", () => fixture.spaces.service.get(ann, id)?.state?.phase === "running");
   const [annes, roots] = [await fixture.visitor("ann"), await fixture.visitor("root")];
-  assert.ok(!(await (await annes.get("/spaces")).text()).includes("Restart to update"));
+  assert.ok(!(await (await annes.get("/spaces")).text()).includes("Update available"));
   await fixture.resources.templates.update(OPERATOR, template_id, { job: `${JOB}memory: 1G\n` });
-  assert.match(await (await annes.get("/spaces")).text(), new RegExp(`/spaces/${id}/update">Restart to update`));
+  assert.match(await (await annes.get("/spaces")).text(), new RegExp(`/spaces/${id}/update">Update available`));
   assert.match(await (await annes.get(`/spaces/${id}/update`)).text(), /files outside volumes are lost/);
   assert.match(
     await (await roots.get(`/templates/${template_id}/edit`)).text(),

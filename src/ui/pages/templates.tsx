@@ -111,8 +111,8 @@ const Reach: FC<{ usage: TemplateUsage | undefined }> = ({ usage }) =>
   usage === undefined ? null : (
     <p class="quiet">
       {`${usage.usage === 1 ? "One space is" : `${usage.usage} spaces are`} using this template, ${usage.deployed} ` +
-        "running. "}Changes to the job, volumes or custom fields apply when a space is recreated; its owner sees
-      “Restart to update”. A template cannot be deleted while it is in use.
+        "running. "}Changes to the job, volumes or custom fields apply when a space is recreated; its owner sees “Update
+      available”. A template cannot be deleted while it is in use.
     </p>
   );
 

@@ -36,7 +36,7 @@ export const SpaceState: FC<{ view: SpaceView; nowMs: number }> = ({ view, nowMs
       <State kind={kind} label={label} /> {view.isOutdated && view.can("manage")
         ? (
           <div>
-            <a class="tag own" href={`/spaces/${view.space.space_id}/update`}>Restart to update</a>
+            <a class="tag own" href={`/spaces/${view.space.space_id}/update`}>Update available</a>
           </div>
         )
         : <small>{sinceText(view, nowMs)}</small>}
