@@ -7,6 +7,7 @@ const UNCOUNTED = ["hidden", "submit", "fieldset", "password"];
 
 /** The form being submitted, which may leave the page without a warning. */
 let sent;
+let countTimer;
 
 /** Returns a control's current or initial value. */
 function valueOf(control, { isFirst }) {
@@ -57,7 +58,9 @@ addEventListener("input", ({ target }) => {
   sent = undefined; // The submission failed or has completed.
   const day = target.closest(".week");
   if (day !== null) drawHours(day);
-  count();
+  // Inserting many lines fires one event per line.
+  clearTimeout(countTimer);
+  countTimer = setTimeout(count);
 });
 
 /** The row after this one, still empty. */

@@ -164,6 +164,8 @@ Deno.test("hostPortTransport() says which address is taken", async () => {
     clock: systemClock,
     log: silentLogger,
   });
-  await assert.rejects(second.start(new Acceptor()), { message: new RegExp(`"${first.address}": another program`) });
+  await assert.rejects(second.start(new Acceptor()), {
+    message: new RegExp(`"${first.address}": the port is already in use`),
+  });
   await second[Symbol.asyncDispose]();
 });

@@ -112,7 +112,7 @@ async function deleteSpace(c: Context<SignedIn>, site: Site, id: string): Promis
   if (!isGone(outcome)) {
     return await deleteSpacePage(c, site, spaceViewer(site, principal)(space!), formErrorsOf(outcome, "space"));
   }
-  setFlash(c, space === undefined ? "This space is deleted." : `Deleted space “${space.name}”.`);
+  setFlash(c, space === undefined ? "This space has been deleted." : `Deleted space “${space.name}”.`);
   return c.redirect("/spaces", 303);
 }
 

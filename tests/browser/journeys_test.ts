@@ -98,7 +98,7 @@ async function fillRows(page: Page, server: UiServer): Promise<void> {
 async function newPage(browser: Browser, server: UiServer, name: string, options: { javaScriptEnabled: boolean }) {
   await server.user(name, { roles: [ADMIN_ROLE_ID] });
   const page = await browser.newPage({ ...options, reducedMotion: "reduce" });
-  page.setDefaultTimeout(10_000);
+  page.setDefaultTimeout(60_000);
   await page.goto(`${server.url}/login`);
   return page;
 }

@@ -49,7 +49,7 @@ Deno.test("people use the pages in a real browser (2 servers)", { ignore: !brows
   try {
     await test.step("signing in leads to where one wanted to be", async () => {
       await page.goto(`${here.url}/users?q=adm`);
-      await page.getByLabel("Email").fill(ADMIN.email);
+      await page.getByLabel("Email", { exact: true }).fill(ADMIN.email);
       await page.getByLabel("Password").fill("not the password");
       await page.keyboard.press("Enter");
       await page.getByRole("alert").waitFor();
@@ -61,7 +61,7 @@ Deno.test("people use the pages in a real browser (2 servers)", { ignore: !brows
     await test.step("a user made in the form is in the list, and at the other server", async () => {
       await page.getByRole("link", { name: "New user" }).click();
       await page.getByLabel("Username", { exact: true }).fill("ann");
-      await page.getByLabel("Email").fill("ann@example.com");
+      await page.getByLabel("Email", { exact: true }).fill("ann@example.com");
       await page.getByLabel("Password").fill("correct horse");
       await page.getByRole("button", { name: "Create user" }).click();
       await page.getByRole("status").filter({ hasText: "Created user “ann”" }).waitFor();
@@ -71,7 +71,7 @@ Deno.test("people use the pages in a real browser (2 servers)", { ignore: !brows
       assert.equal(await page.getByRole("row").count(), 2, "the head and ann");
       const elsewhere = await browser.newPage();
       await elsewhere.goto(`${there.url}/login`);
-      await elsewhere.getByLabel("Email").fill("ann@example.com");
+      await elsewhere.getByLabel("Email", { exact: true }).fill("ann@example.com");
       await elsewhere.getByLabel("Password").fill("correct horse");
       await elsewhere.keyboard.press("Enter");
       await elsewhere.getByText("Hello ann").waitFor();
@@ -130,7 +130,7 @@ Deno.test("people use the pages in a real browser (2 servers)", { ignore: !brows
       const context = await browser.newContext({ javaScriptEnabled: false });
       const plain = await context.newPage();
       await plain.goto(`${here.url}/login?next=/groups`);
-      await plain.getByLabel("Email").fill(ADMIN.email);
+      await plain.getByLabel("Email", { exact: true }).fill(ADMIN.email);
       await plain.getByLabel("Password").fill(ADMIN.password);
       await plain.getByRole("button", { name: "Sign in" }).click();
       await plain.getByRole("link", { name: "New group" }).click();

@@ -12,7 +12,7 @@ Deno.test("what people type and click in a real browser is made once, and never 
     await using browser = await openBrowser();
     const page = await (await browser.newContext({ reducedMotion: "reduce" })).newPage();
     const signIn = async (email = ADMIN.email) => {
-      await page.getByLabel("Email").fill(email);
+      await page.getByLabel("Email", { exact: true }).fill(email);
       await page.getByLabel("Password").fill(ADMIN.password);
       await page.getByRole("button", { name: "Sign in" }).click();
     };
@@ -30,7 +30,7 @@ Deno.test("what people type and click in a real browser is made once, and never 
 
     await test.step("an address is typed into the edit form as it is shown, and saved", async () => {
       await page.getByRole("link", { name: "ann", exact: true }).click();
-      assert.equal(await page.getByLabel("Email").inputValue(), "ann@müller-straße.example");
+      assert.equal(await page.getByLabel("Email", { exact: true }).inputValue(), "ann@müller-straße.example");
       await page.getByLabel("Spaces").fill("3");
       await page.getByRole("button", { name: "Save" }).click();
       await page.getByRole("status").filter({ hasText: "Saved user “ann”" }).waitFor();

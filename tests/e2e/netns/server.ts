@@ -46,6 +46,7 @@ export async function launcherThrough(
     const value = Deno.env.get(name);
     return value === undefined ? [] : [`export ${name}=${quoted(value)}`];
   });
+  if (!binary) environment.push("unset XDG_CACHE_HOME"); // Set for executables, it would hide Deno's package cache.
   const command = [...through, ...program].map(quoted).join(" ");
   await Deno.writeTextFile(file, ["#!/bin/sh", ...environment, `exec ${command} "$@"`, ""].join("\n"), { mode: 0o700 });
   return file;

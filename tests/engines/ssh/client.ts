@@ -31,6 +31,7 @@ export class Workstation implements AsyncDisposable {
     const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["info", "--json"] }).output();
     const machine = new Workstation(home, {
       DENO_DIR: JSON.parse(new TextDecoder().decode(stdout)).denoDir,
+      XDG_CACHE_HOME: `${import.meta.dirname}/../../../dist/cache`, // Where the servers have extracted the executable.
       KNOT_SERVER: api.url,
       KNOT_TOKEN: api.token!,
       KNOT_CA_FILE: caFile,
