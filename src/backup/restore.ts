@@ -2,10 +2,12 @@ import { Buffer } from "node:buffer";
 import { createSealer } from "../accounts/mod.ts";
 import { systemClock, systemEntropy } from "../base/mod.ts";
 import { checkDatabase } from "../node/mod.ts";
+import { RECORD_ID_ENTROPY_BYTES, recordId } from "../records/mod.ts";
 import { assertNoDatabase, createDatabase } from "../storage/mod.ts";
 import { type Archive, decodeArchive, isArchive } from "./archive.ts";
 import { BackupError } from "./backup_error.ts";
 import { decrypt, type DecryptionKeys } from "./encryption.ts";
+import { keepIncomingCopy } from "./incoming_copies.ts";
 import { belongsToFormerCluster, newClusterRows } from "./new_cluster.ts";
 import type { RestoreNote, RestorePlan, RestoreReport, RestoreTarget } from "./restore_plan.ts";
 import { parseUpstreamBackup } from "./upstream/file.ts";
@@ -83,7 +85,9 @@ function planArchiveRestore(
   }
   if (mode.kind === "replace") {
     notes.push(warning(`This data directory has the identity of ${header.hostname}. Never run both at the same time.`));
-    return { source, rows, notes };
+    // Copies are local records, so any node ID serves as their author.
+    const author = { nodeId: recordId(target.nowMs, target.entropy(RECORD_ID_ENTROPY_BYTES)), wallMs: target.nowMs };
+    return { source, rows: rows.map((row) => keepIncomingCopy(row, author)), notes };
   }
   notes.push(
     warning(

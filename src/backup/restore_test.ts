@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { tempDirectory } from "../../tests/fakes/temp_directory.ts";
+import { applyWrite, packRecord, unpackRecord, viewRecord } from "../records/mod.ts";
 import { openKvStore } from "../storage/mod.ts";
 import { encodeArchive } from "./archive.ts";
 import { restoreBackup, type RestoreOptions, saveBackup } from "./mod.ts";
@@ -68,4 +69,20 @@ Deno.test("a backup stream that ends early leaves the previous file in place", a
   Deno.writeTextFileSync(path, "previous");
   await assert.rejects(saveBackup(ReadableStream.from([(await archive()).subarray(0, 200)]), path), /truncated/);
   assert.deepEqual([filesIn(directory.path), Deno.readTextFileSync(path)], [["backup"], "previous"]);
+});
+
+Deno.test("a copy that a move was writing at backup time is restored as stored, so that a start keeps it", async () => {
+  using directory = tempDirectory();
+  const kind = "volume_copy", author = { nodeId: "00000000-0000-7000-8000-000000000001", wallMs: 1_000 };
+  const rows = ["bound", "receiving", "retained"].map((stage) => {
+    const result = applyWrite(undefined, { op: "create", kind, id: stage, fields: { stage, move_id: "m1" } }, author);
+    assert(result.kind === "applied");
+    return { key: ["record", kind, stage], value: packRecord(result.state) };
+  });
+  await restore(Buffer.concat(await Array.fromAsync(encodeArchive(HEADER, rows))), directory.path);
+  await using store = await openKvStore({ dataDir: directory.path });
+  assert.deepEqual(
+    await Array.fromAsync(store.list(["record"]), ({ value }) => ({ ...viewRecord(unpackRecord(value), "").fields })),
+    ["bound", "stored", "retained"].map((stage) => ({ stage, move_id: "m1" })),
+  );
 });

@@ -1,4 +1,4 @@
-import type { z } from "zod";
+import { z } from "zod";
 import type { Write } from "../node/mod.ts";
 import { type Space, SpaceFields } from "./space.ts";
 
@@ -6,7 +6,8 @@ import { type Space, SpaceFields } from "./space.ts";
 export const RETENTION_MS = 7 * 24 * 3_600_000;
 
 /** Schema of the fields that an undelete restores. */
-export const RestorableFields = SpaceFields.omit({ zone: true, node_id: true, volume_data: true, wanted: true });
+export const RestorableFields = SpaceFields.omit({ zone: true, node_id: true, volume_data: true, wanted: true })
+  .extend({ upstream_container_id: z.string().catch("") });
 
 /** A deleted space whose volumes are still on this server. */
 export interface DeletedSpace {

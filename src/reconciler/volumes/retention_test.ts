@@ -83,3 +83,13 @@ Deno.test("a user's volume does not expire with a space that they transferred", 
   await server.clock.run(2 * 60 * MINUTE_MS);
   assert.deepEqual(await server.volumes(), ["ana-home"]);
 });
+
+Deno.test("an undeleted space keeps the ID of its container in upstream knot", async () => {
+  const server = new QuietServer();
+  await server.begin();
+  const id = await server.create("web", "home");
+  const fields = { upstream_container_id: "ana-web" };
+  await server.during(server.host.disk.write([{ op: "update", kind: "space", id, fields }]));
+  await server.delete(await server.runOnce(id));
+  assert.equal(server.space(await server.undelete(id))?.upstream_container_id, "ana-web");
+});
