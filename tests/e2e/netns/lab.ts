@@ -1,6 +1,6 @@
 import { droppedPackets, type LinkRule, ruleset, TESTERS_PORT, type Traffic } from "./link_rule.ts";
 import { shell } from "./shell.ts";
-import { namespaceName, removeLeftovers, removeNamespace } from "./support.ts";
+import { namespaceName, newLabNumber, removeLeftovers, removeNamespace } from "./support.ts";
 
 /** Networks that RFC 2544 keeps for measuring, 198.18.0.0/15, as /24: nobody's real network is among them. */
 const NETWORKS = 512;
@@ -16,8 +16,6 @@ export interface Place {
   /** IPv4, the same from the other places and from the tests. */
   readonly address: string;
 }
-
-let labs = 0;
 
 /**
  * Network namespaces around a router, which is one too. Every packet between two of them crosses the router once: there
@@ -41,8 +39,8 @@ export class NetworkLab implements AsyncDisposable {
    * @throws {Error} where `whyNoNamespaces` says why, or when there is no free network
    */
   static async create(count: number): Promise<NetworkLab> {
-    if (labs === 0) await removeLeftovers();
-    const number = ++labs;
+    await removeLeftovers();
+    const number = newLabNumber();
     const router = namespaceName(number, "router");
     const cable = `kn${Deno.pid}-${number}`; // Names of devices have 15 letters at most.
     const names = Array.from({ length: count }, (_, index) => namespaceName(number, String(index + 1)));

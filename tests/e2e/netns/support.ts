@@ -5,6 +5,11 @@ const TOOLS = ["ip", "nft"] as const;
 /** Every namespace's name begins so, followed by the process that made it. */
 const NAME = /^knot-(\d+)-/;
 
+/** Draws a lab's number. A counter would repeat, because parallel test files share one process ID. */
+export function newLabNumber(): number {
+  return Math.floor(Math.random() * 100_000);
+}
+
 /** The name of a namespace of this process, the only one of its kind on the machine. */
 export function namespaceName(lab: number, suffix: string): string {
   return `knot-${Deno.pid}-${lab}-${suffix}`;
@@ -17,7 +22,7 @@ export async function whyNoNamespaces(): Promise<string | undefined> {
   for (const tool of TOOLS) {
     if (!await succeeds([`command -v ${tool}`])) return `needs the command ${tool}`;
   }
-  const probe = namespaceName(0, "probe");
+  const probe = namespaceName(newLabNumber(), "probe");
   try {
     // Containers have a root that may make neither namespaces nor filters.
     await shell([`ip netns add ${probe}`, `ip netns exec ${probe} nft add table inet probe`]);
