@@ -5,7 +5,8 @@ import type { MoveReport } from "../../../src/moves/mod.ts";
 import { type ApiClient, Hopeless, until } from "../../e2e/mod.ts";
 import { TEST_IMAGE } from "../real_engine.ts";
 
-export const DEADLINE_MS = 300_000;
+/** A soak moves 1 GB through a scheduler's exec API, which takes minutes. */
+export const DEADLINE_MS = Deno.env.has("KNOT_SOAK") ? 1_200_000 : 300_000;
 export const SPACE_PATH = "/api/spaces/shop";
 /** The size of each generated file: 50,000 of them make 1 GB. */
 export const FILE_BYTES = 20_000;
