@@ -292,8 +292,8 @@ Deno.test("knot cluster members says how each is reached, and whose clock is off
   assert.match(dead, /0\.1\.0 +- .* \? +qQf/);
   assert.match(live[1], / -1\.2 s$/);
   assert.match(live[2], / yes +qQf7rY2m +240c78ef$/);
-  assert.deepEqual(live.slice(0, 4).map((line) => /through others|(TCP|UDP) only|websocket/.exec(line)?.[0]), [
-    "through others",
+  assert.deepEqual(live.slice(0, 4).map((line) => /relayed|(TCP|UDP) only|websocket/.exec(line)?.[0]), [
+    "relayed",
     "TCP only",
     "UDP only",
     "websocket",

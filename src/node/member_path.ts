@@ -12,7 +12,7 @@ export function memberPath(
   { relayed, packetsBlocked, streamsBlocked, metadata, ...member }: Reached,
 ): string | undefined {
   if (member.self || isGone(member)) return undefined;
-  if (relayed) return "through others";
+  if (relayed) return "relayed";
   if (isWebsocket(metadata?.address)) return "websocket";
   if (streamsBlocked) return "UDP only";
   return packetsBlocked ? "TCP only" : "direct";

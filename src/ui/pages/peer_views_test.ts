@@ -54,7 +54,7 @@ Deno.test("Cluster Info says how each server is reached, and nothing of what the
   fixture.node.setStatus({ clustered: true, members });
   const html = await (await (await fixture.visitor("root")).get("/cluster-info")).text();
   const row = (name: string) => new RegExp(`data-name="knot-${name}"[\\s\\S]*?</tr>`).exec(html)![0];
-  assert.match(row("gb"), /gb\.internal:3100\s*<div class="small quiet">through others</);
+  assert.match(row("gb"), /gb\.internal:3100\s*<div class="small quiet">relayed</);
   assert.match(row("us"), /us\.internal:3100\s*<div class="small quiet">TCP only</);
   assert.match(row("de"), />UDP only</);
   assert.match(row("de"), /In sync<.*Cannot be connected to: &lt;it&gt; refused/);
