@@ -1,6 +1,6 @@
 /**
  * Primitives available to every module: assertions, input validation, clocks, randomness, logging, text handling,
- * locking, rate limiting, caching and cooperative scheduling.
+ * locking, rate limiting, caching, downloads and cooperative scheduling.
  */
 export { assert, AssertionError } from "./assert.ts";
 export { BoundedMap } from "./bounded_map.ts";
@@ -9,6 +9,7 @@ export { formatBytes } from "./format_bytes.ts";
 export { check, type Checked, emptyAsOmitted, type FieldErrors, list, nullAsOmitted, textOfBytes } from "./check.ts";
 export { type CancelTimer, type Clock, systemClock } from "./clock.ts";
 export { directClient, isLoopback, proxyFor } from "./direct_client.ts";
+export { type DownloadOptions, downloadVerified } from "./download.ts";
 export { syncDirectory, writeDurableFile } from "./durable_file.ts";
 export { proposeIdentifier } from "./identifier.ts";
 export { pairingCode } from "./pairing_code.ts";

@@ -86,7 +86,7 @@ export const KEYS = {
     flag: "code-server-mirror",
     environment: "KNOT_CODE_SERVER_MIRROR",
     placeholder: "URL",
-    help: "conda-forge mirror to download code-server from; empty disables the download",
+    help: "base URL of code-server's releases; empty disables the download",
   },
   "server.agent_runtime_dir": {
     schema: path(),
@@ -102,7 +102,7 @@ export const KEYS = {
     flag: "agent-runtime-mirror",
     environment: "KNOT_AGENT_RUNTIME_MIRROR",
     placeholder: "URL",
-    help: "npm registry to download the agent's runtime from; empty disables the download",
+    help: "base URL of Deno's releases, for the agent; empty disables the download",
   },
   "server.ssh.listen": {
     schema: checkedText((value) => value === "" ? undefined : bindProblem(value, 0), withAsciiHost),

@@ -1,40 +1,30 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
-import { zstdCompressSync } from "node:zlib";
-import { zipSync } from "fflate";
+import { gzipSync } from "node:zlib";
 import { packTar } from "modern-tar";
+import { sha256Of, startMirror } from "../../tests/fakes/mirror.ts";
 import { downloadRelease } from "./download.ts";
+import { CODE_SERVER_VERSION } from "./release.ts";
 
 Deno.test("a release is unpacked only if it matches its pin, and is downloaded once", async () => {
-  const files = ["bin/node", "include/node.h"].map((name) => ({ header: { name, size: 2 }, body: "ok" }));
-  const archive = zipSync({ "pkg-a.tar.zst": zstdCompressSync(await packTar(files)) }, { level: 0 });
-  const pin = { path: "a.conda", bytes: archive.length, sha256: createHash("sha256").update(archive).digest("hex") };
-  const responses = [
-    new Response("gone", { status: 404 }),
-    new Response(archive.toReversed()),
-    new Response(new Uint8Array(archive.length + 1)),
-    new Response(archive.slice()),
-  ];
-  await using mirror = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => responses.shift()!);
-  const cacheDir = await Deno.makeTempDir();
-  let percent = 0;
-  const download = () =>
-    downloadRelease({ version: "1", machine: "x86_64", packages: [pin] }, {
-      mirror: `http://127.0.0.1:${mirror.addr.port}/`,
-      cacheDir,
-      signal: new AbortController().signal,
-      onProgress: (value) => percent = value,
-    });
-  try {
-    for (const error of [/status 404 for a.conda/, /has SHA-256 \w+, but \w+ is pinned/, /larger than its pinned/]) {
-      await assert.rejects(download(), error);
-      assert.deepEqual([...Deno.readDirSync(cacheDir)], []);
-    }
-    const directory = await download();
-    assert.deepEqual([...Deno.readDirSync(directory)].map(({ name }) => name), ["bin"]);
-    assert.deepEqual([await Deno.readTextFile(`${directory}/bin/node`), percent], ["ok", 100]);
-    assert.equal(await download(), directory);
-  } finally {
-    await Deno.remove(cacheDir, { recursive: true });
-  }
+  const name = `code-server-${CODE_SERVER_VERSION}-linux-arm64`;
+  const tar = await packTar([
+    { header: { name: `${name}/bin/node`, size: 0, type: "symlink", linkname: "../lib/node" } },
+    { header: { name: `${name}/lib/node`, size: 2 }, body: "ok" },
+  ]);
+  const archive = new Uint8Array(gzipSync(tar));
+  const bodies = [archive.toReversed(), archive];
+  await using mirror = await startMirror({
+    [`/v${CODE_SERVER_VERSION}/${name}.tar.gz`]: () => new Response(bodies.shift()),
+  });
+  const release = { platform: "linux-arm64", sha256: sha256Of(archive) };
+  const download = () => downloadRelease(release, { mirror: mirror.url, cacheDir: mirror.directory });
+
+  await assert.rejects(download(), /SHA-256 is \w+, expected/);
+  assert.deepEqual(mirror.savedFiles(), []);
+
+  const directory = await download();
+  assert.deepEqual(mirror.savedFiles(), [name]);
+  assert.equal(await Deno.readTextFile(`${directory}/lib/node`), "ok");
+  assert.equal(await Deno.readLink(`${directory}/bin/node`), "../lib/node");
+  assert.equal(await download(), directory);
 });

@@ -1,4 +1,4 @@
-import type { Logger } from "../base/mod.ts";
+import { formatBytes, type Logger } from "../base/mod.ts";
 import {
   architectureOf,
   directoryTool,
@@ -9,7 +9,7 @@ import {
   type Tool,
 } from "../connect/mod.ts";
 import { launchScript, NOT_INSTALLED, START_TIMEOUT_S } from "./launch_script.ts";
-import { PINNED_RELEASE } from "./release.ts";
+import { PINNED_RELEASES, type Release } from "./release.ts";
 
 const REMEDY = "Install code-server in the image, or ask an administrator to set server.code_server_dir.";
 const STARTING = "Starting code-server…";
@@ -25,14 +25,20 @@ export interface EditorsOptions {
   readonly log: Logger;
 }
 
+/** A copy of code-server on this server, which may still be loading. */
+interface Installation {
+  readonly tool: Promise<Tool>;
+  readonly progress: () => string;
+}
+
 /** Starts code-server in spaces: the image's own, else the configured directory, else the pinned download. */
 export class Editors implements Disposable {
   readonly #options: EditorsOptions;
   readonly #closing = new AbortController();
   /** By space ID: starts in progress, and results that no caller has seen yet. */
   readonly #starts = new Map<string, () => EditorStatus>();
-  #tool: Promise<Tool> | undefined;
-  #toolProgress = "Preparing code-server…";
+  /** By release; `undefined` stands for the configured directory. */
+  readonly #installations = new Map<Release | undefined, Installation>();
 
   constructor(options: EditorsOptions) {
     this.#options = options;
@@ -65,42 +71,53 @@ export class Editors implements Disposable {
 
   async #start(local: LocalSpace, onProgress: (message: () => string) => void): Promise<void> {
     if (await launch(local)) return;
-    if (this.#options.dir === "") await this.#checkDownloadFits(local);
-    onProgress(() => this.#toolProgress);
-    const tool = await (this.#tool ??= this.#loadTool().catch((error) => {
-      this.#tool = undefined;
-      throw error;
-    }));
+    const release = this.#options.dir === "" ? await this.#selectRelease(local) : undefined;
+    const installation = this.#installations.get(release) ?? this.#prepare(release);
+    onProgress(installation.progress);
+    const tool = await installation.tool;
     onProgress(() => "Installing code-server in the space. The first time, this can take a minute.");
     const toolDir = await ensureTool(local, tool);
     onProgress(() => STARTING);
     if (await launch(local, toolDir)) return;
-    this.#tool = undefined;
+    this.#installations.delete(release);
     throw new Error("server.code_server_dir contains neither bin/code-server nor share/code-server.");
   }
 
-  async #checkDownloadFits(local: LocalSpace): Promise<void> {
+  async #selectRelease(local: LocalSpace): Promise<Release> {
     const missing = "The image has no code-server";
     if (this.#options.mirror === "") throw new Error(`${missing}, and the download is disabled. ${REMEDY}`);
     const machine = await architectureOf(local);
-    if (machine !== PINNED_RELEASE.machine) throw new Error(`${missing}, and knot pins none for ${machine}. ${REMEDY}`);
-    if ((await runScript(local, "test -e /lib64/ld-linux-x86-64.so.2")).exitCode !== 0) {
+    const release = PINNED_RELEASES.get(machine);
+    if (!release) throw new Error(`${missing}, and knot pins none for ${machine}. ${REMEDY}`);
+    if ((await runScript(local, `test -e ${release.loader}`)).exitCode !== 0) {
       throw new Error(`${missing} and no glibc. Use an image with glibc 2.28 or later, or install code-server in it.`);
     }
+    return release;
   }
 
-  async #loadTool(): Promise<Tool> {
+  /** Starts loading an installation. A failure is not cached. */
+  #prepare(release: Release | undefined): Installation {
+    let message = "Preparing code-server…";
+    const tool = this.#loadTool(release, (progress) => message = progress).catch((error) => {
+      this.#installations.delete(release);
+      throw error;
+    });
+    const installation = { tool, progress: () => message };
+    this.#installations.set(release, installation);
+    return installation;
+  }
+
+  async #loadTool(release: Release | undefined, report: (message: string) => void): Promise<Tool> {
     const { dir, mirror, cacheDir } = this.#options;
     try {
-      if (dir !== "") return await directoryTool(dir);
+      if (!release) return await directoryTool(dir);
       const { downloadRelease } = await import("./download.ts");
-      const onProgress = (percent: number) => this.#toolProgress = `Downloading code-server: ${percent}%`;
+      const onProgress = (bytes: number, total?: number) =>
+        report(`Downloading code-server: ${total ? `${Math.floor(100 * bytes / total)}%` : formatBytes(bytes)}`);
       const { signal } = this.#closing;
-      return await directoryTool(await downloadRelease(PINNED_RELEASE, { mirror, cacheDir, signal, onProgress }));
+      return await directoryTool(await downloadRelease(release, { mirror, cacheDir, signal, onProgress }));
     } catch (cause) {
-      const operation = dir === ""
-        ? `download code-server from ${new URL(mirror).host}`
-        : "read server.code_server_dir";
+      const operation = release ? `download code-server from ${new URL(mirror).host}` : "read server.code_server_dir";
       throw new Error(`Cannot ${operation}: ${(cause as Error).message}. ${REMEDY}`, { cause });
     }
   }

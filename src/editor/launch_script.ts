@@ -18,10 +18,11 @@ export function editorSocket(spaceId: string): string {
  * @param toolDir an injected installation; defaults to the `code-server` on the image's PATH
  */
 export function launchScript(spaceId: string, toolDir?: string): string {
-  // Conda's wrapper script needs bash and the image's own node, so it is bypassed.
+  // The wrapper scripts of conda and of the official release need programs that an image may lack, so they are bypassed.
   const select = toolDir === undefined
     ? `command -v code-server >/dev/null || exit ${NOT_INSTALLED}; set -- code-server`
     : `if [ -e ${toolDir}/share/code-server ]; then set -- ${toolDir}/bin/node ${toolDir}/share/code-server/out/node/entry.js
+       elif [ -f ${toolDir}/lib/node ]; then set -- ${toolDir}/lib/node ${toolDir}/out/node/entry.js
        elif [ -e ${toolDir}/bin/code-server ]; then set -- ${toolDir}/bin/code-server
        else exit ${NOT_INSTALLED}; fi`;
   return `

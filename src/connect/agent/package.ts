@@ -20,7 +20,7 @@ const SOURCE_DIRECTORIES = ["agent", "agent/sftp", "channels"];
 export interface AgentRuntimeConfig {
   /** Holds `ARCHITECTURE/deno`, optionally with `ld.so` and the C libraries beside it. */
   readonly runtimeDir: string;
-  /** URL of an npm registry. */
+  /** Base URL of Deno's releases. */
   readonly runtimeMirror: string;
   /** Holds the downloaded runtimes. */
   readonly cacheDir: string;

@@ -1,75 +1,71 @@
-/** Downloads Deno's official Linux build, which its maintainers publish to the npm registry. */
-import { createHash } from "node:crypto";
-import { createTarDecoder } from "modern-tar";
+/** Downloads Deno's official Linux build. */
+import { dirname } from "node:path";
+import { Unzip, UnzipInflate } from "fflate";
+import { downloadVerified } from "../../base/mod.ts";
 
-const DOWNLOAD_TIMEOUT_MS = 15 * 60_000;
-/** Several times the size of a release, so that a broken mirror cannot fill the disk. */
-const MAX_ARCHIVE_BYTES = 256 * 1024 * 1024;
+/** More than twice the size of the executable, so that a broken mirror cannot fill the disk. */
+const MAX_RUNTIME_BYTES = 256 * 1024 * 1024;
+/** Inflating is synchronous and expands its input up to about 1,000 times, so it proceeds in small steps. */
+const INFLATE_STEP_BYTES = 16 * 1024;
 
 /** The Deno version of {@link RUNTIME_RELEASES}. */
 export const RUNTIME_VERSION = "2.9.6";
 
-/** A package in the `@deno` scope, and the base64 SHA-512 of its archive (`npm view PACKAGE dist.integrity`). */
+/** An official build of Deno. */
 export interface RuntimeRelease {
-  readonly name: string;
-  readonly sha512: string;
+  /** The platform in the archive's name. */
+  readonly platform: string;
+  /** SHA-256 of the extracted executable. */
+  readonly sha256: string;
 }
 
 /** The pinned releases, by CPU architecture. */
 export const RUNTIME_RELEASES: ReadonlyMap<string, RuntimeRelease> = new Map([
   ["x86_64", {
-    name: "linux-x64-glibc",
-    sha512: "3md4TKLCuzsLDmfOoC5KN7NAZaxSVkMgm64vg6foD00JBADCpYS2/5QqXfzgnP5ZQz3iLP9vBQJtEgc116OAoQ==",
+    platform: "x86_64-unknown-linux-gnu",
+    sha256: "bceb5b6a6239b0b010418406d8c77a508f67cf4337d94288f1c19fe71304aab0",
   }],
   ["aarch64", {
-    name: "linux-arm64-glibc",
-    sha512: "poqhoH9B3nYloigEMPT5t8HY+wBeiuea1An5Q7fqgJzP0SYmWsoS/oUnWO/pEiA4ofzIBy1Elt/in58xKtxEoQ==",
+    platform: "aarch64-unknown-linux-gnu",
+    sha256: "d08d392418df53f4e6e88a08909c0e1bccbf9adcead7232df72b6ad6075ec416",
   }],
 ]);
 
-/** Downloads a release, verifies it, and only then extracts its executable to `target`. */
+/** Downloads a release and saves its executable as `target` if it matches the pinned digest. */
 export async function downloadRuntime(
-  { name, sha512 }: RuntimeRelease,
+  { platform, sha256 }: RuntimeRelease,
   { mirror, target }: { mirror: string; target: string },
 ): Promise<void> {
-  const url = `${mirror.replace(/\/+$/, "")}/@deno/${name}/-/${name}-${RUNTIME_VERSION}.tgz`;
-  const staging = `${target}.partial`;
-  await Deno.mkdir(staging, { recursive: true });
+  const url = `${mirror.replace(/\/+$/, "")}/v${RUNTIME_VERSION}/deno-${platform}.zip`;
   try {
-    const digest = await saveDownload(url, `${staging}/archive`);
-    if (digest !== sha512) throw new Error(`its SHA-512 is ${digest}, expected ${sha512}`);
-    const tar = (await Deno.open(`${staging}/archive`)).readable.pipeThrough(new DecompressionStream("gzip"));
-    for await (const { header, body } of tar.pipeThrough(createTarDecoder())) {
-      if (header.name === "package/deno") await Deno.writeFile(`${staging}/deno`, body);
-      else await body.cancel();
-    }
-    await Deno.rename(`${staging}/deno`, target);
+    await Deno.mkdir(dirname(target), { recursive: true });
+    await downloadVerified(url, { target, sha256, maxBytes: MAX_RUNTIME_BYTES, extract: extractExecutable });
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new Error(`downloading Deno (${name}) from ${new URL(url).host} failed: ${reason}`, { cause });
-  } finally {
-    await Deno.remove(staging, { recursive: true });
+    throw new Error(`downloading Deno (${platform}) from ${new URL(url).host} failed: ${reason}`, { cause });
   }
 }
 
-/** Saves a response body and returns its SHA-512. */
-async function saveDownload(url: string, path: string): Promise<string> {
-  const signal = AbortSignal.timeout(DOWNLOAD_TIMEOUT_MS);
-  const { ok, status, body } = await fetch(url, { signal });
-  if (!ok || !body) {
-    await body?.cancel();
-    throw new Error(`HTTP status ${status}`);
-  }
-  const hash = createHash("sha512");
-  let size = 0;
-  const hashing = new TransformStream<Uint8Array, Uint8Array>({
-    transform(chunk, controller) {
-      size += chunk.length;
-      if (size > MAX_ARCHIVE_BYTES) throw new Error(`the archive exceeds ${MAX_ARCHIVE_BYTES} bytes`);
-      hash.update(chunk);
-      controller.enqueue(chunk);
-    },
+/** Streams `deno`, the only file of a release's ZIP archive. */
+async function* extractExecutable(archive: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const output: Uint8Array[] = [];
+  let isComplete = false;
+  const unzip = new Unzip((file) => {
+    // fflate would keep a skipped file in memory.
+    if (file.name !== "deno") throw new Error('the archive contains a file other than "deno"');
+    file.ondata = (error, chunk, isLast) => {
+      if (error) throw error;
+      output.push(chunk);
+      isComplete = isLast;
+    };
+    file.start();
   });
-  await Deno.writeFile(path, body.pipeThrough(hashing, { signal }));
-  return hash.digest("base64");
+  unzip.register(UnzipInflate);
+  for await (const chunk of archive) {
+    for (let offset = 0; offset < chunk.length && !isComplete; offset += INFLATE_STEP_BYTES) {
+      unzip.push(chunk.subarray(offset, offset + INFLATE_STEP_BYTES));
+      yield* output.splice(0);
+    }
+  }
+  if (!isComplete) throw new Error("the response is not a complete ZIP archive");
 }
