@@ -2,7 +2,7 @@
 import type * as ssh2 from "ssh2";
 
 /** The ssh2 module. */
-export type SshLibrary = typeof ssh2;
+export type SshLibrary = Omit<typeof ssh2, "default">;
 
 /** Options for every connection. */
 export const SERVER_OPTIONS: Omit<ssh2.ServerConfig, "hostKeys"> = {
