@@ -126,10 +126,10 @@ class IncomingMove {
       const held = (await this.#deps.claims.refresh(driver)).find(({ spaceId }) => spaceId === this.#offer.spaceId)
         ?.claim;
       if (held?.server === sourceId && !held.is_moved) {
+        // After the handover this server would take over the claim, and with it the outdated volumes.
+        const scheduler = DRIVER_TITLES[driver.name];
         throw new Error(
-          `it uses the same ${
-            DRIVER_TITLES[driver.name]
-          } cluster, so there is nothing to copy. Select it as the server on the space's edit page`,
+          `it uses the same ${scheduler} cluster. To leave ${scheduler}, choose a server that does not use it`,
         );
       }
       for (const instance of await driver.instances(this.#offer.spaceId)) {

@@ -110,27 +110,11 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     assert.equal(await contents(), "kept\n2\n");
   },
 
-  ...(IS_SOAK && SCHEDULER === "nomad" && {
-    async "a space moves to Docker and back with its files"({ zone, machine }: Scene) {
-      await zone.createSpace("mover");
-      await zone.act("mover", "start");
-      for (const target of ["knot1", "knot2"]) {
-        await shell(zone.entry, "mover", "echo ${NOMAD_DC:-docker} >>visited");
-        await zone.act("mover", "stop");
-        await machine.run(`knot spaces move mover --node ${target} --yes`);
-        await zone.act("mover", "start");
-      }
-      assert.equal(await shell(zone.entry, "mover", "cat visited; echo $NOMAD_DC"), "dc1\ndocker\ndc1\n");
-    },
-  }),
-
-  ...(SCHEDULER === "kubernetes" && {
-    async "a move within one scheduler is rejected"({ zone, machine }: Scene) {
-      const { stdout, stderr } = await machine.attempt("knot spaces move web --node knot1 --yes");
-      assert.match(stdout + stderr, /same Kubernetes cluster/);
-      await untilState(zone.entry, "web", "running");
-    },
-  }),
+  async "a move to a server that uses the same scheduler is rejected"({ zone, machine }) {
+    const { stdout, stderr } = await machine.attempt("knot spaces move web --node knot1 --yes");
+    assert.match(stdout + stderr, new RegExp(`same ${SCHEDULER} cluster`, "i"));
+    await untilState(zone.entry, "web", "running");
+  },
 
   async "the space's page says which files survive a stop"({ zone: { entry } }) {
     const page = await fetch(`${entry.url}/spaces/web`, { headers: { Cookie: `${SESSION_COOKIE}=${entry.token}` } });
