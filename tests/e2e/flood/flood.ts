@@ -47,7 +47,7 @@ async function floodHere({ url, token, connections, seconds, only = "" }: FloodP
   const endMs = performance.now() + seconds * 1_000;
   let next = 0;
   const send = async () => {
-    while (performance.now() < endMs) {
+    while (performance.now() < endMs || next < requests.length) { // Each request is sent at least once.
       const at = next++;
       const request = requests[at % requests.length];
       const startedMs = performance.now();
