@@ -6,13 +6,13 @@ import {
   chunksOf,
   closeStream,
   fromConn,
-  fromDuplex,
   Multiplexer,
   pipe,
   StreamError,
   streamPair,
   toDuplex,
 } from "./mod.ts";
+import { fromDuplex } from "../../tests/fakes/from_duplex.ts";
 
 async function channelPair(): Promise<ByteStream[]> {
   const [a, b] = streamPair();

@@ -1,26 +1,8 @@
-/** Conversions between {@link ByteStream} and Node.js streams. */
+/** Conversion of a {@link ByteStream} to a Node.js stream. */
 
 // deno-lint-ignore-file no-process-global -- importing node:process would load the Node.js streams eagerly
 import type { Duplex } from "node:stream";
-import { type ByteStream, StreamError } from "./byte_stream.ts";
-import { EndpointStream } from "./endpoint_stream.ts";
-
-/** Wraps a Node.js stream and takes ownership of it. Sockets need `allowHalfOpen`. */
-export function fromDuplex(duplex: Duplex): ByteStream {
-  const chunks: AsyncIterator<Uint8Array> = duplex.iterator({ destroyOnReturn: false });
-  const stream = new EndpointStream({
-    read: async () => (await chunks.next()).value,
-    write: (chunk) =>
-      new Promise((resolve, reject) => duplex.write(chunk, (error) => error ? reject(error) : resolve())),
-    closeWrite: () => new Promise((resolve) => duplex.end(() => resolve())),
-    release: () => duplex.destroy(),
-  });
-  duplex.on("error", (error) => stream.reset(error));
-  duplex.on("close", () => {
-    if (!duplex.readableEnded) stream.reset(new StreamError("disconnected", "The connection was closed"));
-  });
-  return stream;
-}
+import type { ByteStream } from "./byte_stream.ts";
 
 /**
  * Exposes a stream as a Node.js `Duplex`. A reset destroys it with an `error` event.

@@ -7,7 +7,7 @@
  */
 export { fromConn, fromWebStreams, streamPair, toReadableStream } from "./adapters.ts";
 export { type ByteStream, chunksOf, closeStream, pipe, StreamError, writeAll } from "./byte_stream.ts";
-export { fromDuplex, toDuplex } from "./duplex.ts";
+export { toDuplex } from "./duplex.ts";
 export { type Endpoint, EndpointStream } from "./endpoint_stream.ts";
 export { type IncomingChannel, Multiplexer, type MultiplexerOptions, type OpenedChannel } from "./multiplexer.ts";
 export { type OutputChunk, type Process, remoteProcess, serveProcess, type TerminalSize } from "./process.ts";
