@@ -18,7 +18,7 @@ const COST_MAX = { logN: 18, r: 8, p: 8 } as const;
  */
 const QUEUES = {
   known: { runningMax: 2, waitingMax: 32 },
-  strangers: { runningMax: 1, waitingMax: 16 },
+  unknownClients: { runningMax: 1, waitingMax: 16 },
 } as const;
 
 /** The rejection returned when the hashing queue is full. */
@@ -32,14 +32,18 @@ export interface Passwords {
   /** Hashes a password, or returns "busy" if the queue is full. */
   hash(password: string): Promise<string | "busy">;
   /** Verifies a password, taking equally long without a stored hash. `by` selects the queue. */
-  verify(password: string, stored: string | undefined, by?: { readonly stranger: boolean }): Promise<boolean | "busy">;
+  verify(
+    password: string,
+    stored: string | undefined,
+    by?: { readonly isUnknownClient: boolean },
+  ): Promise<boolean | "busy">;
 }
 
 /** Hashes with scrypt off the main thread, with bounded concurrency. */
 export class PasswordHasher implements Passwords {
   readonly #entropy: Entropy;
   readonly #known = new WorkQueue(QUEUES.known);
-  readonly #unknownClients = new WorkQueue(QUEUES.strangers);
+  readonly #unknownClients = new WorkQueue(QUEUES.unknownClients);
 
   constructor(entropy: Entropy) {
     this.#entropy = entropy;
@@ -59,10 +63,10 @@ export class PasswordHasher implements Passwords {
   async verify(
     password: string,
     stored: string | undefined,
-    { stranger = false }: { readonly stranger?: boolean } = {},
+    { isUnknownClient = false }: { readonly isUnknownClient?: boolean } = {},
   ): Promise<boolean | "busy"> {
     const parsed = parseHash(stored);
-    const queue = stranger ? this.#unknownClients : this.#known;
+    const queue = isUnknownClient ? this.#unknownClients : this.#known;
     if (stored !== undefined && isBcryptHash(stored)) {
       // The concurrent scrypt hides from the response time that the user exists.
       const verify = () =>

@@ -47,13 +47,13 @@ Deno.test("hashes run a few at a time, wait in a bounded line, and past it are r
   assert.equal(await hasher.verify("x", cheap), false, "the line is empty again");
 });
 
-Deno.test("strangers who fill their line keep nobody else waiting", async () => {
+Deno.test("a full queue of unknown clients does not delay known ones", async () => {
   const hasher = new PasswordHasher(systemEntropy);
   const cheap = "$scrypt$ln=1,r=1,p=1$AAAA$" + "A".repeat(43);
-  const strangers = Array.from({ length: 50 }, () => hasher.verify("x", undefined, { stranger: true }));
+  const unknownClients = Array.from({ length: 50 }, () => hasher.verify("x", undefined, { isUnknownClient: true }));
   const known = Array.from({ length: 10 }, () => hasher.verify("x", cheap));
-  const first = await Promise.race([Promise.all(known), Promise.all(strangers.slice(0, 17))]);
+  const first = await Promise.race([Promise.all(known), Promise.all(unknownClients.slice(0, 17))]);
   assert.deepEqual(first, Array(10).fill(false), "the known ones are answered first");
-  const answers = await Promise.all(strangers);
+  const answers = await Promise.all(unknownClients);
   assert.equal(answers.filter((answer) => answer === "busy").length, 50 - 17);
 });

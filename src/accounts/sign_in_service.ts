@@ -113,7 +113,7 @@ export class SignIn {
     if (tries.retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds: tries.retryAfterSeconds };
 
     const stored = asked && passwordHashOf(asked);
-    const right = await hasher.verify(password, stored, { stranger: place === undefined });
+    const right = await hasher.verify(password, stored, { isUnknownClient: place === undefined });
     if (right === "busy") {
       tries.refund();
       return BUSY;

@@ -79,7 +79,7 @@ const DRAIN_TIMEOUT_MS = 10_000;
 /** Executes a command in one instance. */
 export type Exec = (command: Command) => Promise<Process>;
 
-/** What the launcher reports before it becomes the command. */
+/** The launcher's report before it becomes the command. */
 export interface Banner {
   readonly processId: number;
   /** The shells that the image has. The first is the user's. */

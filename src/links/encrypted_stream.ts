@@ -23,7 +23,7 @@ export interface AuthenticatedStream {
   readonly stream: ByteStream;
 }
 
-/** What both sides of a handshake need. */
+/** Parameters common to both sides of a handshake. */
 export interface HandshakeDeps {
   readonly handshakes: Handshakes;
   readonly clock: Clock;

@@ -11,7 +11,7 @@ export interface InventoryVolume {
   readonly directory?: string;
 }
 
-/** What a move takes along and leaves behind. */
+/** The data that a move takes along and leaves behind. */
 export interface MoveInventory {
   readonly moving: readonly (InventoryVolume & { readonly binding: string })[];
   /** Volumes that other spaces can use, or that the template no longer names. */

@@ -1,4 +1,4 @@
-/** What users do with moves. Works on any server. */
+/** User operations on moves. Works on any server. */
 
 import { z } from "zod";
 import {
@@ -38,7 +38,7 @@ export const MoveInput = z.object({ zone: z.string().max(256).optional(), node_i
 /** A server, in the names of the REST API. */
 export type MoveServer = Pick<Host, "node_id" | "hostname" | "zone">;
 
-/** What a move would do. */
+/** Preview of a move. */
 export interface MovePlan {
   readonly from: MoveServer;
   readonly to: MoveServer;

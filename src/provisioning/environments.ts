@@ -11,7 +11,7 @@ import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES } from "./scripts.ts";
 /** A space controls the output of its scripts, so only a plausible path is accepted. */
 const PATH = /^\/\P{C}{1,1024}$/u;
 
-/** What every shell and command of a space starts with. */
+/** The environment that every shell and command of a space starts with. */
 export interface SpaceEnvironment {
   /** `KEY=value` entries. */
   readonly variables: readonly string[];

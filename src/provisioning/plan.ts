@@ -13,7 +13,7 @@ export interface SetupPlan {
   readonly completed: Readonly<Record<string, string>>;
 }
 
-/** What the plan depends on besides the space. */
+/** Inputs of the plan besides the space. */
 export interface PlanInputs {
   readonly inputs: Readonly<Record<SetupStep, string>>;
   /** The space has a repository, but no clone of it. */

@@ -1,6 +1,6 @@
 import { isLoopback } from "../base/mod.ts";
 
-/** What a host name serves: a TCP port of a space, or its browser editor. */
+/** The target of a host name: a TCP port of a space, or its browser editor. */
 export type Endpoint = number | "editor";
 
 /** The meaning of a host name under the wildcard domain. */

@@ -19,7 +19,7 @@ type OptionTable = {
 
 const isHost = (mode: string) => mode === "host";
 
-/** What each scheduler can honor. A new container option does not compile until it has a row. */
+/** Options that each scheduler can honor. A new container option does not compile until it has a row. */
 const OPTIONS: OptionTable = {
   init: ["init", true, true],
   entrypoint: ["entrypoint", true, true],

@@ -17,7 +17,7 @@ export interface EngineSettings {
   readonly keyFile?: string;
 }
 
-/** What discovery reads from the machine. */
+/** The host environment that discovery reads. */
 export interface DiscoveryEnvironment {
   readonly variables: Readonly<Record<string, string | undefined>>;
   readonly uid: number | null;

@@ -32,7 +32,7 @@ const NAME_PREFIX_LENGTH_MAX = 100;
 /** Name suffix of a container that is kept for rolling an update back. */
 const REPLACED_SUFFIX = /\.replaced-[\w-]+$/;
 
-/** What tini and catatonit log when they cannot execute the command. */
+/** The message that tini and catatonit log when they cannot execute the command. */
 const INIT_EXEC_FAILURE = /FATAL tini.* exec |catatonit.* failed to exec/;
 
 /** Dependencies of {@link DockerDriver}. */

@@ -5,7 +5,7 @@ import { collectStdout, type Command, type Process } from "../process.ts";
 const ERROR_LENGTH_MAX = 400;
 const TAR_RECORD_BYTES = 10_240;
 const STDERR_LENGTH_MAX = 64 * 1024;
-/** What GNU tar fails for although no data is lost: a running program changes files, or root owns the mount point. */
+/** GNU tar errors that lose no data: a running program changes files, or root owns the mount point. */
 const HARMLESS_TAR_ERROR =
   /: (file changed as we read it|File removed before we read it|socket ignored|Cannot (utime|change mode to \S+): Operation not permitted|Exiting with failure status due to previous errors)$/;
 

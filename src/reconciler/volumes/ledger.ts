@@ -32,7 +32,7 @@ const Fields = z.object({
   has_departed: z.boolean().catch(false),
 });
 
-/** What the host knows about a space's volumes. Outlives the space and is never replicated. */
+/** The host's record of a space's volumes. Outlives the space and is never replicated. */
 export interface LedgerEntry extends z.output<typeof Fields> {
   readonly space_id: string;
 }
