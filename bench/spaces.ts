@@ -1,7 +1,7 @@
 /** Measures the cost of idle spaces in the simulator, and start and takeover times on real schedulers. */
 import process from "node:process";
 import { OPERATOR } from "../src/accounts/mod.ts";
-import { QuietServer } from "../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../tests/simulation/spaces/single_host.ts";
 import { SCHEDULER_BENCHMARKS } from "./schedulers/mod.ts";
 
 const SPACES = 500;
@@ -24,7 +24,7 @@ export async function benchSpaces(names: readonly string[]): Promise<number> {
 }
 
 async function benchIdleContainers(): Promise<boolean> {
-  const server = new QuietServer();
+  const server = new SingleHost();
   // Schedules are looked up at each look.
   await server.begin({
     schedule_enabled: true,

@@ -4,7 +4,7 @@ import { podManifest } from "../../src/drivers/kubernetes/pod_manifest.ts";
 import { podInstance } from "../../src/drivers/kubernetes/pod_status.ts";
 import type { ContainerJob } from "../../src/drivers/mod.ts";
 import { renderWorkload } from "../../tests/fakes/rendered_workload.ts";
-import { PLANS } from "../../tests/simulation/spaces/plans.ts";
+import { TEMPLATES } from "../../tests/simulation/spaces/templates.ts";
 import { SchedulerZone } from "../../tests/simulation/spaces/scheduler_zone.ts";
 
 const SPACES = 5_000;
@@ -23,7 +23,7 @@ export async function benchIdleSpaces(): Promise<boolean> {
     op: "update",
     kind: "template",
     id: "shared",
-    fields: { job: JSON.stringify(PLANS.home) },
+    fields: { job: JSON.stringify(TEMPLATES.home) },
   }]);
   await zone.create(host, ORIGINAL);
   await zone.act(host, ORIGINAL, "start");

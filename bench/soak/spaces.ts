@@ -1,6 +1,6 @@
 /** Spaces on real container engines, whose server, engine and containers are killed at any moment. */
 import { parseArgs } from "node:util";
-import { trySpaces } from "../../tests/engines/space_trial.ts";
+import { runSpaceFaults } from "../../tests/engines/space_faults.ts";
 import { stopRequest } from "../stop_request.ts";
 
 const ROUNDS_MAX = 100_000;
@@ -11,9 +11,9 @@ export async function soakSpaces(args: readonly string[]): Promise<number | unde
   if (options === undefined) return undefined;
   using stop = stopRequest();
   const started = performance.now();
-  const tell = (line: string) => console.log(`  ${Math.round((performance.now() - started) / 1_000)} s: ${line}`);
+  const report = (line: string) => console.log(`  ${Math.round((performance.now() - started) / 1_000)} s: ${line}`);
   try {
-    await trySpaces({ ...options, tell, signal: stop.signal });
+    await runSpaceFaults({ ...options, report, signal: stop.signal });
     if (stop.signal.aborted) throw new Error("stopped on request, without a verdict");
     console.log(`passed: ${options.rounds} rounds on ${options.engine}, and what should run ran once after each`);
     return 0;

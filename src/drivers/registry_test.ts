@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { silentLog } from "../../tests/fakes/silent_log.ts";
 import { SimulatedEngine } from "../../tests/fakes/simulated_engine.ts";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
 import { dockerDrivers, DriverError } from "./mod.ts";
 import { DriverRegistry } from "./registry.ts";
@@ -88,7 +88,7 @@ Deno.test("a failing driver does not block the others", async () => {
 });
 
 Deno.test("Podman is used once when Docker's address also leads to it", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   const [docker] = server.host.engines;
   const podman = new Proxy(docker, {
     get(engine, name) {

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { containerSpec } from "../../tests/fakes/container_spec.ts";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { SchedulerZone } from "../../tests/simulation/spaces/scheduler_zone.ts";
 import type { Value } from "../node/mod.ts";
 import { movedVolumeName } from "./volumes/bindings.ts";
 
 /** Creates a space of a former member, whose volume was named before its owner was renamed. */
-async function orphan(labels: Record<string, string>, fields: Record<string, Value> = {}): Promise<QuietServer> {
-  const server = new QuietServer();
+async function orphan(labels: Record<string, string>, fields: Record<string, Value> = {}): Promise<SingleHost> {
+  const server = new SingleHost();
   await server.begin({ job: JSON.stringify({ platform: "docker", volumes: ["USER-home"] }) });
   await server.during(server.host.engines[0].createVolume({ name: "anne-home", labels }));
   const space = { name: "web", template_id: "home", user_id: "ana", node_id: "former", ...fields };
@@ -49,7 +49,7 @@ Deno.test("another host's migrated space is not adopted by the namesake of its v
 
 for (const restore of ["--new-cluster", "--replace"]) {
   Deno.test(`after a restore with ${restore}, a moved space mounts the copy of its latest move`, async () => {
-    const server = new QuietServer();
+    const server = new SingleHost();
     await server.begin();
     const { engines: [engine], disk, nodeId } = server.host;
     const id = crypto.randomUUID(), node_id = restore === "--replace" ? nodeId : "former";

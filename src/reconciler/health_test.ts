@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { OUTPUT_CHARACTERS_MAX } from "./health.ts";
 import { type CheckResult, healthCommand } from "./health_command.ts";
 
@@ -58,7 +58,7 @@ Deno.test("a port is found behind thousands of connections", async () => {
 const FAILING = { health_check_type: "program", health_check_config: "echo no database; exit 1" };
 
 Deno.test("a space is unhealthy after three failed checks, with the reason", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin(FAILING);
   const id = await server.ranOnce("web", "home");
   await server.run(id);
@@ -67,7 +67,7 @@ Deno.test("a space is unhealthy after three failed checks, with the reason", asy
 });
 
 Deno.test("an unhealthy space is restarted if its template asks for it", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin({ ...FAILING, health_check_auto_restart: true });
   const id = await server.create("web", "home");
   await server.start(id);
@@ -77,7 +77,7 @@ Deno.test("an unhealthy space is restarted if its template asks for it", async (
 });
 
 Deno.test("a space whose check passes is healthy", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin({ ...FAILING, health_check_config: "exit 0" });
   const id = await server.ranOnce("web", "home");
   await server.run(id);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { containerSpec } from "../../tests/fakes/container_spec.ts";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { runSpacesSeed } from "../../tests/simulation/spaces/run_seed.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
@@ -16,7 +16,7 @@ for (let first = 1; first <= SEEDS; first += SEEDS_A_TEST) {
 }
 
 Deno.test("a space follows its host's zone", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.create("web", "home");
   await server.during(server.host.disk.write([{ op: "update", kind: "space", id, fields: { zone: "before" } }]));
@@ -24,25 +24,25 @@ Deno.test("a space follows its host's zone", async () => {
 });
 
 Deno.test("a space runs again after an hour-long engine outage", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   await server.run(id);
   const [engine] = server.host.engines;
-  server.host.silentEngines.add("docker");
+  server.host.unreachableEngines.add("docker");
   engine.restart();
   await server.clock.run(60 * MINUTE_MS);
   assert.equal(server.space(id)?.state?.phase, "running", "the state is unchanged while it cannot be observed");
-  server.host.silentEngines.clear();
+  server.host.unreachableEngines.clear();
   await server.clock.run(MINUTE_MS);
   assert.deepEqual((await server.during(engine.containers({}))).map(({ state }) => state), ["running"]);
 });
 
 Deno.test("a start without an engine fails after five minutes, with the reason", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
-  server.host.silentEngines.add("docker");
+  server.host.unreachableEngines.add("docker");
   server.host.engines[0].restart();
   await server.during(server.spaces.service.act(OPERATOR, id, "start"));
   await server.clock.run(10 * MINUTE_MS);
@@ -51,7 +51,7 @@ Deno.test("a start without an engine fails after five minutes, with the reason",
 });
 
 Deno.test("a failing start reports its error and backs off", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const [engine] = server.host.engines;
@@ -67,11 +67,11 @@ Deno.test("a failing start reports its error and backs off", async () => {
 });
 
 Deno.test("image pulls do not block other spaces", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const [engine] = server.host.engines;
-  engine.forget(); // Its images, too.
+  engine.wipe(); // Its images, too.
   engine.fault = ({ method }) => method === "pull" ? "hang" : undefined;
   for (let count = 0; count < 40; count++) {
     const fields = { name: `s${count}`, template_id: "home", user_id: "ana", node_id: server.host.nodeId };
@@ -85,7 +85,7 @@ Deno.test("image pulls do not block other spaces", async () => {
 });
 
 Deno.test("a failing stop reports its error and is retried", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   await server.run(id);
@@ -102,7 +102,7 @@ Deno.test("a failing stop reports its error and is retried", async () => {
 });
 
 Deno.test("a new start request resets the crash loop counter", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const fields = { name: "web", template_id: "crashing", user_id: "ana", node_id: server.host.nodeId };
   await server.host.disk.write([{ op: "create", kind: "space", id: "web", fields }]);
@@ -122,7 +122,7 @@ Deno.test("spaces stop when their owner is deactivated or deleted, and do not st
     [{ op: "delete", ...owner }, "The owner's account was deleted."],
   ] as const;
   for (const [change, reason] of ends) {
-    const server = new QuietServer();
+    const server = new SingleHost();
     await server.begin();
     const id = await server.ranOnce("web", "home");
     await server.run(id);
@@ -136,7 +136,7 @@ Deno.test("spaces stop when their owner is deactivated or deleted, and do not st
 });
 
 Deno.test("a space starts although an unmanaged container has its name", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const [engine] = server.host.engines;
   await server.during(engine.pull("box:1", {}));
@@ -145,7 +145,7 @@ Deno.test("a space starts although an unmanaged container has its name", async (
 });
 
 Deno.test("a space can be updated, stopped and started while the engine cannot remove its old container", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.create("web", "home");
   await server.run(id);
@@ -154,7 +154,7 @@ Deno.test("a space can be updated, stopped and started while the engine cannot r
   let tries = 0; // The first attempt leaves a dead container.
   engine.fault = (call) => {
     if (call.method !== "remove") return works(call);
-    return tries++ === 0 ? "lose_answer" : new DriverError("transient", "device or resource busy");
+    return tries++ === 0 ? "lose_response" : new DriverError("transient", "device or resource busy");
   };
   for (let updates = 0; updates < 2; updates++) {
     await server.during(server.spaces.service.act(OPERATOR, id, "update"));
@@ -170,13 +170,13 @@ Deno.test("a space can be updated, stopped and started while the engine cannot r
 });
 
 Deno.test("a space is recreated if its container is stuck in removal", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const [engine] = server.host.engines;
   const [{ id: container }] = await server.during(engine.containers({}));
   const works = engine.fault;
-  engine.fault = ({ method }) => method === "remove" ? "lose_answer" : undefined;
+  engine.fault = ({ method }) => method === "remove" ? "lose_response" : undefined;
   await server.during(engine.remove(container).catch(() => {}));
   engine.fault = (call) =>
     call.method === "remove" ? new DriverError("transient", "device or resource busy") : works(call);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { Plan } from "../../tests/simulation/spaces/plans.ts";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import type { SimulatedTemplate } from "../../tests/simulation/spaces/templates.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
 import { reasonOf } from "../spaces/space.ts";
@@ -9,13 +9,13 @@ const MINUTE_MS = 60_000;
 
 /** Creates a running space and returns its container. */
 async function running() {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   await server.run(id);
   const [engine] = server.host.engines;
   const containers = () => server.during(engine.containers({}));
-  const update = async (plan: Partial<Plan>) => {
+  const update = async (plan: Partial<SimulatedTemplate>) => {
     const job = JSON.stringify({ platform: "docker", volumes: ["SPACE-home"], ...plan });
     await server.during(server.host.disk.write([{ op: "update", kind: "template", id: "home", fields: { job } }]));
     await server.during(server.spaces.service.act(OPERATOR, id, "update"));
@@ -25,9 +25,11 @@ async function running() {
 }
 
 /** Ways for an update to fail: in the template, or in an engine call. */
-const FAILURES: ReadonlyArray<readonly [what: string, plan: Partial<Plan>, refused: string, reason: RegExp]> = [
+const FAILURES: ReadonlyArray<
+  readonly [what: string, plan: Partial<SimulatedTemplate>, refused: string, reason: RegExp]
+> = [
   ["whose image is missing", { image: "box:2" }, "pull", /: cannot pull$/],
-  ["whose job is wrong", { isBroken: true }, "", /makes no sense/],
+  ["whose job is wrong", { isBroken: true }, "", /is invalid/],
   ["that the engine refuses", {}, "create", /: cannot create$/],
   ["that does not start", {}, "start", /: cannot start$/],
   ["that exits immediately", { command: "exit 3" }, "", /exited with code 3, 3 times/],
@@ -56,7 +58,7 @@ Deno.test("an update removes the old container once the new one is stable", asyn
 });
 
 Deno.test("a template change during the image pull offers an update", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const [engine] = server.host.engines;
   engine.fault = ({ method }) => {

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { memberOf } from "../../tests/simulation/spaces/world.ts";
 
 const MINUTE_MS = 60_000, DAY_MS = 24 * 60 * MINUTE_MS;
 
 Deno.test("a clock that is a day ahead at boot stops nothing until peers confirm it", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin({ max_uptime: 8, max_uptime_unit: "hour" });
   const { host, clock } = server;
   const id = await server.create("web", "home");
@@ -28,7 +28,7 @@ Deno.test("a clock that is a day ahead at boot stops nothing until peers confirm
 });
 
 Deno.test("spaces that exceed a quota keep running, and the excess is reported", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin({ compute_units: 1 });
   const ids = [await server.create("a", "home"), await server.create("b", "home")];
   for (const id of ids) await server.run(id);

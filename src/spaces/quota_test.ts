@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 
 const MOMENT_MS = 100;
 
 Deno.test("starting a space that is stopping does not count its compute units twice", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin({ compute_units: 1 });
   const id = await server.create("web", "home");
   await server.during(
@@ -20,7 +20,7 @@ Deno.test("starting a space that is stopping does not count its compute units tw
 });
 
 Deno.test("the schedule of a remote space is left to its host", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   const never = Array.from({ length: 7 }, () => ({ enabled: false, from: "9:00am", to: "5:00pm" }));
   await server.begin({ schedule_enabled: true, schedule: never });
   const id = await server.create("web", "home");
@@ -31,7 +31,7 @@ Deno.test("the schedule of a remote space is left to its host", async () => {
 });
 
 Deno.test("concurrent requests cannot exceed a quota", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin({ compute_units: 1 });
   const fields = { compute_units: 1, max_spaces: 2 };
   await server.during(server.host.disk.write([{ op: "update", kind: "user", id: "ana", fields }]));

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { QuietServer } from "../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../tests/simulation/spaces/single_host.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 
 const MINUTE_MS = 60_000;
 
 /** A space `web` of template `home`, and its changes. */
 async function scene() {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const change = async (input: object) => {

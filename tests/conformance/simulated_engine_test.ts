@@ -17,10 +17,10 @@ const SPEC = containerSpec("web", {
 
 testEngine("SimulatedEngine", () => {
   const engine = new SimulatedEngine({ clock: systemClock, images: ["box:1"] });
-  const lostImage = "lost.example/box:1";
+  const unreachableImage = "lost.example/box:1";
   engine.fault = ({ method, subject }) =>
-    method === "pull" && subject === lostImage ? new DriverError("transient", "no such host") : undefined;
-  return Promise.resolve({ engine, image: "box:1", lostImage, [Symbol.asyncDispose]: () => Promise.resolve() });
+    method === "pull" && subject === unreachableImage ? new DriverError("transient", "no such host") : undefined;
+  return Promise.resolve({ engine, image: "box:1", unreachableImage, [Symbol.asyncDispose]: () => Promise.resolve() });
 });
 
 testDriver(
@@ -34,7 +34,7 @@ Deno.test("a simulated engine fails as it is told: before, after, or without an 
   const engine = new SimulatedEngine({ clock, images: ["box:1"] });
   engine.fault = () => new DriverError("transient", "no space left");
   await assert.rejects(engine.create(SPEC), { kind: "transient", message: "no space left" });
-  engine.fault = () => "lose_answer";
+  engine.fault = () => "lose_response";
   await assert.rejects(engine.create(SPEC), { kind: "unavailable" });
   engine.fault = () => "hang";
   const hanging = assert.rejects(engine.remove("web"), { kind: "unavailable" });
@@ -73,10 +73,10 @@ Deno.test("a simulated engine restarts, loses a container, and forgets everythin
     assert.deepEqual(await Array.fromAsync(shell.output), []);
     assert.equal((await events).length, 1);
     assert.equal((await engine.container(id))?.state, name === "docker" ? "stopped" : "running");
-    engine.lose(id);
+    engine.removeExternally(id);
     assert.equal(await engine.container(id), undefined);
     assert.equal((await engine.volumes({})).length, 1);
-    engine.forget();
+    engine.wipe();
     assert.deepEqual([await engine.volumes({}), await engine.hasImage("box:1")], [[], false]);
   }
 });

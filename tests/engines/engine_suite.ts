@@ -6,16 +6,16 @@ import { until } from "../e2e/deadline.ts";
 const WITHIN_MS = 30_000;
 
 /** An engine for a whole file of tests. */
-export interface EngineWorld extends AsyncDisposable {
+export interface EngineFixture extends AsyncDisposable {
   readonly engine: Engine;
   /** There, with a shell. */
   readonly image: string;
   /** Of a registry that cannot be reached. */
-  readonly lostImage: string;
+  readonly unreachableImage: string;
 }
 
 /** What a test works with. */
-interface Place extends EngineWorld {
+interface Place extends EngineFixture {
   /** On everything that the test makes; it is removed after the test. */
   readonly labels: Readonly<Record<string, string>>;
   /** A name that no other test has. */
@@ -30,8 +30,8 @@ interface Place extends EngineWorld {
 export type EngineTest = (behaviour: string, use: (place: Place) => Promise<void>) => void;
 
 /** Declares the tests of one engine, which is opened once for all tests of a file. Gives a way to declare more. */
-export function testEngine(title: string, open: () => Promise<EngineWorld>): EngineTest {
-  let world: EngineWorld;
+export function testEngine(title: string, open: () => Promise<EngineFixture>): EngineTest {
+  let world: EngineFixture;
   Deno.test.beforeAll(async () => {
     world = await open();
   });
@@ -79,7 +79,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
       `${name}.replaced-0a`,
       next,
     ]);
-    await refuses(engine.rename(running, name), "transient", /in use/i);
+    await assertDriverError(engine.rename(running, name), "transient", /in use/i);
   });
 
   test("lists the containers with all of the labels, and how they ended", async ({ engine, spec, labels, name }) => {
@@ -97,29 +97,29 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     assert.partialDeepStrictEqual(await engine.container(ended), listed);
   });
 
-  test("refuses a container whose image is missing, or whose name is taken", async ({ engine, spec }) => {
-    await refuses(engine.create(spec({ image: "knot-test:none" })), "rejected", /image/i);
+  test("rejects a container whose image is missing, or whose name is taken", async ({ engine, spec }) => {
+    await assertDriverError(engine.create(spec({ image: "knot-test:none" })), "rejected", /image/i);
     await engine.create(spec());
-    await refuses(engine.create(spec()), "transient", /in use/i);
+    await assertDriverError(engine.create(spec()), "transient", /in use/i);
   });
 
-  test("refuses to start or enter a container that is gone", async ({ engine }) => {
-    await refuses(engine.start("0".repeat(64)), "rejected", /no such container/i);
-    await refuses(engine.run("0".repeat(64), { command: ["sh"] }), "rejected", /no such container/i);
+  test("rejects start and exec for a missing container", async ({ engine }) => {
+    await assertDriverError(engine.start("0".repeat(64)), "rejected", /no such container/i);
+    await assertDriverError(engine.run("0".repeat(64), { command: ["sh"] }), "rejected", /no such container/i);
   });
 
-  test("finds local images, and fails to pull from an unreachable registry", async ({ engine, image, lostImage }) => {
+  test("finds local images, and fails to pull from an unreachable registry", async ({ engine, image, unreachableImage }) => {
     assert.equal(await engine.hasImage(image), true);
-    assert.equal(await engine.hasImage(lostImage), false);
-    await assert.rejects(engine.pull(lostImage, {}), DriverError);
-    await assert.rejects(engine.pull(lostImage, { signal: AbortSignal.abort() }), DriverError);
+    assert.equal(await engine.hasImage(unreachableImage), false);
+    await assert.rejects(engine.pull(unreachableImage, {}), DriverError);
+    await assert.rejects(engine.pull(unreachableImage, { signal: AbortSignal.abort() }), DriverError);
   });
 
   test("keeps a volume until it is removed", async ({ engine, name, labels, started }) => {
     for (const _ of [1, 2]) await engine.createVolume({ name, labels });
     assert.deepEqual(await engine.volumes(labels), [{ name, labels }]);
     const id = await started({ mounts: [{ source: name, target: "/data", modes: ["rw"] }] });
-    await refuses(engine.removeVolume(name), "transient", /in use|being used/i);
+    await assertDriverError(engine.removeVolume(name), "transient", /in use|being used/i);
     await engine.remove(id);
     assert.deepEqual(await engine.volumes(labels), [{ name, labels }]);
     assert.ok(((await engine.volumeSizes()).get(name) ?? -1) >= 0);
@@ -137,7 +137,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     assert.deepEqual(await outputOf(cat), { stdout: "one two", stderr: "" });
     assert.equal(await cat.exitCode(), 0);
     await cat.closeInput();
-    await refuses(cat.write(bytes("late")), "rejected", /no longer accepts input/);
+    await assertDriverError(cat.write(bytes("late")), "rejected", /no longer accepts input/);
     cat.close();
 
     const apart = await engine.run(id, { command: ["sh", "-c", "echo out; echo err >&2; exit 3"] });
@@ -179,7 +179,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
   });
 
   test("runs no command in a container that has stopped", async ({ engine, spec }) => {
-    await refuses(
+    await assertDriverError(
       engine.run(await engine.create(spec()), { command: ["sh"] }),
       "transient",
       /not running|running containers/i,
@@ -228,7 +228,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
     const archive = await new Response(await engine.readFiles(id, "/tmp/greeting.txt")).text();
     assert.match(archive, /greeting\.txt/);
     assert.match(archive, /hello from outside/);
-    await refuses(engine.readFiles(id, "/nowhere"), "rejected", /no such file|could not find/i);
+    await assertDriverError(engine.readFiles(id, "/nowhere"), "rejected", /no such file|could not find/i);
   });
 
   test("emits start, exit and removal events", async ({ engine, spec, labels }) => {
@@ -271,7 +271,7 @@ export function testEngine(title: string, open: () => Promise<EngineWorld>): Eng
   return test;
 }
 
-function engineTest(title: string, world: () => EngineWorld): EngineTest {
+function engineTest(title: string, world: () => EngineFixture): EngineTest {
   return (behaviour, use) =>
     Deno.test(`${title} ${behaviour}`, async () => {
       const { engine, image } = world();
@@ -328,7 +328,11 @@ function text(output: OutputChunk | undefined): string {
   return new TextDecoder().decode(output?.bytes);
 }
 
-export async function refuses(task: Promise<unknown>, kind: DriverError["kind"], message: RegExp): Promise<void> {
+export async function assertDriverError(
+  task: Promise<unknown>,
+  kind: DriverError["kind"],
+  message: RegExp,
+): Promise<void> {
   await assert.rejects(task, (error) => {
     assert.ok(error instanceof DriverError, String(error));
     assert.match(error.message, message);

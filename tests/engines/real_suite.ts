@@ -4,7 +4,7 @@ import { DriverError, type EngineName, openEngine } from "../../src/drivers/mod.
 import { type DriverTarget, testDriver } from "../conformance/driver_suite.ts";
 import { until } from "../e2e/deadline.ts";
 import { dockerDriver } from "../fakes/docker_driver.ts";
-import { bytes, type EngineTest, outputOf, refuses, tarOf, testEngine } from "./engine_suite.ts";
+import { assertDriverError, bytes, type EngineTest, outputOf, tarOf, testEngine } from "./engine_suite.ts";
 import { startEngine, TEST_IMAGE } from "./real_engine.ts";
 
 /** More than any pipe between a command and us holds. */
@@ -20,7 +20,7 @@ export function testRealEngine(name: EngineName): EngineTest {
     return {
       engine,
       image: TEST_IMAGE,
-      lostImage: "127.0.0.1:1/lost:1",
+      unreachableImage: "127.0.0.1:1/lost:1",
       async [Symbol.asyncDispose]() {
         engine[Symbol.dispose]();
         await server[Symbol.asyncDispose]();
@@ -56,7 +56,7 @@ export function testRealEngine(name: EngineName): EngineTest {
     const paths = ["/tmp", "/tmp/", "/tmp/file", "/nowhere"];
     assert.deepEqual(await Promise.all(paths.map((path) => engine.isDirectory(id, path))), [true, true, false, false]);
     await assert.rejects(write("/", "tmp"), DriverError); // Podman may lose the reason on the way.
-    await refuses(write("/tmp/file", "file"), "rejected", /not a directory/);
+    await assertDriverError(write("/tmp/file", "file"), "rejected", /not a directory/);
     assert.equal(await engine.isDirectory(id, "/tmp"), true);
   });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ADMIN, knotWords, withServer } from "../e2e/mod.ts";
-import { CutLine } from "./cut_line.ts";
+import { FaultyProxy } from "./faulty_proxy.ts";
 import { startEngine } from "./real_engine.ts";
 import { createSpace } from "./space_with_terminal.ts";
 import { SystemTerminal } from "./system_terminal.ts";
@@ -11,11 +11,11 @@ Deno.test("knot spaces shell: a shell in a real terminal, on a real container", 
     const api = await server.api.signIn(ADMIN.email, ADMIN.password);
     await createSpace(api);
     assert.equal((await api.request("POST", "/api/spaces/web-shop/start")).status, 200);
-    using line = new CutLine(new URL(server.url));
+    using proxy = new FaultyProxy(new URL(server.url));
     const command = `${knotWords()} spaces shell web-shop`;
     await using terminal = new SystemTerminal(
       `stty cols 91 rows 33; echo "before $(stty -g)"; ${command}; echo "code $?, after $(stty -g)"`,
-      { KNOT_SERVER: line.url, KNOT_TOKEN: api.token ?? "" },
+      { KNOT_SERVER: proxy.url, KNOT_TOKEN: api.token ?? "" },
     );
     await terminal.shows(/\/ # /);
     await terminal.type("stty size\r");
@@ -24,12 +24,12 @@ Deno.test("knot spaces shell: a shell in a real terminal, on a real container", 
     await terminal.shows(/(endless\r\n){100}/);
     await terminal.type("\x03");
     await terminal.shows(/\^C/);
-    line.cut();
+    proxy.disconnect();
     await terminal.shows(/Connection lost/);
     await terminal.type("echo still $mark\r");
-    line.mend();
+    proxy.restore();
     await terminal.shows(/still here/);
-    line.lose();
+    proxy.blackholeWebSockets();
     await terminal.type("echo typed-$mark-$((n += 1))\r");
     await terminal.shows(/typed-here-1/);
     await terminal.type("echo now-$n\r");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { accessibilityProblems, openBrowser } from "../browser/browser.ts";
 import { ADMIN, until, withServer } from "../e2e/mod.ts";
-import { CutLine } from "./cut_line.ts";
+import { FaultyProxy } from "./faulty_proxy.ts";
 import { startEngine } from "./real_engine.ts";
 import { createSpace } from "./space_with_terminal.ts";
 import { recordTiming } from "../timings.ts";
@@ -25,7 +25,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
   await withServer(async (server) => {
     const api = await server.api.signIn(ADMIN.email, ADMIN.password);
     await createSpace(api);
-    using line = new CutLine(new URL(server.url));
+    using proxy = new FaultyProxy(new URL(server.url));
     await using browser = await openBrowser();
     const page = await browser.newPage({ viewport: { width: 1200, height: 800 } });
     page.setDefaultTimeout(SHOWN_MS_MAX);
@@ -43,7 +43,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
     };
 
     await test.step("the page of a stopped space offers to start it, and then has a shell", async () => {
-      await page.goto(`${line.url}/login?next=/spaces/web-shop/terminal`);
+      await page.goto(`${proxy.url}/login?next=/spaces/web-shop/terminal`);
       await page.getByLabel("Email").fill(ADMIN.email);
       await page.getByLabel("Password").fill(ADMIN.password);
       await page.keyboard.press("Enter");
@@ -66,14 +66,14 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
     await test.step("a lost line comes back to the same shell, and to what it wrote meanwhile", async () => {
       await run("mark=here; (until [ -e /tmp/go ]; do sleep 0.1; done; echo la''te) & echo m''arked");
       await shows("marked");
-      line.cut();
+      proxy.disconnect();
       await page.getByText("Reconnecting").waitFor();
       await page.keyboard.type("echo $mark-typed-without-a-line");
       assert.equal(
         (await api.request("POST", "/api/spaces/web-shop/exec", { command: ["touch", "/tmp/go"] })).status,
         200,
       );
-      line.mend();
+      proxy.restore();
       await shows("late");
       await page.keyboard.press("Enter");
       await shows("here-typed-without-a-line");
@@ -84,7 +84,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
     });
 
     await test.step("what was typed into a line that had died unnoticed arrives, and once", async () => {
-      line.lose();
+      proxy.blackholeWebSockets();
       await run("echo typed-$mark-$((n += 1))");
       await shows("typed-here-1");
       await run("echo now-$n");

@@ -38,8 +38,8 @@ export interface SimulatedCall {
   readonly subject: string;
 }
 
-/** `hang`: no answer comes. `lose_answer`: it is done, a removal by half, and nobody hears of it. An error: it is not done. */
-export type Fault = "hang" | "lose_answer" | DriverError;
+/** `hang`: no answer comes. `lose_response`: it is done, a removal by half, and nobody hears of it. An error: it is not done. */
+export type Fault = "hang" | "lose_response" | DriverError;
 
 interface SimulatedContainer {
   spec: ContainerSpec;

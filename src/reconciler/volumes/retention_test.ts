@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { QuietServer } from "../../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../../tests/simulation/spaces/single_host.ts";
 import { OPERATOR } from "../../accounts/mod.ts";
 import { DriverError } from "../../drivers/mod.ts";
 
 const MINUTE_MS = 60_000, DAY_MS = 24 * 60 * MINUTE_MS;
 
 Deno.test("a deletion can be undone, and undone again, with the same volumes", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const first = await server.ranOnce("web", "home");
   await server.during(server.spaces.service.update(OPERATOR, first, { note: "Port 8080" }));
@@ -25,7 +25,7 @@ Deno.test("a deletion can be undone, and undone again, with the same volumes", a
 });
 
 Deno.test("a deleted space's volumes expire after a week unless another space has them", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const [gone] = [await server.ranOnce("a1", "shared"), await server.ranOnce("a2", "shared")];
   await server.delete(gone);
@@ -37,7 +37,7 @@ Deno.test("a deleted space's volumes expire after a week unless another space ha
 });
 
 Deno.test("retention time only elapses while the server runs", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   await server.delete(await server.ranOnce("web", "home"));
   server.host.kill();
@@ -48,7 +48,7 @@ Deno.test("retention time only elapses while the server runs", async () => {
 });
 
 Deno.test("an earlier engine outage does not shorten the retention time", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const [engine] = server.host.engines;
@@ -62,7 +62,7 @@ Deno.test("an earlier engine outage does not shorten the retention time", async 
 });
 
 Deno.test("the volumes of a space without record or tombstone never expire", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = "lost";
   const labels = { "knot.space": id, "knot.server": server.host.nodeId };
@@ -74,7 +74,7 @@ Deno.test("the volumes of a space without record or tombstone never expire", asy
 });
 
 Deno.test("a user's volume does not expire with a space that they transferred", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin({ job: JSON.stringify({ volumes: ["USER-home", "SPACE-data"] }) });
   const id = await server.ranOnce("web", "home");
   await server.during(server.host.disk.write([{ op: "update", kind: "space", id, fields: { user_id: "bob" } }]));
@@ -85,7 +85,7 @@ Deno.test("a user's volume does not expire with a space that they transferred", 
 });
 
 Deno.test("an undeleted space keeps the ID of its container in upstream knot", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.create("web", "home");
   const fields = { upstream_container_id: "ana-web" };

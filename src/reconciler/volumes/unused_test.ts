@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { QuietServer } from "../../../tests/simulation/spaces/quiet_server.ts";
+import { SingleHost } from "../../../tests/simulation/spaces/single_host.ts";
 import { OPERATOR, Permission, type Principal } from "../../accounts/mod.ts";
 
 const WEEK_SECONDS = 7 * 24 * 3_600;
@@ -11,7 +11,7 @@ const developer = (userId: string): Principal => ({
 });
 
 Deno.test("unused volumes are listed with their owner, and can be removed", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const [engine] = server.host.engines;
   await server.during(engine.createVolume({ name: "somebody-elses", labels: {} }));
@@ -39,7 +39,7 @@ Deno.test("unused volumes are listed with their owner, and can be removed", asyn
 });
 
 Deno.test("users only see and delete their own unused volumes", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   await server.delete(await server.ranOnce("web", "home"));
   const { unusedVolumes } = server.spaces;
@@ -51,7 +51,7 @@ Deno.test("users only see and delete their own unused volumes", async () => {
 });
 
 Deno.test("a volume that the template names no longer is unused until it is named again", async () => {
-  const server = new QuietServer();
+  const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const update = async (volumes: readonly string[]) => {

@@ -17,8 +17,8 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   crash: (world, { victim }) => world.kill(victim),
   partition: (world, { victim }) => world.network.isolate(victim.nodeId),
   "full database disk": (_, { victim }) => victim.isDiskFull = true,
-  "full or flaky engine": (_, { victim }) => victim.hasWeather = true,
-  "engine outage": (_, { victim }) => victim.silentEngines.add(victim.engines[0].name),
+  "full or flaky engine": (_, { victim }) => victim.hasFaults = true,
+  "engine outage": (_, { victim }) => victim.unreachableEngines.add(victim.engines[0].name),
   cancellation: (world, { victim }) => world.during(victim.spaces!.moves.cancel(OPERATOR, world.space(victim))),
   async "conflicting move"(world, { bystander }) {
     assert.equal(await world.move(bystander, bystander), "requested");

@@ -7,15 +7,18 @@ import { type Random, seededRandom } from "../../../src/base/mod.ts";
 import { findSpace, isInProgress, moveStatusOf, type Space } from "../../../src/spaces/mod.ts";
 import { silentLog } from "../../fakes/silent_log.ts";
 import { Host } from "../spaces/host.ts";
-import type { Plan } from "../spaces/plans.ts";
-import { memberOf, newsOf } from "../spaces/world.ts";
+import type { SimulatedTemplate } from "../spaces/templates.ts";
+import { memberOf, pendingRecords } from "../spaces/world.ts";
 import { VirtualClock } from "../virtual_clock.ts";
 import { SimulatedNetwork } from "./network.ts";
 
 export const SPACE_ID = "00000000-0000-7000-8000-00000000feed";
 /** The space's own volumes. It also mounts `cache`, which belongs to everybody. */
 export const VOLUMES = ["home", "data"];
-const PLAN: Plan = { platform: "container", volumes: [...VOLUMES.map((name) => `SPACE-${name}`), "cache"] };
+const PLAN: SimulatedTemplate = {
+  platform: "container",
+  volumes: [...VOLUMES.map((name) => `SPACE-${name}`), "cache"],
+};
 const ENGINES = ["docker", "podman", "docker"] as const;
 /** Records replicate and invariants are checked at this interval. */
 const TICK_MS = 500;
@@ -52,7 +55,7 @@ export class MoveWorld implements Disposable {
         random,
         log: silentLog(),
         links: network.linksOf(nodeId),
-        complain() {},
+        onViolation() {},
         announce() {},
       });
     });
@@ -114,7 +117,7 @@ export class MoveWorld implements Disposable {
       await this.clock.run(Math.min(leftMs, TICK_MS));
       const connected = this.hosts.filter(({ nodeId }) => !this.network.isolated.has(nodeId));
       for (const from of connected) {
-        for (const to of connected) if (from !== to && !to.isDiskFull) to.disk.accept(newsOf(from, to));
+        for (const to of connected) if (from !== to && !to.isDiskFull) to.disk.accept(pendingRecords(from, to));
       }
       this.#editFiles();
     }
@@ -144,8 +147,8 @@ export class MoveWorld implements Disposable {
   async settle(): Promise<Space> {
     this.network.isolated.clear();
     for (const host of this.hosts) {
-      host.hasWeather = host.isDiskFull = false;
-      host.silentEngines.clear();
+      host.hasFaults = host.isDiskFull = false;
+      host.unreachableEngines.clear();
       host.start();
     }
     await this.until("the space settles", () => {

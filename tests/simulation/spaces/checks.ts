@@ -1,7 +1,7 @@
 import type { Container } from "../../../src/drivers/mod.ts";
 import { scheduleAt } from "../../../src/spaces/schedule.ts";
 import { type Space, spaceOf } from "../../../src/spaces/space.ts";
-import { LASTING, PLANS } from "./plans.ts";
+import { LASTING, TEMPLATES } from "./templates.ts";
 import type { World } from "./world.ts";
 
 /** What must hold when nobody has done anything for a while, and everything works. One line for each that does not. */
@@ -45,7 +45,7 @@ function problemsOf(
   containers: ReadonlyArray<Container & { nodeId: string }>,
   nowMs: number,
 ): string[] {
-  const { schedule } = PLANS[template_id];
+  const { schedule } = TEMPLATES[template_id];
   const isOpen = schedule === undefined || scheduleAt(schedule, { nowMs, timezone: "UTC" }).isOpen;
   const running = containers.filter((container) => container.state === "running");
   const phase = state?.phase ?? "stopped";

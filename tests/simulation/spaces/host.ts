@@ -7,7 +7,7 @@ import { createResources, type Resources } from "../../../src/resources/mod.ts";
 import { MemoryNode } from "../../fakes/memory_node.ts";
 import { type Fault, type SimulatedCall, SimulatedEngine } from "../../fakes/simulated_engine.ts";
 import type { VirtualClock } from "../virtual_clock.ts";
-import { renderPlan } from "./plans.ts";
+import { renderTemplate } from "./templates.ts";
 
 /** How long a commit, and a call to an engine, take at most when nothing is wrong. */
 const COMMIT_MS_MAX = 20, CALL_MS_MAX = 2_000, PULL_MS_MAX = 60_000;
@@ -39,7 +39,7 @@ export interface HostParts {
   readonly random: Random;
   readonly log: Logger;
   readonly links?: SpacesDeps["links"];
-  readonly complain: Complain;
+  readonly onViolation: Complain;
   readonly announce: (runtimes: readonly string[]) => void;
 }
 
@@ -51,13 +51,13 @@ export class Host {
   readonly engines: readonly SimulatedEngine[];
   /** Engine calls so far. */
   calls = 0;
-  hasWeather = false;
+  hasFaults = false;
   /** Wall clock minus true time. */
   clockOffsetMs = 0;
   isDiskFull = false;
   /** The next stop of a container fails, once. */
   hasHiccup = false;
-  readonly silentEngines = new Set<EngineName>();
+  readonly unreachableEngines = new Set<EngineName>();
   /** Containers that nobody here may touch: `ENGINE ID`. */
   readonly foreign = new Set<string>();
   readonly #parts: HostParts;
@@ -100,7 +100,7 @@ export class Host {
       node,
       nodeId: this.nodeId,
       links: this.#parts.links,
-      resources: { ...resources, renderJob: renderPlan },
+      resources: { ...resources, renderJob: renderTemplate },
       accounts: { ...accounts, audit: { find: () => Promise.resolve({ count: 0, items: [] }), record: () => {} } },
       engines: this.engines.map((engine) => mortal(engine, life)),
       schedulers: this.#parts.schedulers?.(mortal(this.#wallClock(), life)),
@@ -149,22 +149,22 @@ export class Host {
   }
 
   #faultOf(name: EngineName, { method, subject }: SimulatedCall): Fault | undefined {
-    const { random, complain } = this.#parts;
+    const { random, onViolation } = this.#parts;
     this.calls++;
     if (["start", "stop", "remove"].includes(method) && this.foreign.has(`${name} ${subject}`)) {
-      complain(`${method} of a container that is not ours`);
+      onViolation(`${method} of a container that is not ours`);
     }
-    if (method === "removeVolume") complain(`volume ${subject} was removed`);
-    if (this.silentEngines.has(name)) return new DriverError("unavailable", `${name} does not answer`);
+    if (method === "removeVolume") onViolation(`volume ${subject} was removed`);
+    if (this.unreachableEngines.has(name)) return new DriverError("unavailable", `${name} does not answer`);
     if (this.hasHiccup && method === "stop") {
       this.hasHiccup = false;
       return new DriverError("transient", "try again");
     }
-    if (!this.hasWeather || random.below(FAULT_EVERY) > 0) return undefined;
+    if (!this.hasFaults || random.below(FAULT_EVERY) > 0) return undefined;
     const faults: Fault[] = [
       "hang",
-      "lose_answer",
-      "lose_answer",
+      "lose_response",
+      "lose_response",
       new DriverError("transient", "no space left on device"),
       new DriverError("unavailable", "connection reset"),
       new DriverError("rejected", "something is wrong with it"),

@@ -1,8 +1,8 @@
 import { OPERATOR } from "../../../src/accounts/mod.ts";
 import { scheduleAt } from "../../../src/spaces/schedule.ts";
 import { findings, idle, running } from "./checks.ts";
-import { somethingHappens } from "./people.ts";
-import { SHIFT } from "./plans.ts";
+import { somethingHappens } from "./random_events.ts";
+import { SHIFT } from "./templates.ts";
 import { INHERITED, World } from "./world.ts";
 
 const MINUTE_MS = 60_000;
@@ -33,7 +33,7 @@ export async function runSpacesSeed(seed: number): Promise<void> {
   const heir = world.hosts[0];
   const isInherited = heir.disk.get("space", INHERITED)?.fields.node_id === heir.nodeId;
   expect("at the start", isInherited ? await findings(world) : ["nobody took over the space of the forgotten server"]);
-  for (const host of world.hosts) host.hasWeather = true;
+  for (const host of world.hosts) host.hasFaults = true;
   for (let leftMs = WEATHER_MINUTES * MINUTE_MS; leftMs > 0;) {
     const pauseMs = world.random.below(PAUSE_MS_MAX);
     await world.pass(pauseMs);

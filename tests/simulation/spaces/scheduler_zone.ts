@@ -7,8 +7,8 @@ import { silentLog } from "../../fakes/silent_log.ts";
 import { SimulatedScheduler, type Transport } from "../../fakes/simulated_scheduler.ts";
 import { VirtualClock } from "../virtual_clock.ts";
 import { Host } from "./host.ts";
-import { PLANS } from "./plans.ts";
-import { memberOf, newsOf } from "./world.ts";
+import { TEMPLATES } from "./templates.ts";
+import { memberOf, pendingRecords } from "./world.ts";
 
 const GOSSIP_INTERVAL_MS = 2_000;
 /** How long gossip takes to declare an unreachable server dead. */
@@ -47,7 +47,7 @@ export class SchedulerZone implements Disposable {
         clock: this.clock,
         random: this.random,
         log: this.log,
-        complain() {},
+        onViolation() {},
         announce() {},
       });
       return host;
@@ -57,7 +57,7 @@ export class SchedulerZone implements Disposable {
   /** Starts the servers, with the user `ana` and the template `shared`: one volume per space, and `cache` for all. */
   static async start({ servers = 2, seed = 1 } = {}): Promise<SchedulerZone> {
     const zone = new SchedulerZone(servers, seed);
-    const template = { name: "shared", platform: "container", job: JSON.stringify(PLANS.shared), active: true };
+    const template = { name: "shared", platform: "container", job: JSON.stringify(TEMPLATES.shared), active: true };
     await zone.hosts[0].disk.write([
       { op: "create", kind: "user", id: "ana", fields: { username: "ana", email: "ana@example.com" } },
       { op: "create", kind: "template", id: "shared", fields: template },
@@ -135,7 +135,7 @@ export class SchedulerZone implements Disposable {
       const members = this.hosts.map((peer) => {
         const self = peer === host, pair = host.nodeId + peer.nodeId;
         const isReachable = !self && isOnline(host) && isOnline(peer);
-        if (isReachable && !host.isDiskFull) host.disk.accept(newsOf(peer, host));
+        if (isReachable && !host.isDiskFull) host.disk.accept(pendingRecords(peer, host));
         if (isReachable || self) this.#lastContactMs.set(pair, nowMs);
         const member = memberOf(peer.nodeId, { self });
         return {

@@ -7,7 +7,7 @@ import type { SimulatedEngine } from "../../fakes/simulated_engine.ts";
 import { VirtualClock } from "../virtual_clock.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
 import { Host } from "./host.ts";
-import { PLANS } from "./plans.ts";
+import { TEMPLATES } from "./templates.ts";
 
 /** How often servers that reach each other compare what they have. */
 const SYNC_MS = 1_500;
@@ -43,7 +43,7 @@ export class World {
         clock: this.clock,
         random: this.random,
         log: this.log,
-        complain: (finding) => this.findings.push(`${nodeId}: ${finding}`),
+        onViolation: (finding) => this.findings.push(`${nodeId}: ${finding}`),
         announce: (runtimes) => {
           this.#runtimes.set(nodeId, runtimes);
           this.#introduce();
@@ -59,7 +59,7 @@ export class World {
     for (const id of USERS) {
       await disk.write([{ op: "create", kind: "user", id, fields: { username: id, email: `${id}@example.com` } }]);
     }
-    for (const [id, plan] of Object.entries(PLANS)) {
+    for (const [id, plan] of Object.entries(TEMPLATES)) {
       const { platform, uptimeMinutes = 0, schedule } = plan;
       const fields = {
         name: id,
@@ -100,8 +100,8 @@ export class World {
   heal(): void {
     this.isLineDown = false;
     for (const host of this.hosts) {
-      host.hasWeather = host.isDiskFull = false;
-      host.silentEngines.clear();
+      host.hasFaults = host.isDiskFull = false;
+      host.unreachableEngines.clear();
       host.start();
     }
   }
@@ -122,7 +122,7 @@ export class World {
     this.clock.after(SYNC_MS, () => this.#sync());
     const [a, b] = this.hosts;
     if (this.isLineDown || a.spaces === undefined || b.spaces === undefined) return;
-    for (const [from, to] of [[a, b], [b, a]]) if (!to.isDiskFull) to.disk.accept(newsOf(from, to));
+    for (const [from, to] of [[a, b], [b, a]]) if (!to.isDiskFull) to.disk.accept(pendingRecords(from, to));
   }
 
   #introduce(): void {
@@ -139,7 +139,7 @@ export class World {
 const compared = new WeakMap<RecordState, RecordState>();
 
 /** Lists the replicated records of `from` that would change those of `to`. */
-export function newsOf(from: Host, to: Host): RecordState[] {
+export function pendingRecords(from: Host, to: Host): RecordState[] {
   return [...from.disk.states].filter(([key, state]) => {
     const known = to.disk.states.get(key);
     if (known === undefined) return !isLocalKind(state.kind);

@@ -2,7 +2,7 @@ import { OPERATOR } from "../../../src/accounts/mod.ts";
 import type { LifecycleAction } from "../../../src/spaces/mod.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
 import type { Host } from "./host.ts";
-import { PLANS } from "./plans.ts";
+import { TEMPLATES } from "./templates.ts";
 import { USERS, type World } from "./world.ts";
 
 const MINUTE_MS = 60_000;
@@ -51,7 +51,7 @@ export function somethingHappens(world: World): void {
     if (disk.count("space") >= SPACES_MAX) return;
     const input = {
       name: `s${random.below(50)}-box`,
-      template_id: pick(Object.keys(PLANS)),
+      template_id: pick(Object.keys(TEMPLATES)),
       user_id: pick(USERS),
       selected_node_id: pick(world.hosts).nodeId,
     };
@@ -64,7 +64,7 @@ export function somethingHappens(world: World): void {
     const change = pick([
       { name: `t${random.below(50)}-box` },
       { selected_node_id: pick(world.hosts).nodeId },
-      { template_id: pick(Object.keys(PLANS)) },
+      { template_id: pick(Object.keys(TEMPLATES)) },
     ]);
     void host.spaces?.service.update(OPERATOR, anySpace(host), change);
   }
@@ -95,15 +95,15 @@ export function somethingHappens(world: World): void {
       if (own.length === 0) return;
       const { id, labels } = pick(own);
       const copy = () => engine.create(containerSpec(`copy-${random.below(1_000)}`, { labels }));
-      const ways = [() => engine.lose(id), () => engine.exit(id, 137), () => engine.start(id), copy];
+      const ways = [() => engine.removeExternally(id), () => engine.exit(id, 137), () => engine.start(id), copy];
       Promise.resolve(pick<() => unknown>(ways)()).catch(() => {});
     });
   }
 
   function restartEngine(host: Host): void {
     const engine = pick(host.engines);
-    host.silentEngines.add(engine.name);
+    host.unreachableEngines.add(engine.name);
     engine.restart();
-    world.clock.after(random.below(8 * MINUTE_MS), () => host.silentEngines.delete(engine.name));
+    world.clock.after(random.below(8 * MINUTE_MS), () => host.unreachableEngines.delete(engine.name));
   }
 }

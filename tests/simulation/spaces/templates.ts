@@ -6,7 +6,7 @@ import { containerSpec } from "../../fakes/container_spec.ts";
 export const SHIFT = Array.from({ length: 7 }, () => ({ enabled: true, from: "3:20pm", to: "3:45pm" }));
 
 /** What a template of the simulation makes; its job is this as JSON. */
-export interface Plan {
+export interface SimulatedTemplate {
   readonly platform: "docker" | "container";
   /** `SPACE` stands for the space's ID, `NAME` for its name and `USER` for its owner's. */
   readonly volumes: readonly string[];
@@ -14,7 +14,7 @@ export interface Plan {
   readonly image?: string;
   /** Runs until it is stopped where it is left out. */
   readonly command?: string;
-  /** The job makes no sense. */
+  /** The job is invalid. */
   readonly isBroken?: true;
   readonly uptimeMinutes?: number;
   /** Starts by itself, too. */
@@ -24,7 +24,7 @@ export interface Plan {
 }
 
 /** By the template's id. The first ones run; the others end by themselves in one way or another. */
-export const PLANS: Readonly<Record<string, Plan>> = {
+export const TEMPLATES: Readonly<Record<string, SimulatedTemplate>> = {
   home: { platform: "docker", volumes: ["SPACE-home"] },
   shared: { platform: "container", volumes: ["SPACE-data", "cache"] },
   bare: { platform: "container", volumes: [] },
@@ -39,10 +39,10 @@ export const PLANS: Readonly<Record<string, Plan>> = {
 export const LASTING: readonly string[] = ["home", "shared", "bare"];
 
 /** Stands in for the rendering of YAML, which takes a thread and real time. */
-export const renderPlan: Resources["renderJob"] = ({ job }, { space, user }: JobValues): Promise<RenderedJob> => {
-  const { volumes, image, command, isBroken, containerName }: Plan = JSON.parse(job);
+export const renderTemplate: Resources["renderJob"] = ({ job }, { space, user }: JobValues): Promise<RenderedJob> => {
+  const { volumes, image, command, isBroken, containerName }: SimulatedTemplate = JSON.parse(job);
   if (isBroken) {
-    return Promise.resolve({ kind: "broken", problems: [{ field: "job", line: 1, message: "makes no sense" }] });
+    return Promise.resolve({ kind: "broken", problems: [{ field: "job", line: 1, message: "is invalid" }] });
   }
   const names = volumes.map((name) =>
     name.replace("SPACE", space.id).replace("NAME", space.name).replace("USER", user.username)

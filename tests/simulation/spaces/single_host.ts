@@ -7,13 +7,13 @@ import type { Space } from "../../../src/spaces/mod.ts";
 import { silentLog } from "../../fakes/silent_log.ts";
 import { VirtualClock } from "../virtual_clock.ts";
 import { Host } from "./host.ts";
-import { PLANS } from "./plans.ts";
+import { TEMPLATES } from "./templates.ts";
 import { memberOf } from "./world.ts";
 
 const MINUTE_MS = 60_000;
 
 /** A server with Docker, on which nothing goes wrong. */
-export class QuietServer {
+export class SingleHost {
   readonly clock = new VirtualClock();
   readonly host: Host;
 
@@ -25,7 +25,7 @@ export class QuietServer {
       clock: this.clock,
       random: seededRandom(1),
       log: silentLog(),
-      complain: () => {},
+      onViolation: () => {},
       announce: (runtimes) =>
         this.host.disk.setStatus({ members: [memberOf(this.host.nodeId, { self: true, runtimes })] }),
     });
@@ -45,7 +45,7 @@ export class QuietServer {
       fields: { username: "ana", email: "ana@example.com" },
     }]);
     for (const id of ["home", "shared", "crashing"]) {
-      const fields = { name: id, platform: "docker", job: JSON.stringify(PLANS[id]), active: true, ...template };
+      const fields = { name: id, platform: "docker", job: JSON.stringify(TEMPLATES[id]), active: true, ...template };
       await disk.write([{ op: "create", kind: "template", id, fields }]);
     }
     this.host.start();

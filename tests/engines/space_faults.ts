@@ -34,7 +34,7 @@ export interface SpaceTrial {
   readonly engine: EngineName;
   readonly rounds: number;
   readonly seed: number;
-  readonly tell: (line: string) => void;
+  readonly report: (line: string) => void;
   readonly signal?: AbortSignal;
 }
 
@@ -44,7 +44,7 @@ export interface SpaceTrial {
  *
  * @throws {Error} at the first thing that is not as it should be
  */
-export async function trySpaces({ engine: name, rounds, seed, tell, signal }: SpaceTrial): Promise<void> {
+export async function runSpaceFaults({ engine: name, rounds, seed, report, signal }: SpaceTrial): Promise<void> {
   await using real = await startEngine(name);
   using engine = openEngine(real);
   const random = seededRandom(seed);
@@ -71,7 +71,7 @@ export async function trySpaces({ engine: name, rounds, seed, tell, signal }: Sp
       const containersMax = round === rounds ? 1 : 2; // An update keeps the old one until the new one has run for a minute.
       const look = { spaces, engine, containersMax };
       await until(`${what}: all is as it should be`, SETTLED_MS_MAX, () => settled(api, look));
-      tell(`${what}: settled after ${Math.round(performance.now() - startedMs)} ms`);
+      report(`${what}: settled after ${Math.round(performance.now() - startedMs)} ms`);
       for (const gone of spaces.filter(({ state }) => state === "deleted")) spaces.splice(spaces.indexOf(gone), 1);
     }
   }, { args });
