@@ -64,7 +64,7 @@ interface SimulatedContainer {
  */
 export class SimulatedEngine implements Engine {
   readonly name: EngineName;
-  /** Asked at each call. May also change the engine: {@link restart}, {@link lose}, {@link forget}. */
+  /** Asked at each call. May also change the engine: {@link restart}, {@link removeExternally}, {@link wipe}. */
   fault: (call: SimulatedCall) => Fault | undefined = () => undefined;
   /** The contents of volumes as tar archives, by name. A volume without an entry is empty. */
   readonly volumeContents = new Map<string, Uint8Array>();
@@ -101,7 +101,7 @@ export class SimulatedEngine implements Engine {
   }
 
   /** Somebody removes a container by hand. */
-  lose(id: string): void {
+  removeExternally(id: string): void {
     const container = this.#find(id);
     if (container === undefined) return;
     this.#end(container, 137);
@@ -110,8 +110,8 @@ export class SimulatedEngine implements Engine {
   }
 
   /** Somebody replaces the engine's disk: containers, volumes and images are gone. */
-  forget(): void {
-    for (const id of [...this.#containers.keys()]) this.lose(id);
+  wipe(): void {
+    for (const id of [...this.#containers.keys()]) this.removeExternally(id);
     this.#volumes.clear();
     this.volumeContents.clear();
     this.#images.clear();
@@ -258,7 +258,7 @@ export class SimulatedEngine implements Engine {
       if (isCutOff && container !== undefined) {
         this.#end(container, 137);
         container.state = "removing";
-      } else this.lose(id);
+      } else this.removeExternally(id);
     });
   }
 
