@@ -2,12 +2,10 @@ import { Buffer } from "node:buffer";
 import { createSealer } from "../accounts/mod.ts";
 import { systemClock, systemEntropy } from "../base/mod.ts";
 import { checkDatabase } from "../node/mod.ts";
-import { RECORD_ID_ENTROPY_BYTES, recordId } from "../records/mod.ts";
-import { assertNoDatabase, createDatabase } from "../storage/mod.ts";
+import { assertNoDatabase, createDatabase, type Row } from "../storage/mod.ts";
 import { type Archive, decodeArchive, isArchive } from "./archive.ts";
 import { BackupError } from "./backup_error.ts";
 import { decrypt, type DecryptionKeys } from "./encryption.ts";
-import { keepIncomingCopy } from "./incoming_copies.ts";
 import { belongsToFormerCluster, newClusterRows } from "./new_cluster.ts";
 import type { RestoreNote, RestorePlan, RestoreReport, RestoreTarget } from "./restore_plan.ts";
 import { parseUpstreamBackup } from "./upstream/file.ts";
@@ -57,7 +55,7 @@ async function planRestore(bytes: Uint8Array, options: RestoreOptions): Promise<
 }
 
 function planArchiveRestore(
-  { header, rows }: Archive,
+  { header, rows: allRows }: Archive,
   target: RestoreTarget,
   { mode, version, dryRun }: RestoreOptions,
 ): RestorePlan {
@@ -73,6 +71,7 @@ function planArchiveRestore(
         "or --new-cluster for a rollback or rehearsal",
     );
   }
+  const rows = allRows.filter((row) => !isMoveCleanup(row));
   const source = `backup of ${header.hostname} from ${header.created_at} (knot ${header.version})`;
   const notes = target.sealer.open(header.encrypt_check) !== undefined ? [] : [
     warning(
@@ -85,9 +84,7 @@ function planArchiveRestore(
   }
   if (mode.kind === "replace") {
     notes.push(warning(`This data directory has the identity of ${header.hostname}. Never run both at the same time.`));
-    // Copies are local records, so any node ID serves as their author.
-    const author = { nodeId: recordId(target.nowMs, target.entropy(RECORD_ID_ENTROPY_BYTES)), wallMs: target.nowMs };
-    return { source, rows: rows.map((row) => keepIncomingCopy(row, author)), notes };
+    return { source, rows, notes };
   }
   notes.push(
     warning(
@@ -102,6 +99,11 @@ function planArchiveRestore(
     : target.sealer;
   const renewed = newClusterRows({ ...target, sealer }, { clusterKey: mode.clusterKey });
   return { source, notes, rows: [...rows.filter((row) => !belongsToFormerCluster(row)), ...renewed] };
+}
+
+/** These records make a server delete volumes, which a space may have started to use since the backup. */
+function isMoveCleanup({ key: [table, kind] }: Row): boolean {
+  return table === "record" && kind === "volume_copy";
 }
 
 function warning(message: string): RestoreNote {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { tempDirectory } from "../../tests/fakes/temp_directory.ts";
-import { applyWrite, packRecord, unpackRecord, viewRecord } from "../records/mod.ts";
+import { applyWrite, packRecord } from "../records/mod.ts";
 import { openKvStore } from "../storage/mod.ts";
 import { encodeArchive } from "./archive.ts";
 import { restoreBackup, type RestoreOptions, saveBackup } from "./mod.ts";
@@ -71,7 +71,7 @@ Deno.test("a backup stream that ends early leaves the previous file in place", a
   assert.deepEqual([filesIn(directory.path), Deno.readTextFileSync(path)], [["backup"], "previous"]);
 });
 
-Deno.test("a copy that a move was writing at backup time is restored as stored, so that a start keeps it", async () => {
+Deno.test("a restore drops the records by which a move deletes volumes", async () => {
   using directory = tempDirectory();
   const kind = "volume_copy", author = { nodeId: "00000000-0000-7000-8000-000000000001", wallMs: 1_000 };
   const rows = ["bound", "receiving", "retained"].map((stage) => {
@@ -79,10 +79,11 @@ Deno.test("a copy that a move was writing at backup time is restored as stored, 
     assert(result.kind === "applied");
     return { key: ["record", kind, stage], value: packRecord(result.state) };
   });
-  await restore(Buffer.concat(await Array.fromAsync(encodeArchive(HEADER, rows))), directory.path);
-  await using store = await openKvStore({ dataDir: directory.path });
-  assert.deepEqual(
-    await Array.fromAsync(store.list(["record"]), ({ value }) => ({ ...viewRecord(unpackRecord(value), "").fields })),
-    ["bound", "stored", "retained"].map((stage) => ({ stage, move_id: "m1" })),
-  );
+  const file = Buffer.concat(await Array.fromAsync(encodeArchive(HEADER, rows)));
+  for (const mode of [{ kind: "replace" }, { kind: "new_cluster", clusterKey: "key" }] as const) {
+    const dataDir = `${directory.path}/${mode.kind}`;
+    await restore(file, dataDir, { mode });
+    await using store = await openKvStore({ dataDir });
+    assert.deepEqual(await Array.fromAsync(store.list(["record", kind])), []);
+  }
 });

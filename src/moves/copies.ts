@@ -1,13 +1,14 @@
 /** Tracks the copies that moves create, and binds, retains or deletes them as `copy_plan.ts` decides. */
 
 import { type Clock, type Entropy, type Logger, Mutex } from "../base/mod.ts";
-import type { DriverRegistry } from "../drivers/mod.ts";
+import type { DriverRegistry, Instance } from "../drivers/mod.ts";
 import type { Node, Write } from "../node/mod.ts";
 import { type VolumeLedger, WorkQueue } from "../reconciler/mod.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId } from "../records/mod.ts";
 import { findSpace, RETENTION_MS, type Space } from "../spaces/mod.ts";
 import { CopyFields, type CopyStep, planCopy, type VolumeCopy } from "./copy_plan.ts";
 import { commit } from "./records.ts";
+import { recoverMovedVolumes } from "./recovery.ts";
 
 const KIND = "volume_copy";
 /** The interval at which elapsed retention time is saved. */
@@ -36,6 +37,8 @@ export class VolumeCopies {
   readonly #binding = new Mutex();
   /** The copies that a transfer is writing. */
   readonly #receiving = new Set<string>();
+  /** The copies whose transfer has failed in this process. */
+  readonly #aborted = new Set<string>();
   /** The monotonic time up to which each aging copy's retention has been saved. */
   readonly #agedUntilMs = new Map<string, number>();
   #unsubscribe = (): void => {};
@@ -80,7 +83,7 @@ export class VolumeCopies {
     };
   }
 
-  /** Records a copy and lets `fill` write its volumes. They are deleted if it throws or the server crashes. */
+  /** Records a copy and lets `fill` write its volumes. They are deleted if it throws. */
   async receive(copy: Omit<NewCopy, "stage">, fill: () => Promise<void>): Promise<void> {
     const creation = this.creation({ ...copy, stage: "receiving" });
     this.#receiving.add(creation.id);
@@ -88,6 +91,9 @@ export class VolumeCopies {
       await commit(this.#deps.node, [creation]);
       await fill();
       await this.#update(creation.id, { stage: "stored" });
+    } catch (error) {
+      if (this.#deps.node.get(KIND, creation.id)) this.#aborted.add(creation.id);
+      throw error;
     } finally {
       this.#receiving.delete(creation.id);
       this.#queue.add(creation.id);
@@ -95,20 +101,18 @@ export class VolumeCopies {
   }
 
   /** Binds a space that has just moved here to its volumes. Must precede anything else that the host does with it. */
-  async bindArrived(space: Space): Promise<void> {
-    if (space.move_state?.phase !== "done") return;
-    await this.#binding.run(async () => {
-      const copy = this.#list().find((copy) => copy.space_id === space.space_id && this.#plan(copy) === "bind");
-      if (!copy) return;
-      await this.#deps.ledger.rebind(space, copy.driver, copy.volumes);
-      await this.#update(copy.id, { stage: "bound" });
+  async bindArrived(space: Space, instances: readonly Instance[] = []): Promise<void> {
+    if (space.move_state) await this.#bind(space.space_id);
+    await recoverMovedVolumes(this.#deps, space, {
+      instances,
+      isRecorded: (name) => this.#holding(name) !== undefined,
     });
   }
 
-  /** Checks whether a volume belongs to a move whose outcome is still open. */
+  /** Checks whether a volume is being written by a move, or is complete and awaits the move's outcome. */
   isIncoming(name: string): boolean {
     const copy = this.#holding(name);
-    if (copy?.stage !== "stored") return copy?.stage === "receiving";
+    if (copy?.stage !== "stored") return copy !== undefined && this.#receiving.has(copy.id);
     return findSpace(this.#deps.node, copy.space_id)?.move_state?.id === copy.move_id;
   }
 
@@ -123,7 +127,7 @@ export class VolumeCopies {
     if (!copy || this.#receiving.has(id)) return;
     switch (this.#plan(copy)) {
       case "bind":
-        return await this.bindArrived(findSpace(this.#deps.node, copy.space_id)!);
+        return await this.#bind(copy.space_id);
       case "prove":
         return await this.#forget(copy, {
           op: "update",
@@ -140,26 +144,52 @@ export class VolumeCopies {
     }
   }
 
+  async #bind(spaceId: string): Promise<void> {
+    const { node, ledger } = this.#deps;
+    await this.#binding.run(async () => {
+      const copy = this.#list().find((copy) => copy.space_id === spaceId && this.#plan(copy) === "bind");
+      if (!copy) return;
+      const space = findSpace(node, spaceId) ?? { ...copy.space!, space_id: spaceId, volume_data: {} };
+      await ledger.rebind(space, copy.driver, copy.volumes);
+      await this.#update(copy.id, { stage: "bound" });
+    });
+  }
+
   #plan(copy: VolumeCopy): CopyStep {
-    const { node, nodeId, ledger } = this.#deps;
-    const names = Object.values(copy.volumes);
-    const isHosted = (spaceId: string): boolean => findSpace(node, spaceId)?.node_id === nodeId;
-    // After a move back to this server, the ledger briefly still names the old volumes.
-    const isRebinding = (spaceId: string): boolean => {
-      const move = findSpace(node, spaceId)?.move_state;
-      return move?.phase === "done" &&
-        this.#list().some((other) => other.move_id === move.id && other.stage === "stored");
-    };
-    const isInUse = ledger.list().some(({ space_id, engine, bindings }) =>
-      engine === copy.driver && Object.values(bindings).some((name) => names.includes(name)) && isHosted(space_id) &&
-      !isRebinding(space_id)
-    );
+    const { node, nodeId } = this.#deps;
     const space = findSpace(node, copy.space_id);
-    if (!space) {
-      return planCopy(copy, { isInUse, space: node.ids("space").includes(copy.space_id) ? "deleted" : undefined });
-    }
-    const isRunning = space.state?.phase === "running" && space.state.server === nodeId;
-    return planCopy(copy, { isInUse, space: { ...space, isHosted: isHosted(copy.space_id), isRunning } });
+    const isRunning = space?.state?.phase === "running" && space.state.server === nodeId;
+    const isDeleted = !space && node.ids("space").includes(copy.space_id);
+    return planCopy(copy, {
+      space: isDeleted ? "deleted" : space && { ...space, isHosted: space.node_id === nodeId, isRunning },
+      isInUse: this.#isInUse(copy),
+      isSuperseded: this.#isSuperseded(copy),
+      isAborted: this.#aborted.has(copy.id),
+    });
+  }
+
+  #isInUse({ driver, volumes }: VolumeCopy): boolean {
+    const { node, nodeId, ledger } = this.#deps;
+    const names = Object.values(volumes);
+    return ledger.list().some(({ space_id, engine, bindings, has_departed }) => {
+      if (engine !== driver || !Object.values(bindings).some((name) => names.includes(name))) return false;
+      const space = findSpace(node, space_id);
+      // After a move back to this server, the ledger briefly still names the old volumes.
+      const isRebinding = has_departed &&
+        this.#list().some(({ move_id, stage }) => move_id === space?.move_state?.id && stage === "stored");
+      return space?.node_id === nodeId && !isRebinding;
+    });
+  }
+
+  #isSuperseded({ space_id, sequence }: VolumeCopy): boolean {
+    const { node, ledger } = this.#deps;
+    const entry = ledger.get(space_id);
+    if (entry && !entry.has_departed && Object.keys(entry.volumes).length > 0) return true;
+    // An undelete hands the entry over to a new space, and leaves a tombstone.
+    if (!node.get("kept_volume", space_id) && node.ids("kept_volume").includes(space_id)) return true;
+    return this.#list().some((other) =>
+      other.space_id === space_id && other.sequence > sequence && other.stage !== "receiving"
+    );
   }
 
   async #age(copy: VolumeCopy): Promise<void> {
@@ -193,6 +223,7 @@ export class VolumeCopies {
   async #forget({ id }: VolumeCopy, ...others: Write[]): Promise<void> {
     await commit(this.#deps.node, [...others, { op: "delete", kind: KIND, id }]);
     this.#agedUntilMs.delete(id);
+    this.#aborted.delete(id);
   }
 
   #update(id: string, fields: Pick<VolumeCopy, "stage"> | Pick<VolumeCopy, "retained_ms">): Promise<void> {

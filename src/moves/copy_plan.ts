@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { DRIVER_NAMES } from "../drivers/mod.ts";
-import { isInProgress, type MoveFields } from "../spaces/mod.ts";
+import { isInProgress, type MoveFields, RestorableFields } from "../spaces/mod.ts";
 
 /** The fields of a local `volume_copy` record. */
 export const CopyFields = z.object({
@@ -17,6 +17,8 @@ export const CopyFields = z.object({
    * that has run. The source's copy is `retained`.
    */
   stage: z.enum(["receiving", "stored", "bound", "retained"]),
+  /** What the target needs to undelete a space that is deleted before the handover arrives. */
+  space: RestorableFields.optional(),
   /** Running time of this server since the retention period began. */
   retained_ms: z.number().catch(0),
 });
@@ -30,25 +32,33 @@ export interface CopyFacts {
   readonly space: (MoveFields & { readonly isHosted: boolean; readonly isRunning: boolean }) | "deleted" | undefined;
   /** A space that this server hosts is bound to one of the volumes. */
   readonly isInUse: boolean;
+  /** This server has a more recent copy of the space's files. */
+  readonly isSuperseded: boolean;
+  /** This process has seen the transfer fail. A stage of `receiving` is no proof: a restored disk can be outdated. */
+  readonly isAborted: boolean;
 }
 
 /** `prove` reports that the space has run on the copy, `age` counts retention time, and `forget` keeps the volumes. */
 export type CopyStep = "wait" | "delete" | "bind" | "prove" | "age" | "forget";
 
-/** Plans the next step for a copy that no transfer is writing. A complete copy is only deleted on positive evidence. */
-export function planCopy(copy: VolumeCopy, { space, isInUse }: CopyFacts): CopyStep {
-  if (copy.stage === "receiving") return "delete";
+/** Plans the next step for a copy that no transfer is writing. A copy is only deleted on positive evidence. */
+export function planCopy(copy: VolumeCopy, { space, isInUse, isSuperseded, isAborted }: CopyFacts): CopyStep {
+  if (isAborted) return "delete";
   if (space === undefined) return "wait";
   if (copy.stage === "bound") {
     if (space === "deleted" || !isInUse) return "forget";
     return space.isRunning ? "prove" : "wait";
   }
-  const move = space === "deleted" ? undefined : space.move_state;
-  if (copy.stage === "stored" && space !== "deleted" && move?.id === copy.move_id) {
-    if (isInProgress(move)) return "wait";
-    if (move.phase !== "done") return "delete";
-    return space.isHosted ? "bind" : "wait";
+  if (space === "deleted") {
+    // A tombstone hides the move's outcome. After a handover, only this copy can undelete the space.
+    if (copy.stage === "stored" && !isSuperseded) return "bind";
+  } else if (copy.stage !== "retained" && space.move_state?.id === copy.move_id) {
+    const isDone = space.move_state.phase === "done";
+    // A source that was restored from a backup can report a failure after its handover.
+    if (space.isHosted && (isDone || copy.stage === "stored")) return "bind";
+    if (isDone || isInProgress(space.move_state)) return "wait";
+    if (!isInUse) return "delete";
   }
-  if (isInUse) return "forget"; // The space was reassigned to this server, or restored here.
+  if (isInUse) return "forget"; // The space was reassigned to this server, or undeleted here.
   return space === "deleted" || (space.move_proven ?? 0) >= copy.sequence ? "age" : "wait";
 }

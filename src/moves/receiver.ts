@@ -4,8 +4,8 @@ import { type Clock, pause } from "../base/mod.ts";
 import { type ByteStream, type IncomingChannel, messagesOf, sendJson, StreamError } from "../channels/mod.ts";
 import { type Driver, DRIVER_TITLES, type DriverRegistry, type VolumeAccess, type Workload } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
-import { bindingOf, type Claims, isClaimed, movedVolumeName, parseBinding, type Workloads } from "../reconciler/mod.ts";
-import { findSpace, type Space } from "../spaces/mod.ts";
+import { bindingOf, isClaimed, movedVolumeName, parseBinding, type Workloads } from "../reconciler/mod.ts";
+import { findSpace, RestorableFields, type Space } from "../spaces/mod.ts";
 import { ArchiveDigest, type ArchiveSummary, describeDifference } from "./archive_digest.ts";
 import type { VolumeCopies } from "./copies.ts";
 import { type MoveLinks, type MoveOffer, type MoveProgress, RECEIVE_SERVICE, type TargetMessage } from "./protocol.ts";
@@ -20,7 +20,6 @@ export interface ReceiverDeps {
   readonly node: Node;
   readonly drivers: DriverRegistry;
   readonly workloads: Workloads;
-  readonly claims: Claims;
   readonly copies: VolumeCopies;
   readonly clock: Clock;
 }
@@ -52,15 +51,24 @@ class IncomingMove {
   async run(sourceId: string): Promise<void> {
     const { spaceId, moveId, sequence, bindings } = this.#offer;
     const { signal } = this.#abort;
-    const { driver, workload, volumes } = await this.#plan(await this.#awaitRecord(sourceId));
-    await this.#clearRuntimes(sourceId);
+    const space = await this.#awaitRecord(sourceId);
+    await this.#rejectSharedScheduler();
+    const { driver, workload, volumes } = await this.#plan(space);
+    await this.#removeOldInstances();
     await driver.prepare?.(workload, {
       signal,
       onProgress: ({ doneBytes, totalBytes }) =>
         this.#report({ step: "pulling", done_bytes: doneBytes, total_bytes: totalBytes }),
     });
     await this.#deps.copies.receive(
-      { space_id: spaceId, move_id: moveId, sequence, driver: driver.name, volumes },
+      {
+        space_id: spaceId,
+        move_id: moveId,
+        sequence,
+        driver: driver.name,
+        volumes,
+        space: RestorableFields.parse(space),
+      },
       async () => {
         await this.#send({ kind: "ready" });
         for (const binding of bindings) {
@@ -91,13 +99,6 @@ class IncomingMove {
     const { bindings } = this.#offer;
     const rendered = await workloads.render(space);
     const driver = drivers.forPlatform(rendered.template.platform);
-    if (await isClaimed(driver, space.space_id)) {
-      throw new Error(
-        `it uses the same ${
-          DRIVER_TITLES[driver.name]
-        } cluster, so nothing has to be copied. Change the space's server instead`,
-      );
-    }
     for (const binding of bindings) {
       const { owner, key } = parseBinding(binding);
       if (owner === "image" && driver.capabilities.shared) {
@@ -120,18 +121,21 @@ class IncomingMove {
     return { driver, volumes, workload: workloads.toWorkload(space, rendered, names) };
   }
 
-  /** Removes instances left from an earlier stay, which would be started again with their outdated volumes. */
-  async #clearRuntimes(sourceId: string): Promise<void> {
+  /** After the handover, this server would take over the space's claim, and with it the outdated volumes. */
+  async #rejectSharedScheduler(): Promise<void> {
     for (const driver of this.#deps.drivers.available) {
-      const held = (await this.#deps.claims.refresh(driver)).find(({ spaceId }) => spaceId === this.#offer.spaceId)
-        ?.claim;
-      if (held?.server === sourceId && !held.is_moved) {
-        // After the handover this server would take over the claim, and with it the outdated volumes.
-        const scheduler = DRIVER_TITLES[driver.name];
-        throw new Error(
-          `it uses the same ${scheduler} cluster. To leave ${scheduler}, choose a server that does not use it`,
-        );
-      }
+      if (!await isClaimed(driver, this.#offer.spaceId)) continue;
+      const scheduler = DRIVER_TITLES[driver.name];
+      throw new Error(
+        `it uses the same ${scheduler} cluster, so nothing has to be copied. Change the space's server instead, ` +
+          `or leave ${scheduler} by moving to a server that does not use it`,
+      );
+    }
+  }
+
+  /** Removes instances left from an earlier stay, which would be started again with their outdated volumes. */
+  async #removeOldInstances(): Promise<void> {
+    for (const driver of this.#deps.drivers.available) {
       for (const instance of await driver.instances(this.#offer.spaceId)) {
         await driver.remove(instance);
       }

@@ -9,7 +9,7 @@ export { Observer } from "./observer.ts";
 export { Reconciler, type ReconcilerEvent } from "./reconciler.ts";
 export { StatusWriter } from "./status_writer.ts";
 export { type ServerValues, TemplateValues } from "./template_values.ts";
-export { bindingOf, movedVolumeName, parseBinding } from "./volumes/bindings.ts";
+export { bindingOf, latestMovedCopy, movedVolumeName, moveSequenceOf, parseBinding } from "./volumes/bindings.ts";
 export { type LedgerEntry, VolumeLedger } from "./volumes/ledger.ts";
 export { VolumeRetention } from "./volumes/retention.ts";
 export { type UnusedVolume, UnusedVolumes } from "./volumes/unused.ts";

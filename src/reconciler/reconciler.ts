@@ -43,7 +43,7 @@ export interface ReconcilerDeps {
   readonly claims: Claims;
   readonly retention: VolumeRetention;
   /** Gives a space that has just moved here its volumes, before anything is planned for it. */
-  readonly copies: { bindArrived(space: Space): Promise<void> };
+  readonly copies: { bindArrived(space: Space, instances: readonly DriverInstance[]): Promise<void> };
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -203,7 +203,7 @@ export class Reconciler {
       await executor.release(spaceId, instances);
       return "done";
     }
-    await this.#deps.copies.bindArrived(space);
+    await this.#deps.copies.bindArrived(space, instances);
     await ledger.track(space, instances);
     const snapshot = observer.snapshot(space, instances);
     const step = planStep(snapshot);

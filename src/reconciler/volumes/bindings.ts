@@ -108,11 +108,19 @@ export function holds({ volumes }: Pick<VolumeHolder, "volumes">, name: string):
 }
 
 /** Finds the volume that the latest move to this host created for a binding. */
-export function latestMovedCopy({ volumes, dropped }: VolumeHolder, binding: string): string | undefined {
+export function latestMovedCopy(
+  { volumes, dropped }: Pick<VolumeHolder, "volumes" | "dropped">,
+  binding: string,
+): string | undefined {
   const sequenceOf = (name: string) => Number(MOVED_NAME.exec(name)?.[1]);
   return Object.values(volumes)
     .filter((name) => MOVED_NAME.exec(name)?.[2] === suffixOf(binding) && !dropped.includes(name))
     .sort((a, b) => sequenceOf(b) - sequenceOf(a)).at(0);
+}
+
+/** Returns the sequence number of the move of a space that created a volume, or 0 for any other volume. */
+export function moveSequenceOf(spaceId: string, name: string): number {
+  return name.startsWith(spaceId) ? Number(MOVED_NAME.exec(name)?.[1] ?? 0) : 0;
 }
 
 function suffixOf(value: unknown): string {

@@ -37,6 +37,9 @@ export interface LedgerEntry extends z.output<typeof Fields> {
   readonly space_id: string;
 }
 
+/** The part of a space that an entry is created from. */
+type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data">;
+
 /**
  * Records which volumes belong to each space of this server. Entries are written before any volume is created, so a
  * crash or a deletion never loses track of one. Methods that write throw if the write is not committed.
@@ -124,7 +127,7 @@ export class VolumeLedger implements DeletedSpaces {
    * Ensures that a space has an entry for a driver, with the volumes of its `volume_data` and those in `found`. Volumes
    * that it had in another runtime become unused.
    */
-  async adopt(space: Space, engine: DriverName, found: readonly string[]): Promise<void> {
+  async adopt(space: LedgerSpace, engine: DriverName, found: readonly string[]): Promise<void> {
     await this.#mutex.run(async () => {
       const known = this.get(space.space_id);
       const isNew = known?.engine !== engine;
@@ -139,7 +142,7 @@ export class VolumeLedger implements DeletedSpaces {
   }
 
   /** Binds a space to the volumes that a move brought here. Those of an earlier stay become unused. */
-  async rebind(space: Space, engine: DriverName, names: Readonly<Record<string, string>>): Promise<void> {
+  async rebind(space: LedgerSpace, engine: DriverName, names: Readonly<Record<string, string>>): Promise<void> {
     await this.adopt(space, engine, []);
     await this.update(space.space_id, (entry) => {
       for (const [binding, name] of Object.entries(names)) {
@@ -147,6 +150,8 @@ export class VolumeLedger implements DeletedSpaces {
         entry.bindings[binding] = name;
         addVolume(entry, name, name);
       }
+      entry.space = RestorableFields.parse(space);
+      entry.has_departed = false;
     });
   }
 
@@ -174,6 +179,7 @@ export class VolumeLedger implements DeletedSpaces {
       }
       entry.space = RestorableFields.parse(space);
       entry.has_departed = false;
+      entry.deleted_ms = 0;
     });
   }
 
@@ -301,7 +307,7 @@ export class VolumeLedger implements DeletedSpaces {
 /** Checks whether an entry already reflects a space and its instances, as it does before most steps. */
 function isTracked(entry: LedgerEntry | undefined, space: Space, instances: readonly Instance[]): boolean {
   if (entry === undefined) return instances.length === 0;
-  if (entry.has_departed) return false; // The space has returned.
+  if (entry.has_departed || entry.deleted_ms > 0) return false; // A move or a rollback has brought the space back.
   return Object.entries(entry.space).every(([name, value]) => isDeepStrictEqual(value, space[name as keyof Space])) &&
     instances.every(({ requestId, volumes = [] }) =>
       requestId in entry.origins &&
