@@ -10,7 +10,10 @@ export type BuildForm = Exclude<BuildInfo["form"], "source">;
 /** The file that both build forms start. */
 export const ENTRY_FILE = "entry.js";
 
-/** Flags for running the bundles. Permissions and V8 flags are those of `deno task start`. */
+/**
+ * Flags for running the bundles. Permissions and V8 flags are those of `deno task start`. A compiled executable is also
+ * the agent, which uses /proc and /dev/shm, and Deno opens those only with `--allow-all`.
+ */
 export const RUNTIME_FLAGS: readonly string[] = [
   "--no-config",
   "--no-lock",
@@ -33,9 +36,21 @@ export async function writeBundles(directory: string, form: BuildForm): Promise<
     await bundle(worker, `--output=${join(directory, basename(worker))}`);
   }
   await bundle("src/agent/main.ts", `--output=${join(directory, "agent.js")}`);
+  for (const { name } of Deno.readDirSync(directory)) {
+    const path = join(directory, name);
+    await Deno.writeTextFile(path, withoutExternalModules(await Deno.readTextFile(path)));
+  }
   const filter = (path: string) => path !== join(ROOT, "static", "readme");
   cpSync(join(ROOT, "static"), join(directory, "static"), { recursive: true, filter });
   await Deno.writeTextFile(join(directory, ENTRY_FILE), entryPoint(form, await currentCommit()));
+}
+
+/**
+ * Makes a bundle's `require()` of an optional dependency fail immediately. Deno would search `node_modules` in every
+ * parent directory, and a compiled executable's files appear under /tmp, where any user can create one.
+ */
+export function withoutExternalModules(code: string): string {
+  return code.replace(/\b__require\("(?!node:)/g, "$&node:unbundled/");
 }
 
 async function bundle(entry: string, ...flags: string[]): Promise<void> {

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { AgentClient } from "../../src/agent/mod.ts";
+import { fromWebStreams } from "../../src/channels/mod.ts";
 import { ADMIN, knot, withServer } from "../../tests/e2e/mod.ts";
 import type { BuildForm } from "./bundle.ts";
 
@@ -6,7 +8,7 @@ import type { BuildForm } from "./bundle.ts";
 const LONG_JOB = `image: debian\n${"# padding\n".repeat(2_000)}`;
 
 /**
- * Runs an executable outside the checkout: the CLI, a server, an embedded asset and a worker.
+ * Runs an executable outside the checkout: the CLI, a server, an embedded asset, a worker and the agent.
  *
  * @throws {Error} if one of them does not work.
  */
@@ -24,5 +26,15 @@ export async function smokeTest(
     assert.ok(await server.api.get("/static/style.css"), "The embedded style sheet is empty");
     const admin = await server.api.signIn(ADMIN.email, ADMIN.password);
     await admin.create("/api/templates", { name: "smoke", platform: "docker", job: LONG_JOB });
+    if (Deno.build.os !== "linux") return;
+    assert.ok((await discoverPorts(binary, env)).length > 0, "The agent finds no listening port");
   }, { binary, env });
+}
+
+/** Starts the executable as the agent, as a space does with the compiled form, and lists the listening ports. */
+async function discoverPorts(binary: string, env: Record<string, string>): Promise<number[]> {
+  const options = { args: ["internal-agent"], env, stdin: "piped", stdout: "piped" } as const;
+  await using process = new Deno.Command(binary, options).spawn();
+  const agent = new AgentClient(fromWebStreams({ readable: process.stdout, writable: process.stdin }));
+  return await agent.ports().finally(() => agent.close());
 }

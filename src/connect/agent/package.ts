@@ -68,10 +68,12 @@ async function findRuntime(architecture: string, config: AgentRuntimeConfig): Pr
     return { executable: join(configured, "deno"), loader: join(configured, LOADER) };
   }
   if (Deno.build.os === "linux" && Deno.build.arch === architecture) {
-    const executable = Deno.execPath();
+    const { form } = buildInfo();
+    // An upgrade replaces the executable's file while the server runs.
+    const executable = form === "source" ? Deno.execPath() : "/proc/self/exe";
     const interpreter = await readInterpreter(executable);
     const loader = interpreter && await Deno.realPath(interpreter.path);
-    return { executable, loader, isCompiled: buildInfo().form === "compiled" };
+    return { executable, loader, isCompiled: form === "compiled" };
   }
   const executable = join(config.cacheDir, `deno-${RUNTIME_VERSION}-${architecture}`);
   if (existsSync(executable)) return { executable };

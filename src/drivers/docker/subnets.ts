@@ -24,9 +24,7 @@ export function* freeSubnets(ranges: readonly string[], taken: readonly string[]
 export async function hostRoutes(): Promise<string[]> {
   const interfaces = Deno.networkInterfaces().map(({ cidr }) => cidr);
   try {
-    // Deno only reads /proc with all permissions.
-    const { stdout } = await new Deno.Command("cat", { args: ["/proc/net/route"] }).output();
-    return [...interfaces, ...parseRouteTable(new TextDecoder().decode(stdout))];
+    return [...interfaces, ...parseRouteTable(await Deno.readTextFile("/proc/net/route"))];
   } catch {
     return interfaces;
   }
