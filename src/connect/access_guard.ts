@@ -38,16 +38,15 @@ export class AccessGuard {
   }
 
   /**
-   * Authorizes a request against the current records.
+   * Authorizes a request against the current records, and returns its space.
    *
    * @throws {ConnectError} `not_found` or `forbidden`
    */
-  check(request: ConnectRequest): { principal: Principal | undefined; space: Space } {
+  check(request: ConnectRequest): Space {
     const space = findSpace(this.#deps.node, request.spaceId);
     if (space === undefined) throw notFound();
-    const principal = this.#principalOf(request);
-    this.#require(principal, space, request.action);
-    return { principal, space };
+    this.#require(this.#principalOf(request), space, request.action);
+    return space;
   }
 
   /**
@@ -132,7 +131,7 @@ export class AccessGuard {
     this.#cancelRecheck = undefined;
     for (const watch of this.#watches) {
       try {
-        const { space } = this.check(watch.request);
+        const space = this.check(watch.request);
         if (space.node_id !== watch.hostId) this.#revoke(watch, spaceMoved(space));
       } catch (cause) {
         this.#revoke(watch, new ConnectError("forbidden", "Your access to this space has ended", { cause }));

@@ -28,7 +28,7 @@ export interface Connector {
     options?: ConnectOptions,
   ): Promise<SpaceConnection>;
   /**
-   * Authorizes a request that another server forwarded, and connects to a space of this server.
+   * Authorizes a request that another server audited and forwarded, and connects to a space of this server.
    *
    * @throws {ConnectError}
    */

@@ -67,9 +67,8 @@ export class SpaceConnector implements Connector {
   accept(request: ConnectRequest): Promise<SpaceConnection> {
     return Promise.try(() => {
       const { guard, nodeId } = this.#deps;
-      const { principal, space } = guard.check(request);
+      const space = guard.check(request);
       if (space.node_id !== nodeId) throw runsElsewhere(space);
-      guard.admit(principal, space, request.action);
       return this.#connectLocally(request);
     });
   }

@@ -82,3 +82,10 @@ Deno.test("a connection closes with a temporary error when its space changes hos
   fixture.clock.advance(1_000);
   assert.equal(forward.closed.reason?.code, "unavailable");
 });
+
+Deno.test("the host does not repeat the entry server's audit entry", async () => {
+  await using fixture = await connectFixture();
+  const { ben, accounts, spaceId, spaces } = fixture;
+  (await spaces.connector.accept({ spaceId, action: "exec", caller: ben })).close();
+  assert.deepEqual((await accounts.audit.find({ text: spaceId }, { start: 0, itemsMax: 10 })).items, []);
+});
