@@ -5,6 +5,7 @@ import { ConnectError, type SocketAddress, type SpaceConnection } from "../conne
 import { editorSocket } from "../editor/mod.ts";
 import { editorNotReady, OVERLOADED } from "./errors.ts";
 import { createPool, forwardHttp, type OutgoingRequest } from "./forward_http.ts";
+import { withCrlfHead } from "./line_endings.ts";
 import type { StatusPage } from "./status_page.tsx";
 import type { Target } from "./target.ts";
 
@@ -90,8 +91,9 @@ export class Backend {
   async #dial(options: { readableObjectMode?: boolean }): Promise<Duplex> {
     const tls = this.#options.usesTls() ? await import("./tls_socket.ts") : undefined;
     const stream = await this.#connection.dial(this.#address);
+    const socket = tls?.tlsSocket(stream, this.#options.clock) ?? toDuplex(withCrlfHead(stream), options);
     // The protocol libraries report errors; this covers the moments before and after they listen.
-    return (tls?.tlsSocket(stream, this.#options.clock) ?? toDuplex(stream, options)).on("error", () => {});
+    return socket.on("error", () => {});
   }
 
   #count(change: number, { isWebSocket }: { isWebSocket: boolean }): void {

@@ -82,6 +82,23 @@ Deno.test("a malformed response fails only its own request", async () => {
   await f.idle();
 });
 
+Deno.test("a response without a body may state the length of its resource", async () => {
+  using app = await rawServer({
+    304: "HTTP/1.1 304 Not Modified\r\nContent-Length: 1000\r\n\r\n",
+    204: "HTTP/1.1 204 No Content\r\nContent-Length: 2\r\n\r\n",
+  });
+  await using f = await publicPort(app);
+  for (const status of [304, 204]) assert.equal((await f.fetch(`${f.origin()}/${status}`)).status, status);
+  await f.idle();
+});
+
+Deno.test("header lines may end with a bare line feed, as those of shell scripts do", async () => {
+  using app = await rawServer({ script: "HTTP/1.1 200 OK\nX-A: 1\r\nX-B: 2\n\na\n\nb\n" });
+  await using f = await publicPort(app);
+  const response = await f.fetch(`${f.origin()}/script`);
+  assert.deepEqual([await response.text(), response.headers.get("x-b")], ["a\n\nb\n", "2"]);
+});
+
 Deno.test("uploads arrive intact, with a length or chunked", async () => {
   await using f = await publicPort(async (request) => new Response(await request.bytes()));
   for (const size of [0, 10, 3_000_000]) {

@@ -79,7 +79,10 @@ class ResponseRelay implements Dispatcher.DispatchHandler {
   ): void {
     if (status < 200) return;
     this.#init = { status, headers: responseHeaders(headers) };
-    if (this.#request.method === "HEAD" || NULL_BODY_STATUSES.includes(status)) return;
+    if (this.#request.method === "HEAD" || NULL_BODY_STATUSES.includes(status)) {
+      // Responds now, because undici later rejects a 304 that states a length, which RFC 9110 §8.6 allows.
+      return this.#result.resolve(new Response(null, this.#init));
+    }
     const length = Number(headers["content-length"]);
     if (length <= WHOLE_BODY_BYTES_MAX) {
       this.#whole = new Uint8Array(length);

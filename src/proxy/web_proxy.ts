@@ -15,6 +15,8 @@ import { resolveTarget, type Target } from "./target.ts";
 
 const SIGN_IN_PATH = "/.knot/sign-in";
 const START_PATH = "/.knot/start";
+/** code-server rewrites links to `localhost:PORT` into this path of its own proxy, which is disabled. */
+const EDITOR_PORT_LINK = /^\/proxy\/([1-9]\d{0,4})(?:\/(.*))?$/;
 
 /** Dependencies of {@link WebProxy}. */
 export interface WebProxyDeps extends PortSignInDeps, BackendsDeps {
@@ -114,6 +116,8 @@ export class WebProxy implements VirtualHosts {
       return access.kind === "not_found" ? errors.NOT_FOUND : errors.forbidden(access.reason);
     }
     if (url.pathname === START_PATH) return this.#start(exchange);
+    const [, port, path = ""] = target.endpoint === "editor" && EDITOR_PORT_LINK.exec(url.pathname) || [];
+    if (port) return redirect(this.urlOf(target.space, Number(port)) + path + url.search);
     return statusOf(target.space) === "running" ? this.#forward(exchange) : this.#notRunning(exchange);
   }
 

@@ -129,3 +129,13 @@ Deno.test("error pages name the cause, and offer Start only to those who may sta
   assert.equal((await send(f, f.origin(), owner)).headers.get("knot-error"), "host_unreachable");
   assert.equal(f.proxy.stats.results.get("not_listening"), 1);
 });
+
+Deno.test("the editor's links to local ports redirect to the web port", async () => {
+  await using f = await webProxyFixture(echoHeaders);
+  const editor = f.origin(`code--${SPACE_ID}`);
+  const { cookie } = await signIn(f, editor);
+  const locationOf = async (path: string) => (await send(f, editor + path, { cookie })).headers.get("location");
+  assert.equal(await locationOf("/proxy/8080/cart?item=1"), `${f.origin()}/cart?item=1`);
+  assert.equal(await locationOf("/proxy/8080"), `${f.origin()}/`);
+  assert.equal(await locationOf("/proxy/8080.js"), null);
+});
