@@ -58,7 +58,7 @@ export const OIDC_KEYS = {
     flag: "oidc-scopes",
     environment: "KNOT_OIDC_SCOPES",
     placeholder: "SCOPE",
-    help: "scopes to request (default openid, profile, email, and groups if the provider offers it)",
+    help: "scopes to request (default openid, profile, email, and groups if used and offered)",
   },
   "server.oidc.groups_claim": {
     schema: label({ lengthMin: 1 }),

@@ -3,7 +3,7 @@ export interface Identity {
   readonly subject: string;
   /** Suggestion for a new account's username. Not validated. */
   readonly username: string;
-  /** Undefined if the provider gives none, or marks it as unverified. */
+  /** Possibly unverified, like every email in knot. It never identifies an account. */
   readonly email: string | undefined;
   readonly groups: readonly string[];
 }
@@ -15,8 +15,8 @@ export function readIdentity(claims: Readonly<Record<string, unknown>>, groupsCl
     groupsClaim.split(".").reduce<unknown>((parent, name) => Object(parent)[name], claims);
   return {
     subject: String(claims.sub),
-    username: (text("preferred_username") ?? text("email") ?? text("name") ?? "").split("@")[0],
-    email: String(claims.email_verified) === "false" ? undefined : text("email"),
+    username: (text("preferred_username") ?? text("email") ?? text("upn") ?? text("name") ?? "").split("@")[0],
+    email: text("email"),
     groups: [groups].flat().filter((group) => typeof group === "string"),
   };
 }

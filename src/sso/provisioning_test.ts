@@ -51,7 +51,7 @@ Deno.test("mapped groups follow the claim even after a rename, and other groups 
   assert.deepEqual(users.get(OPERATOR, id)!.groups, [manual]);
 });
 
-Deno.test("the groups claim may be a string, a nested path or a URL, and an unverified email is ignored", () => {
+Deno.test("the groups claim may be a string, a nested path or a URL, and an unverified email is kept", () => {
   const claims = {
     sub: "1",
     one: "a",
@@ -64,5 +64,5 @@ Deno.test("the groups claim may be a string, a nested path or a URL, and an unve
     readIdentity(claims, name).groups
   );
   assert.deepEqual(groups, [["a"], ["b"], ["c"], []]);
-  assert.equal(readIdentity(claims, "groups").email, undefined);
+  assert.equal(readIdentity(claims, "groups").email, "a@b.c");
 });
