@@ -86,10 +86,9 @@ async function keepRenewed(
       [issued, failures] = [undefined, 0];
     } catch (error) {
       const retryMs = RETRY_DELAYS_MS[Math.min(failures++, RETRY_DELAYS_MS.length - 1)];
-      const { message, cause } = error as Error;
       log.error("Cannot obtain a TLS certificate", {
         domains,
-        reason: cause instanceof Error ? cause.message : message,
+        reason: (error as Error).message,
         remedy: `check that the CA is reachable, and that port 80 of each name leads to "${httpListen}" on this server`,
         retrySeconds: retryMs / 1000,
       });

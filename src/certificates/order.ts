@@ -16,17 +16,30 @@ export interface OrderOptions {
   readonly caCerts: string[];
 }
 
-/** Orders a certificate with a new key. Returns the chain followed by the key, in PEM. */
-export async function orderCertificate({ acme, accountKeyFile, challenges, caCerts }: OrderOptions): Promise<string> {
-  const { axios, Client, crypto } = (await import("acme-client")).default;
-  using client = Deno.createHttpClient({ caCerts });
-  // The library reports an unreachable CA as an unrelated TypeError, and only after minutes of retries.
-  const directory = await fetch(acme.directoryUrl, { client, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) });
-  await directory.body?.cancel();
-  if (!directory.ok) throw new Error(`The ACME directory responded with HTTP ${directory.status}`);
+/**
+ * Orders a certificate with a new key. Returns the chain followed by the key, in PEM.
+ *
+ * @throws {Error} at the first failed request. The caller retries.
+ */
+export async function orderCertificate(options: OrderOptions): Promise<string> {
+  const { axios } = (await import("acme-client")).default;
+  using client = Deno.createHttpClient({ caCerts: options.caCerts });
   const env = { fetch: (request: Request) => fetch(request, { client }) };
   Object.assign(axios.defaults, { adapter: "fetch", timeout: REQUEST_TIMEOUT_MS, env });
+  // The library's interceptors silently wait out a rate limit, even for days, and turn network errors into a TypeError.
+  axios.interceptors.request.clear();
+  axios.interceptors.response.clear();
+  try {
+    return await placeOrder(options);
+  } catch (error) {
+    let root = error;
+    while (root instanceof Error && root.cause instanceof Error) root = root.cause;
+    throw root;
+  }
+}
 
+async function placeOrder({ acme, accountKeyFile, challenges }: OrderOptions): Promise<string> {
+  const { Client, crypto } = (await import("acme-client")).default;
   const accountKey = await Deno.readTextFile(accountKeyFile).catch(async (error) => {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
     const created = String(await crypto.createPrivateEcdsaKey());
