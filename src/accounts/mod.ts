@@ -6,7 +6,7 @@ export type * from "./contract.ts";
 export * from "./outcome.ts";
 export { type Accounts, type AccountsConfig, createAccounts } from "./accounts.ts";
 export { addressKey, AttemptLimiter } from "./attempt_limiter.ts";
-export { AUDIT_ROWS_MAX, auditEventOf, type AuditItem, type AuditQuery, type AuditService } from "./audit_log.ts";
+export { auditEventOf, type AuditItem, type AuditQuery, type AuditService } from "./audit_log.ts";
 export { authorizedKeysProblem, parseAuthorizedKeys, sshFingerprint, type SshKey } from "./authorized_keys.ts";
 export { ClusterKey } from "./cluster_key.ts";
 export { ClusterSecret } from "./cluster_secret.ts";

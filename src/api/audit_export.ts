@@ -26,14 +26,14 @@ export function auditExport(
   { format, scope, clock }: { format: "csv" | "json"; scope: AuditScope; clock: Clock },
 ): ReadableStream<Uint8Array> {
   const entries = withMissingServers(result, clock);
-  const deps = format === "json"
+  const parts = format === "json"
     ? jsonParts(entries)
     : csvLines(entries, scope === "cluster" ? CLUSTER_COLUMNS : COLUMNS);
   const encoder = new TextEncoder();
   return new ReadableStream({
     async pull(controller) {
       let chunk = "";
-      for (let part = await deps.next(); !part.done; part = await deps.next()) {
+      for (let part = await parts.next(); !part.done; part = await parts.next()) {
         chunk += part.value;
         if (chunk.length < CHUNK_LENGTH) continue;
         controller.enqueue(encoder.encode(chunk));

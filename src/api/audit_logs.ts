@@ -1,5 +1,5 @@
 import { type Context, Hono } from "hono";
-import { AUDIT_ROWS_MAX, type AuditQuery, Permission } from "../accounts/mod.ts";
+import { type AuditQuery, Permission } from "../accounts/mod.ts";
 import { type AuditScope, AuditView } from "../audit/mod.ts";
 import { parseRfc3339 } from "../base/mod.ts";
 import { respond } from "./respond.ts";
@@ -21,7 +21,7 @@ export function auditLogRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<Signed
   const routes = new Hono<SignedIn>();
   const view = new AuditView(deps);
   routes.get("/", auth.permit(Permission.ViewAuditLogs), async (c) => {
-    const start = wholeNumber(c, "start", { otherwise: 0, max: AUDIT_ROWS_MAX });
+    const start = wholeNumber(c, "start", { otherwise: 0, max: Infinity });
     const itemsMax = wholeNumber(c, "max-items", { otherwise: ITEMS_DEFAULT, max: ITEMS_MAX });
     return respond(c, await view.find(queryOf(c), { scope: scopeOf(c), start, itemsMax }));
   });

@@ -1,4 +1,4 @@
-import { AUDIT_ROWS_MAX, type AuditItem, type AuditQuery, type AuditService } from "../accounts/mod.ts";
+import type { AuditItem, AuditQuery, AuditService } from "../accounts/mod.ts";
 import type { Clock } from "../base/mod.ts";
 import { receiveValues, sendValues, StreamError } from "../channels/mod.ts";
 import type { Links } from "../links/mod.ts";
@@ -87,7 +87,7 @@ export class AuditView {
 
   /** Streams all matches. `missing_servers` grows if a server fails midway. The caller disposes of the result. */
   stream(query: AuditQuery, search: AuditSearch): Promise<AuditResult<AsyncIterable<AuditEntry>> & Disposable> {
-    return this.#open({ query, itemsMax: AUDIT_ROWS_MAX }, search);
+    return this.#open({ query, itemsMax: Number.MAX_SAFE_INTEGER }, search);
   }
 
   async #open(
