@@ -7,6 +7,7 @@ import { weakness } from "./weak_key.ts";
 import { sharesCookieDomain } from "./wildcard_domain.ts";
 import { checkAcme } from "./check_acme.ts";
 import { checkOidc } from "./check_oidc.ts";
+import { checkSchedulers } from "./check_schedulers.ts";
 
 /** Validates combinations of keys and the files they reference. */
 export function checkConsistency(checked: CheckContext): Findings {
@@ -14,6 +15,7 @@ export function checkConsistency(checked: CheckContext): Findings {
     checkTls(checked),
     checkAcme(checked),
     checkOidc(checked),
+    checkSchedulers(checked),
     checkKeys(checked),
     checkUrl(checked),
     checkWildcardDomain(checked),

@@ -5,7 +5,7 @@ import type { CheckContext, Findings } from "./findings.ts";
 import { type FileOwnership, permissionWarnings } from "./file_ownership.ts";
 import { reasonOf } from "./file_source.ts";
 
-type FileKey = "server.tls.cert_file" | "server.tls.key_file" | "server.tls.ca_file";
+type FileKey = `server.${"tls" | "nomad"}.${"cert" | "key" | "ca"}_file`;
 
 const DAY_MS = 86_400_000;
 /** Automated renewal runs a month before expiry, so less than this means that it is failing. */
@@ -14,14 +14,10 @@ const EXPIRES_SOON_DAYS = 14;
 /** Validates the `server.tls` files. Only problems that would prevent startup are errors. */
 export function checkTls(checked: CheckContext): Findings {
   const { values, name } = checked;
-  const problems: string[] = [];
+  const problems = incompleteKeyPair(checked, "server.tls");
   const warnings = values["tls.skip_verify"]
     ? [`${name("tls.skip_verify")}: peer certificates are not verified, which allows man-in-the-middle attacks on TLS`]
     : [];
-  const hasCert = values["server.tls.cert_file"] !== "";
-  const hasKey = values["server.tls.key_file"] !== "";
-  if (hasCert && !hasKey) problems.push(`${name("server.tls.cert_file")} requires server.tls.key_file`);
-  if (hasKey && !hasCert) problems.push(`${name("server.tls.key_file")} requires server.tls.cert_file`);
 
   const read = (key: FileKey, content: "CERTIFICATE" | "PRIVATE KEY") => {
     const file = readPem(checked, key, content);
@@ -37,8 +33,8 @@ export function checkTls(checked: CheckContext): Findings {
   const unusable = (key: FileKey, reason: string | undefined) => {
     if (reason !== undefined) problems.push(`${name(key)}: cannot use "${values[key]}": ${reason}`);
   };
-  if (cert !== undefined && key !== undefined) unusable("server.tls.cert_file", refusal({ cert, key }));
-  if (ca !== undefined) unusable("server.tls.ca_file", refusal({ ca }));
+  if (cert !== undefined && key !== undefined) unusable("server.tls.cert_file", loadError({ cert, key }));
+  if (ca !== undefined) unusable("server.tls.ca_file", loadError({ ca }));
   warnings.push(
     ...otherNames(checked, cert),
     ...validity(checked, "server.tls.cert_file", cert),
@@ -47,8 +43,15 @@ export function checkTls(checked: CheckContext): Findings {
   return { problems, warnings };
 }
 
+/** Reports a certificate without a key, or a key without a certificate. */
+export function incompleteKeyPair({ values, name }: CheckContext, section: "server.tls" | "server.nomad"): string[] {
+  const [cert, key] = [`${section}.cert_file`, `${section}.key_file`] as const;
+  if (values[cert] !== "" && values[key] === "") return [`${name(cert)} requires ${key}`];
+  return values[key] !== "" && values[cert] === "" ? [`${name(key)} requires ${cert}`] : [];
+}
+
 /** Reads a PEM file, returning its contents or an error. Returns undefined if none is configured. */
-function readPem(
+export function readPem(
   { values, invalid, name, cwd, readFile }: CheckContext,
   key: FileKey,
   content: "CERTIFICATE" | "PRIVATE KEY",
@@ -72,7 +75,7 @@ function readPem(
 }
 
 /** Tries the key pair or CA with the runtime and returns its error, if any. */
-function refusal(pem: { readonly cert: string; readonly key: string } | { readonly ca: string }): string | undefined {
+function loadError(pem: { readonly cert: string; readonly key: string } | { readonly ca: string }): string | undefined {
   try {
     if ("ca" in pem) Deno.createHttpClient({ caCerts: [pem.ca] }).close();
     else Deno.listenTls({ hostname: "127.0.0.1", port: 0, ...pem }).close();

@@ -33,7 +33,7 @@ export async function smokeTest(
 
 /** Starts the executable as the agent, as a space does with the compiled form, and lists the listening ports. */
 async function discoverPorts(binary: string, env: Record<string, string>): Promise<number[]> {
-  const options = { args: ["internal-agent"], env, stdin: "piped", stdout: "piped" } as const;
+  const options: Deno.CommandOptions = { args: ["internal-agent"], env, stdin: "piped", stdout: "piped" };
   await using process = new Deno.Command(binary, options).spawn();
   const agent = new AgentClient(fromWebStreams({ readable: process.stdout, writable: process.stdin }));
   return await agent.ports().finally(() => agent.close());

@@ -76,12 +76,22 @@ printf '${JSON.stringify({ apiVersion: API_VERSION, kind: "ExecCredential", stat
   });
 });
 
+Deno.test("incomplete entries of other contexts do not affect the selected one", async () => {
+  const config = JSON.parse(kubeconfig({ token: "T" }, { server: "api.test:6443" }));
+  config.contexts.push({ name: "old", context: { namespace: "x" } });
+  config.clusters.push({ name: "old", cluster: null });
+  config.users.push({ name: "old" }, { name: "older", user: { exec: { command: "aws" } } });
+  using files = fixture({ config: JSON.stringify(config) });
+  assert.equal((await files.credentials.resolve()).url, "https://api.test:6443/api/v1/namespaces/spaces");
+});
+
 Deno.test("an unusable kubeconfig is explained without quoting its secrets", async () => {
   const plugin = (command: string, ...args: string[]) =>
     kubeconfig({ exec: { apiVersion: API_VERSION, command, args, installHint: "Install it" } });
   const cases: Array<[string, RegExp]> = [
     ["token: [s3cret\nusers: {", /invalid YAML/],
-    ["kind: Config", /contexts/],
+    ["kind: Config\ncontexts: null", /no context is selected \(available: none\)/],
+    [kubeconfig({}, { server: null }), /cluster "c": server/],
     [kubeconfig({}).replace('"dev"', '"prod"'), /context "prod" does not exist \(available: dev\)/],
     [kubeconfig({}, { "insecure-skip-tls-verify": true }), /set "certificate-authority" instead/],
     [plugin("./missing"), /cannot run .*Install it/],

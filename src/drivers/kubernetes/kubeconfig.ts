@@ -24,18 +24,12 @@ const ExecPlugin = z.object({
   provideClusterInfo: z.boolean().nullish(),
   installHint: optional,
 });
-const Kubeconfig = z.object({
-  "current-context": optional,
-  contexts: z.array(z.object({
-    name: z.string(),
-    context: z.object({ cluster: z.string(), user: optional, namespace: optional }),
-  })),
-  clusters: z.array(z.object({ name: z.string(), cluster: z.looseObject({ server: z.string() }) })),
-  users: z.array(z.object({
-    name: z.string(),
-    user: z.looseObject({ token: optional, tokenFile: optional, exec: ExecPlugin.nullish() }),
-  })).nullish(),
-});
+const Context = z.object({ cluster: z.string(), user: optional, namespace: optional });
+const Cluster = z.looseObject({ server: z.string().min(1) });
+const User = z.looseObject({ token: optional, tokenFile: optional, exec: ExecPlugin.nullish() });
+/** Only the selected entries are validated, because a file often holds leftovers of other clusters. */
+const Entries = z.array(z.looseObject({ name: optional })).nullish();
+const Kubeconfig = z.object({ "current-context": optional, contexts: Entries, clusters: Entries, users: Entries });
 
 /** A program that prints credentials, as managed clusters use. */
 export type ExecPlugin = z.output<typeof ExecPlugin>;
@@ -56,9 +50,9 @@ export interface ClusterAccess {
  */
 export async function readKubeconfig(path: string, contextName: string): Promise<ClusterAccess> {
   const config = parse(decodeText(await Deno.readFile(path)));
-  const { context } = find("context", config.contexts, contextName || config["current-context"]);
-  const { cluster } = find("cluster", config.clusters, context.cluster);
-  const user = context.user ? find("user", config.users ?? [], context.user).user : {};
+  const context = select(config, "context", contextName || config["current-context"], Context);
+  const cluster = select(config, "cluster", context.cluster, Cluster);
+  const user = context.user ? select(config, "user", context.user, User) : {};
   const settings: Record<string, unknown> = { ...cluster, ...user };
   for (const [key, remedy] of Object.entries(UNSUPPORTED)) {
     if (settings[key]) throw new Error(`"${key}" is not supported: ${remedy}`);
@@ -70,7 +64,7 @@ export async function readKubeconfig(path: string, contextName: string): Promise
   };
   const { token, tokenFile, exec } = user;
   return {
-    url: cluster.server,
+    url: cluster.server.includes("://") ? cluster.server : `https://${cluster.server}`,
     namespace: context.namespace || "default",
     tls: {
       ca: await pem("certificate-authority"),
@@ -106,14 +100,25 @@ function parse(text: string): z.output<typeof Kubeconfig> {
     // The lines after the first quote the file, which contains secrets.
     throw new Error(`invalid YAML: ${(error as Error).message.split("\n")[0]}`);
   }
-  const { data, error } = Kubeconfig.safeParse(document);
-  if (error) throw new Error(`${error.issues[0].path.join(".") || "the document"}: ${error.issues[0].message}`);
-  return data;
+  return validate(Kubeconfig, document, "the document");
 }
 
-function find<T extends { name: string }>(kind: string, entries: readonly T[], name: string | null | undefined): T {
+function select<T>(
+  config: z.output<typeof Kubeconfig>,
+  kind: "context" | "cluster" | "user",
+  name: string | null | undefined,
+  schema: z.ZodType<T>,
+): T {
+  const entries = config[`${kind}s`] ?? [];
   const entry = entries.find((entry) => entry.name === name);
-  if (entry !== undefined) return entry;
+  if (entry !== undefined) return validate(schema, entry[kind] ?? {}, `${kind} "${name}"`);
   const available = entries.map(({ name }) => name).join(", ") || "none";
   throw new Error(`${name ? `${kind} "${name}" does not exist` : `no ${kind} is selected`} (available: ${available})`);
+}
+
+function validate<T>(schema: z.ZodType<T>, value: unknown, subject: string): T {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const [{ path, message }] = result.error.issues;
+  throw new Error([subject, path.join("."), message].filter(Boolean).join(": "));
 }

@@ -99,8 +99,11 @@ export class Kubernetes implements Scheduler {
         query: { fieldValidation: "Strict", dryRun },
         body,
       });
-    // During an update, the old pod still holds the name (409) and its share of a resource quota (403).
-    await ignoreStatus([403, 409], create("All"));
+    // During an update, the old pod still holds the name (409) and its share of a resource quota. Only the message
+    // tells an exceeded quota from other admission errors.
+    await ignoreStatus([409], create("All")).catch((error: Error) => {
+      if (!error.message.includes("exceeded quota")) throw error;
+    });
     return {
       image: { name: job.container.image, pull: job.pull, login: job.login },
       createVolumes: async (names) => {

@@ -8,6 +8,8 @@ const REQUEST_TIMEOUT_MS = 30_000;
 const ERROR_LENGTH_MAX = 600;
 /** Statuses that say nothing about the request itself. 401: credentials may be about to be renewed. */
 const UNAVAILABLE_STATUSES = [401, 429, 502, 503, 504];
+/** The 404 page of a proxy without a route to the scheduler. The schedulers' own responses name the missing object. */
+const PROXY_NOT_FOUND = /^$|^<|^404 | 404$/;
 
 /** PEM contents for a TLS connection. */
 export interface TlsMaterial {
@@ -145,9 +147,13 @@ export class ApiClient implements Disposable {
     return this.#http.client;
   }
 
-  #rejection({ operation }: ApiRequest, status: number, body: string): ApiError {
+  #rejection({ operation }: ApiRequest, status: number, body: string): DriverError {
     if (status === 401) this.#source.invalidate?.();
     const cause = errorText(body).replace(/\s+/g, " ").trim().slice(0, ERROR_LENGTH_MAX);
+    if (status === 404 && PROXY_NOT_FOUND.test(cause)) {
+      const reason = "its address does not lead to the API (HTTP 404). Check the address and any proxy";
+      return new DriverError("unavailable", `Cannot reach ${this.#title} to ${operation}: ${reason}`);
+    }
     return new ApiError(status, `${this.#title} could not ${operation}: ${cause} (HTTP ${status})`);
   }
 

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { collectStdout } from "../../../src/drivers/mod.ts";
+import { renderWorkload } from "../../fakes/rendered_workload.ts";
 import { IMAGE, openDriver, SANDBOX_DIR, schedulerCli } from "../sandbox.ts";
 import { TestSpace } from "../test_space.ts";
 
@@ -35,4 +36,14 @@ Deno.test("kubernetes: a client certificate from a credential plugin authenticat
   using driver = openDriver({ kubeconfig });
   await using space = await TestSpace.create(driver, { job: `image: ${IMAGE}` });
   assert.equal(await space.run("echo hello"), "hello\n");
+});
+
+Deno.test("kubernetes: an update that admission control forbids leaves the running pod alone", async () => {
+  using driver = openDriver();
+  await using space = await TestSpace.create(driver, { job: `image: ${IMAGE}` });
+  const replaces = await space.reaches("running");
+  const { job } = await renderWorkload({ job: `image: ${IMAGE}\nruntime: missing` });
+  const options = { replaces, signal: new AbortController().signal, onProgress() {}, reserveImageVolume: assert.fail };
+  await assert.rejects(driver.create({ ...space.workload, job }, options), /RuntimeClass "missing" not found/);
+  assert.deepEqual(await driver.instances(replaces.spaceId), [replaces]);
 });
