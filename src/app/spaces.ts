@@ -4,6 +4,7 @@ import { Agents, connectOverLinks, serveSpaceConnections } from "../connect/mod.
 import { hostRoutes, openEngine, openSchedulers } from "../drivers/mod.ts";
 import { Editors } from "../editor/mod.ts";
 import { createSpaces, type Spaces } from "../hosting/mod.ts";
+import { schedulerScope } from "../node/mod.ts";
 import type { CoreServices } from "./services.ts";
 
 /** Starts drivers, reconciler and connections to spaces. They stop with `stack`. */
@@ -23,6 +24,10 @@ export function startSpaces(
   const editors = stack.use(
     new Editors({ ...server.codeServer, cacheDir: `${dataDir}/editor`, log: logger("editor") }),
   );
+  const scope = () => {
+    const { clusterId } = node.status();
+    return clusterId && schedulerScope(clusterId);
+  };
   const spaces = createSpaces({
     node,
     nodeId: node.status().nodeId,
@@ -30,9 +35,7 @@ export function startSpaces(
     accounts,
     engines: containerEngines(config),
     network: { ranges: server.localContainers.networkRanges, hostRoutes },
-    schedulers: openSchedulers(server, { clusterId: () => node.status().clusterId, clock }).map((driver) =>
-      stack.use(driver)
-    ),
+    schedulers: openSchedulers(server, { clusterId: scope, clock }).map((driver) => stack.use(driver)),
     clock,
     entropy,
     log: logger("spaces"),

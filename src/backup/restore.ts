@@ -6,7 +6,7 @@ import { assertNoDatabase, createDatabase, type Row } from "../storage/mod.ts";
 import { type Archive, decodeArchive, isArchive } from "./archive.ts";
 import { BackupError } from "./backup_error.ts";
 import { decrypt, type DecryptionKeys } from "./encryption.ts";
-import { belongsToFormerCluster, newClusterRows } from "./new_cluster.ts";
+import { belongsToFormerCluster, clusterIdOf, newClusterRows } from "./new_cluster.ts";
 import type { RestoreNote, RestorePlan, RestoreReport, RestoreTarget } from "./restore_plan.ts";
 import { parseUpstreamBackup } from "./upstream/file.ts";
 import { planUpstreamImport } from "./upstream/plan.ts";
@@ -17,7 +17,12 @@ export interface RestoreOptions extends DecryptionKeys {
   /** Version of this program. */
   readonly version: string;
   /** Required for knot's own backups, except in a dry run. An upstream backup always starts a new cluster. */
-  readonly mode?: { readonly kind: "replace" } | { readonly kind: "new_cluster"; readonly clusterKey: string };
+  readonly mode?: { readonly kind: "replace" } | {
+    readonly kind: "new_cluster";
+    readonly clusterKey: string;
+    /** Takes over the former cluster's spaces on Nomad and Kubernetes. */
+    readonly adoptWorkloads?: boolean;
+  };
   /** Verifies the backup and reports, without writing anything. */
   readonly dryRun?: boolean;
 }
@@ -73,7 +78,8 @@ function planArchiveRestore(
   }
   const rows = allRows.filter((row) => !isMoveCleanup(row));
   const source = `backup of ${header.hostname} from ${header.created_at} (knot ${header.version})`;
-  const notes = target.sealer.open(header.encrypt_check) !== undefined ? [] : [
+  const hasSameKey = target.sealer.open(header.encrypt_check) !== undefined;
+  const notes = hasSameKey ? [] : [
     warning(
       "server.encrypt differs from the key of the server that wrote the backup. Set the original key before " +
         "starting, or protected variables, TOTP secrets and private keys stay unreadable.",
@@ -92,12 +98,16 @@ function planArchiveRestore(
         "removed or changed since then are valid again. Revoke them again.",
     ),
     warning('The cluster key is new. Print it with "knot cluster key", and start the other servers empty with it.'),
+    warning(
+      mode.adoptWorkloads
+        ? "This cluster takes over the spaces on Nomad and Kubernetes. Stop all former servers before starting it."
+        : "Any spaces on Nomad or Kubernetes stay with the former cluster. For a rollback, add --adopt-workloads.",
+    ),
   );
   // With a wrong server.encrypt, an encrypted cluster key would become unreadable once the operator corrects it.
-  const sealer = target.sealer.open(header.encrypt_check) === undefined
-    ? createSealer("", target.entropy)
-    : target.sealer;
-  const renewed = newClusterRows({ ...target, sealer }, { clusterKey: mode.clusterKey });
+  const sealer = hasSameKey ? target.sealer : createSealer("", target.entropy);
+  const predecessorId = mode.adoptWorkloads ? clusterIdOf(rows) : undefined;
+  const renewed = newClusterRows({ ...target, sealer }, { clusterKey: mode.clusterKey, predecessorId });
   return { source, notes, rows: [...rows.filter((row) => !belongsToFormerCluster(row)), ...renewed] };
 }
 

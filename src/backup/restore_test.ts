@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { tempDirectory } from "../../tests/fakes/temp_directory.ts";
+import { CLUSTER_ID_KEY, schedulerScope } from "../node/mod.ts";
 import { applyWrite, packRecord } from "../records/mod.ts";
 import { openKvStore } from "../storage/mod.ts";
 import { encodeArchive } from "./archive.ts";
@@ -85,5 +86,19 @@ Deno.test("a restore drops the records by which a move deletes volumes", async (
     await restore(file, dataDir, { mode });
     await using store = await openKvStore({ dataDir });
     assert.deepEqual(await Array.fromAsync(store.list(["record", kind])), []);
+  }
+});
+
+Deno.test("a new cluster has a new ID, and keeps the scheduler scope only if it adopts the workloads", async () => {
+  const formerId = crypto.randomUUID();
+  const rows = [{ key: CLUSTER_ID_KEY, value: Buffer.from(formerId) }];
+  const file = Buffer.concat(await Array.fromAsync(encodeArchive(HEADER, rows)));
+  for (const adoptWorkloads of [false, true]) {
+    using directory = tempDirectory();
+    await restore(file, directory.path, { mode: { kind: "new_cluster", clusterKey: "key", adoptWorkloads } });
+    await using store = await openKvStore({ dataDir: directory.path });
+    const id = new TextDecoder().decode(await store.get(CLUSTER_ID_KEY));
+    assert.notEqual(id, formerId);
+    assert.equal(schedulerScope(id) === schedulerScope(formerId), adoptWorkloads);
   }
 });

@@ -30,6 +30,7 @@ const HEADINGS: Readonly<Record<RestoreNote["kind"], string>> = {
 interface Flags {
   readonly replace?: true;
   readonly newCluster?: true;
+  readonly adoptWorkloads?: true;
   readonly dryRun?: true;
   readonly identity?: string;
   readonly encryptKey?: string;
@@ -43,6 +44,13 @@ export function adminRestoreCommand(io: Io): Command {
     .argument("<FILE>", "backup file")
     .addOption(new Option("--replace", "keep the identity of the server that wrote the backup").conflicts("newCluster"))
     .option("--new-cluster", "renew cluster ID and keys, and drop members and sessions: for a rollback or rehearsal")
+    .addOption(
+      new Option(
+        "--adopt-workloads",
+        "with --new-cluster, take over the spaces on Nomad and Kubernetes: for a rollback",
+      )
+        .conflicts("replace"),
+    )
     .option("--dry-run", "verify the backup and print the report without writing anything")
     .option("-i, --identity <FILE>", "age identity file that decrypts the backup")
     .option(
@@ -79,9 +87,9 @@ export function adminRestoreCommand(io: Io): Command {
   });
 }
 
-function restoreMode({ replace, newCluster }: Flags): RestoreOptions["mode"] {
+function restoreMode({ replace, newCluster, adoptWorkloads }: Flags): RestoreOptions["mode"] {
   if (replace) return { kind: "replace" };
-  return newCluster && { kind: "new_cluster", clusterKey: generateKey() };
+  return newCluster && { kind: "new_cluster", clusterKey: generateKey(), adoptWorkloads };
 }
 
 function formatReport({ source, counts, notes }: RestoreReport): string {

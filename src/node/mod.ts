@@ -20,4 +20,5 @@ export { ClusterNode, type ForgetOutcome } from "./node.ts";
 export type { NodeOptions } from "./node_options.ts";
 export { otherPeers } from "./other_peers.ts";
 export { EncryptedMessenger, type EncryptedMessengerOptions } from "./encrypted_messenger.ts";
-export { commitRows } from "./rows.ts";
+export { CLUSTER_ID as CLUSTER_ID_KEY, commitRows } from "./rows.ts";
+export { schedulerScope, withSchedulerScope } from "./scheduler_scope.ts";

@@ -6,7 +6,7 @@ import { type Mutation, NODE_ID_KEY, type RecordStore, type Row, type RowKey, St
 const RECORDS: RowKey = ["record"];
 const MEMBERS: RowKey = ["member"];
 /** Their names are from before a cluster had an id. */
-const CLUSTER_ID: RowKey = ["meta", "lineage"];
+export const CLUSTER_ID: RowKey = ["meta", "lineage"];
 const JOINING: RowKey = ["meta", "copying"];
 
 const encoder = new TextEncoder();
