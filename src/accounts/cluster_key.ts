@@ -16,7 +16,7 @@ export interface ClusterKeyDeps {
   /** `server.cluster.key` */
   readonly configured: string;
   /** Called on each rotation with the IDs of the existing members, which need not prove the new key. */
-  readonly use: (key: string, members: ReadonlySet<string>) => void;
+  readonly use: (key: string, members: ReadonlySet<string> | undefined) => void;
 }
 
 /** The key that admits new servers. After the first rotation, the replicated key overrides the configured one. */
@@ -40,17 +40,23 @@ export class ClusterKey {
   /**
    * Rotates the key through normal record replication.
    *
-   * @param newSecret also rotates the cluster secret in the same write, because a stolen disk exposes both
+   * @param isCompromised rejects the old key immediately instead of after the commit, and also rotates the cluster
+   * secret, because a stolen disk exposes both
    */
-  change(key: string, { newSecret = false } = {}): Promise<WriteOutcome> {
-    const { node, sealer, entropy } = this.#deps;
+  async change(key: string, { isCompromised = false } = {}): Promise<WriteOutcome> {
+    const { node, sealer, entropy, use } = this.#deps;
     const before = this.#record;
     const fields = { key: sealer.seal(key) };
     const sets = { members: this.#trustedMembers(before) };
-    return node.write([
+    if (isCompromised) use(key, new Set(sets.members));
+    const outcome = await node.write([
       { op: before === undefined ? "create" : "update", ...CLUSTER_KEY_RECORD, fields, sets },
-      ...(newSecret ? [new ClusterSecret({ node, entropy }).renewal()] : []),
+      ...(isCompromised ? [new ClusterSecret({ node, entropy }).renewal()] : []),
     ]);
+    if (isCompromised && outcome.kind !== "committed") {
+      use(this.#current, this.#record && new Set(this.#record.sets.members));
+    }
+    return outcome;
   }
 
   /** Returns the legitimate members, excluding any that only claim membership under an old key. */

@@ -5,6 +5,7 @@ import { memberStatus } from "../../tests/fakes/ui_fixture.ts";
 import { ClusterKey } from "./cluster_key.ts";
 import { ClusterSecret } from "./cluster_secret.ts";
 import { createSealer } from "./sealer.ts";
+import type { WriteOutcome } from "../node/mod.ts";
 
 const [OLD, NEW] = ["o".repeat(32), "n".repeat(32)];
 
@@ -22,7 +23,7 @@ function keyOn(node: MemoryNode, { configured = OLD, encrypt = "e".repeat(32) } 
     configured,
     use(key, ids) {
       used.push(key);
-      members.push([...ids]);
+      members.push([...ids ?? []]);
     },
   });
   return { used, lines, members, key };
@@ -63,7 +64,7 @@ Deno.test("the cluster's secret can be changed in the same write", async () => {
   const node = new MemoryNode(systemClock);
   await new ClusterSecret({ node, entropy: systemEntropy }).ensure();
   const before = node.get("cluster", "secret")!.fields.secret;
-  await keyOn(node).key.change(NEW, { newSecret: true });
+  await keyOn(node).key.change(NEW, { isCompromised: true });
   assert.equal(node.written.at(-1)!.writes.length, 2);
   assert.notEqual(node.get("cluster", "secret")!.fields.secret, before);
 });
@@ -75,4 +76,17 @@ Deno.test("the changed key is sealed like other secrets, and one that cannot be 
   const { key, lines } = keyOn(node, { encrypt: "" });
   assert.equal(key.present, OLD);
   assert.match(lines.join(), /set server\.encrypt/);
+});
+
+Deno.test("a compromised key stops admitting servers before the rotation is committed", async () => {
+  const node = new MemoryNode(systemClock);
+  const commit = Promise.withResolvers<WriteOutcome>();
+  node.write = () => commit.promise;
+  const { key, used } = keyOn(node);
+  const rotation = key.change(NEW, { isCompromised: true });
+  assert.deepEqual(used, [NEW]);
+
+  commit.resolve({ kind: "unavailable", reason: "The disk is not responding" });
+  await rotation;
+  assert.deepEqual([key.present, used], [OLD, [NEW, OLD]], "a failed rotation restores the stored key");
 });

@@ -40,8 +40,8 @@ export interface LocalAdminDeps {
 export interface ClusterControls {
   /** Returns the current cluster key. */
   key(): string;
-  /** Rotates the cluster key and, with `newSecret`, the cluster secret. */
-  changeKey(key: string, options?: { newSecret?: boolean }): Promise<WriteOutcome>;
+  /** Rotates the cluster key and, with `isCompromised`, the cluster secret. */
+  changeKey(key: string, options?: { isCompromised?: boolean }): Promise<WriteOutcome>;
   /** Removes a member. `isStolen` allows removing a live one. */
   forget(nodeId: string, options?: { isStolen?: boolean }): ForgetOutcome;
   /** Starts leaving the cluster and shutting down. Returns immediately. */
@@ -128,7 +128,7 @@ export function localAdmin({ node, accounts, resources, check, cluster }: LocalA
       if (member === undefined) return { kind: "not_found" };
       if (member.self) return failed("A server cannot remove itself: run the command on another server");
       cluster.forget(member.id, { isStolen: true }); // Remove it first so that it does not receive the new key.
-      const outcome = await cluster.changeKey(key, { newSecret: true });
+      const outcome = await cluster.changeKey(key, { isCompromised: true });
       if (outcome.kind !== "committed") {
         return failed(`The server was removed, but the cluster key was not rotated: ${reasonOf(outcome)}`);
       }

@@ -41,7 +41,7 @@ Deno.test("removeStolen() takes a living server, too, and says what its disk tel
   const removed = await remove("bb");
   assert.ok(removed.kind === "removed" && removed.nodeId === alive.id && removed.endedSessions === undefined);
   assert.deepEqual(removed.exposure.variables, ["db"]);
-  assert.deepEqual(changes, [[alive.id, { isStolen: true }], [KEY, { newSecret: true }]]);
+  assert.deepEqual(changes, [[alive.id, { isStolen: true }], [KEY, { isCompromised: true }]]);
   assert.equal(node.count("api_token"), 1);
   const ended = await remove("dd", true);
   assert.ok(ended.kind === "removed" && ended.endedSessions! >= 1);

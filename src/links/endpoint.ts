@@ -51,6 +51,7 @@ export class LinkEndpoint {
     return {
       start: () => messenger.start(),
       send: (...args) => messenger.send(...args),
+      disconnectOthers: (members) => messenger.disconnectOthers(members),
       close: () => messenger.close(),
       disconnect: (id) => {
         messenger.disconnect(id);

@@ -123,6 +123,13 @@ export class EncryptedMessenger implements Messenger {
     this.#packets.forget(id);
   }
 
+  disconnectOthers(members: ReadonlySet<NodeId>): void {
+    for (const connection of this.#all.values()) {
+      if (connection.peer === undefined || !members.has(connection.peer.nodeId)) connection.close();
+    }
+    for (const id of this.#packets.peerIds()) if (!members.has(id)) this.#packets.forget(id);
+  }
+
   async close(): Promise<void> {
     this.#closing = true;
     this.#cancelSweep();

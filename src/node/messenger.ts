@@ -28,5 +28,7 @@ export interface Messenger {
   send(to: Destination, channel: Channel, message: Message): void;
   /** Closes all connections and sessions with a member. The next message starts a new handshake. */
   disconnect(id: NodeId): void;
+  /** Closes all connections, sessions and handshakes except those with `members`. */
+  disconnectOthers(members: ReadonlySet<NodeId>): void;
   close(): Promise<void>;
 }

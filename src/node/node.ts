@@ -145,9 +145,9 @@ export class ClusterNode implements Node {
   /** Announces a new cluster key. Peers outside `members` are disconnected and must prove the key. */
   announceKey(clusterKeyId: string, members?: ReadonlySet<NodeId>): void {
     this.announce({ clusterKeyId });
-    for (const { id } of this.#core.membership.members.all()) {
-      if (members?.has(id) === false) this.#messenger?.disconnect(id);
-    }
+    if (members === undefined) return;
+    for (const { id } of this.#core.membership.members.all()) if (!members.has(id)) this.#messenger?.disconnect(id);
+    this.#messenger?.disconnectOthers(members); // A peer can authenticate without ever announcing itself.
   }
 
   /**

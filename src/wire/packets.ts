@@ -167,6 +167,11 @@ export class PacketSessions {
     }
   }
 
+  /** Lists the peers that have a session, confirmed or not. */
+  peerIds(): Set<NodeId> {
+    return new Set([...this.#sessions.values(), ...this.#unproved.values()].map(({ peer }) => peer.nodeId));
+  }
+
   /** Drops a member's sessions. */
   forget(id: NodeId): void {
     this.#latest.delete(id);

@@ -28,6 +28,7 @@ export function tracedMessenger(
       messenger.send(to, channel, message);
     },
     disconnect: (id) => messenger.disconnect(id),
+    disconnectOthers: (members) => messenger.disconnectOthers(members),
     close: () => messenger.close(),
   };
 }
