@@ -62,6 +62,10 @@ export interface Driver {
 
 /** Files to install under `/.knot`. */
 export interface ToolArchive {
+  /** The same for all versions of a tool, so that old ones can be removed. */
+  readonly name: string;
+  /** The directory of this version. */
+  readonly id: string;
   /** Relative path of a directory that exists once the installation is complete. */
   readonly marker: string;
   /** Creates a tar archive whose entries are under the directory `prefix`. */

@@ -110,12 +110,13 @@ export class Editors implements Disposable {
   async #loadTool(release: Release | undefined, report: (message: string) => void): Promise<Tool> {
     const { dir, mirror, cacheDir } = this.#options;
     try {
-      if (!release) return await directoryTool(dir);
+      if (!release) return await directoryTool("code-server", dir);
       const { downloadRelease } = await import("./download.ts");
       const onProgress = (bytes: number, total?: number) =>
         report(`Downloading code-server: ${total ? `${Math.floor(100 * bytes / total)}%` : formatBytes(bytes)}`);
       const { signal } = this.#closing;
-      return await directoryTool(await downloadRelease(release, { mirror, cacheDir, signal, onProgress }));
+      const directory = await downloadRelease(release, { mirror, cacheDir, signal, onProgress });
+      return await directoryTool(`code-server-${release.platform}`, directory);
     } catch (cause) {
       const operation = release ? `download code-server from ${new URL(mirror).host}` : "read server.code_server_dir";
       throw new Error(`Cannot ${operation}: ${(cause as Error).message}. ${REMEDY}`, { cause });

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { silentLogger, systemClock } from "../../src/base/mod.ts";
 import { closeStream } from "../../src/channels/mod.ts";
-import { Agents, type LocalSpace, runScript } from "../../src/connect/mod.ts";
+import { createTool, memoryFile } from "../../src/connect/agent/tools.ts";
+import { Agents, ensureTool, type LocalSpace, runScript } from "../../src/connect/mod.ts";
 import { openEngine } from "../../src/drivers/docker/open_engine.ts";
 import type { ToolArchive } from "../../src/drivers/mod.ts";
 import { until } from "../e2e/mod.ts";
@@ -48,6 +49,19 @@ for (const name of ["docker", "podman"] as const) {
       await assertAgentWorks(agents, space);
       assert.equal((await runScript(space, "kill -9 $(pidof knot-agent)")).exitCode, 0);
       await until("the agent restarts", DEADLINE_MS, () => assertAgentWorks(agents, space).then(() => true));
+    });
+
+    await t.step("the volume keeps the last two versions of each tool, and a removed one can return", async () => {
+      const space = await startSpace({ HostConfig: TOOLS });
+      const install = async (name: string, version: string) => {
+        await ensureTool(space, createTool(name, [memoryFile("version", new TextEncoder().encode(`${version}\n`))]));
+        return (await runScript(space, "sort /.knot/*/version | xargs")).output;
+      };
+      await install("other", "x");
+      await install("tool", "1");
+      assert.equal(await install("tool", "2"), "1 2 x");
+      assert.equal(await install("tool", "3"), "2 3 x");
+      assert.equal(await install("tool", "1"), "1 3 x");
     });
 
     if (name === "podman") return; // The remaining steps do not depend on the engine.

@@ -56,7 +56,7 @@ export async function buildAgentPackage(architecture: string, config: AgentRunti
   const environment =
     `LD_LIBRARY_PATH="$1" DENO_DIR=/dev/null/deno DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 NO_COLOR=1 MALLOC_ARENA_MAX=1`;
   return {
-    tool: createTool([executable, ...libraries, ...code.entries]),
+    tool: createTool(`agent-${architecture}`, [executable, ...libraries, ...code.entries]),
     startScript: `umask 022; exec env -i ${environment} "$1/${EXECUTABLE}" ${code.args}`,
     hasLibraries: libraries.length > 0,
   };

@@ -14,6 +14,8 @@ const INSTALL_TIMEOUT_MS = 15 * 60_000;
 
 /** An immutable directory to install in spaces. */
 export interface Tool {
+  /** The same for all versions that replace each other. */
+  readonly name: string;
   /** Changes with the contents, because containers outlive server upgrades. */
   readonly id: string;
   /** Directories precede their contents. */
@@ -37,8 +39,9 @@ export interface ToolFile {
 }
 
 /** Creates a tool from its entries. */
-export function createTool(entries: readonly ToolEntry[]): Tool {
-  return { id: createHash("sha256").update(JSON.stringify(entries)).digest("hex").slice(0, ID_LENGTH), entries };
+export function createTool(name: string, entries: readonly ToolEntry[]): Tool {
+  const id = createHash("sha256").update(JSON.stringify(entries)).digest("hex").slice(0, ID_LENGTH);
+  return { name, id, entries };
 }
 
 /** Describes a file of the host, following symbolic links. */
@@ -57,7 +60,7 @@ export function memoryFile(name: string, bytes: Uint8Array): ToolFile {
 }
 
 /** Creates a tool from a directory of the host. Walks the whole tree, so callers should keep the result. */
-export async function directoryTool(root: string): Promise<Tool> {
+export async function directoryTool(toolName: string, root: string): Promise<Tool> {
   async function* walk(prefix: string): AsyncGenerator<ToolEntry> {
     const children = await Array.fromAsync(Deno.readDir(`${root}/${prefix}`));
     for (const child of children.sort((a, b) => a.name < b.name ? -1 : 1)) {
@@ -70,7 +73,7 @@ export async function directoryTool(root: string): Promise<Tool> {
       }
     }
   }
-  return createTool(await Array.fromAsync(walk("")));
+  return createTool(toolName, await Array.fromAsync(walk("")));
 }
 
 /** Installs a tool unless the space has it, and returns its directory there. @throws {ConnectError | DriverError} */
@@ -79,7 +82,12 @@ export async function ensureTool(space: LocalSpace, tool: Tool): Promise<string>
   if ((await runScript(space, `test -e ${directory}/${MARKER}`)).exitCode === 0) return directory;
   const pack = (prefix: string) => packTool(tool, { prefix, directory });
   if (space.driver.installTool) {
-    await space.driver.installTool(space.instance, { marker: `${tool.id}/${MARKER}`, pack });
+    await space.driver.installTool(space.instance, {
+      name: tool.name,
+      id: tool.id,
+      marker: `${tool.id}/${MARKER}`,
+      pack,
+    });
     return directory;
   }
   const { exitCode, output } = await runScript(space, "tar -x -o -f - -C /.knot", {

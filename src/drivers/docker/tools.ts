@@ -1,12 +1,16 @@
 /** Installs knot's tools in a volume that all spaces of an engine mount read-only. */
+import { packTar, unpackTar } from "modern-tar";
 import { z } from "zod";
 import type { Mount } from "../container_spec.ts";
 import { type ToolArchive, TOOLS_VOLUME } from "../driver.ts";
-import type { EngineClient } from "./client.ts";
+import { type EngineClient, unless } from "./client.ts";
 import { fileCalls } from "./files.ts";
 
 /** `nocopy` keeps an image from seeding the shared volume with its own files. */
 export const TOOLS_MOUNT: Mount = { source: TOOLS_VOLUME, target: "/.knot", modes: ["ro", "nocopy", "z"] };
+
+/** The previous version stays, because an editor that was started before an upgrade still reads its files. */
+const VERSIONS_KEPT = 2;
 
 const INSPECTED = z.object({ Image: z.string(), Mounts: z.array(z.object({ Name: z.string().optional() })) });
 const CREATED = z.object({ Id: z.string() });
@@ -18,14 +22,16 @@ export function toolInstaller(client: EngineClient): (containerId: string, tool:
   const installing = new Map<string, Promise<void>>();
 
   /** Writes to the volume through a container that never starts. */
-  const fillVolume = async (image: string, { marker, pack }: ToolArchive) => {
+  const fillVolume = async (image: string, tool: ToolArchive) => {
     const operation = "install knot's tools";
     const mountPoint = `/${crypto.randomUUID()}`; // The image cannot have a symbolic link there.
     const HostConfig = { Binds: [`${TOOLS_MOUNT.source}:${mountPoint}:nocopy,z`], NetworkMode: "none" };
     const body = { Image: image, Cmd: ["true"], User: "0", HostConfig };
     const { Id } = await client.json(CREATED, { operation, method: "POST", path: "/containers/create", body });
     try {
-      if (!await files.isDirectory(Id, `${mountPoint}/${marker}`)) await files.writeFiles(Id, mountPoint, pack("."));
+      if (await files.isDirectory(Id, `${mountPoint}/${tool.marker}`)) return;
+      await rotateVersions(client, { helperId: Id, mountPoint }, tool);
+      await files.writeFiles(Id, mountPoint, tool.pack("."));
     } finally {
       await client.done({ operation, method: "DELETE", path: `/containers/${Id}`, query: { v: "true" } });
     }
@@ -44,4 +50,27 @@ export function toolInstaller(client: EngineClient): (containerId: string, tool:
     installing.set(tool.marker, done);
     await done;
   };
+}
+
+/**
+ * Creates the directory for a new version, adds it to the tool's index and removes the oldest version. The archive API
+ * cannot delete, so an empty file replaces that directory. Running `rm` would let an image write to the shared volume.
+ */
+async function rotateVersions(
+  client: EngineClient,
+  { helperId, mountPoint }: { helperId: string; mountPoint: string },
+  { name, id }: ToolArchive,
+): Promise<void> {
+  const call = { operation: `remove old versions of ${name}`, path: `/containers/${helperId}/archive` };
+  const indexName = `${name}.versions`;
+  const archive = await unless([404], client.open({ ...call, query: { path: `${mountPoint}/${indexName}` } }));
+  const index = archive && (await unpackTar(archive))[0]?.data;
+  const versions = [...new Set([id, ...new TextDecoder().decode(index).match(/\w+/g) ?? []])];
+  const file = (name: string, body = "") => ({ header: { name, size: body.length }, body });
+  const changes = await packTar([
+    ...versions.slice(VERSIONS_KEPT).map((old) => file(old)),
+    file(indexName, versions.slice(0, VERSIONS_KEPT).join("\n")),
+    { header: { name: id, type: "directory", size: 0 } },
+  ]);
+  await client.done({ ...call, method: "PUT", query: { path: mountPoint }, body: ReadableStream.from([changes]) });
 }
