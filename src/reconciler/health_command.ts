@@ -18,7 +18,7 @@ export interface HealthCommand {
 
 /** Exit codes of a shell for a missing or non-executable command. */
 const MISSING_CODES: readonly unknown[] = [126, 127];
-/** ObservedState of a listening socket in `/proc/net/tcp`. */
+/** State of a listening socket in `/proc/net/tcp`. */
 const LISTENING = "0A";
 /** Listeners come first in the kernel's tables, possibly followed by thousands of connections. */
 const LISTENERS_MAX = "500";
@@ -79,7 +79,7 @@ function listener(table: string, port: number): CheckResult {
   if (!rows.some(([first]) => first === "sl")) return { kind: "unchecked", reason: 'the image has no "head"' };
   const hex = port.toString(16).toUpperCase().padStart(4, "0");
   const isFound = rows.some(([, local = "", , state]) => local.endsWith(`:${hex}`) && state === LISTENING);
-  return isFound ? { kind: "passed" } : { kind: "failed", reason: `nothing listens on port ${port} inside` };
+  return isFound ? { kind: "passed" } : { kind: "failed", reason: `nothing listens on port ${port}` };
 }
 
 function resultOfExit(output: string, exitCode: number | undefined, missing: string): CheckResult {

@@ -1,4 +1,5 @@
 import { OPERATOR, type OwnerIndex } from "../accounts/mod.ts";
+import { Mutex } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
 import { readFields } from "../records/mod.ts";
 import type { Resources } from "../resources/mod.ts";
@@ -92,19 +93,12 @@ export function fitsComputeQuota({ limits, used }: Quota, units: number): boolea
 
 /** A mutex per user, so that concurrent requests cannot both take the last of a quota. */
 export class QuotaLocks {
-  readonly #last = new Map<string, Promise<void>>();
+  readonly #mutexes = new Map<string | undefined, Mutex>();
 
-  /** Acquires a user's lock. Disposing of the result releases it. */
-  async acquire(userId: string): Promise<Disposable> {
-    const before = this.#last.get(userId);
-    const { promise: done, resolve } = Promise.withResolvers<void>();
-    this.#last.set(userId, done);
-    await before;
-    return {
-      [Symbol.dispose]: () => {
-        if (this.#last.get(userId) === done) this.#last.delete(userId);
-        resolve();
-      },
-    };
+  /** Runs `task` under a user's lock. `userId` is undefined if the request names no known user. */
+  run<T>(userId: string | undefined, task: () => Promise<T>): Promise<T> {
+    const mutex = this.#mutexes.get(userId) ?? new Mutex();
+    this.#mutexes.set(userId, mutex);
+    return mutex.run(task);
   }
 }

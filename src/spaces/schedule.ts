@@ -70,19 +70,19 @@ function openMinutes(schedule: readonly DaySchedule[]): boolean[] {
 }
 
 function minuteOfWeek(nowMs: number, timezone: string): number {
-  const deps = clockIn(timezone).formatToParts(nowMs);
-  const part = (type: string) => deps.find((found) => found.type === type)?.value ?? "0";
+  const parts = formatterFor(timezone).formatToParts(nowMs);
+  const part = (type: string) => parts.find((found) => found.type === type)?.value ?? "0";
   return WEEKDAYS.indexOf(part("weekday")) * DAY_MINUTES + Number(part("hour")) * 60 + Number(part("minute"));
 }
 
 /** Formatters are expensive to create. A server uses only one time zone. */
-const clocks = new Map<string, Intl.DateTimeFormat>();
+const formatters = new Map<string, Intl.DateTimeFormat>();
 
-function clockIn(timezone: string): Intl.DateTimeFormat {
-  let clock = clocks.get(timezone);
-  if (clock === undefined) {
-    const deps = { weekday: "short", hour: "numeric", minute: "numeric", hourCycle: "h23" } as const;
-    clocks.set(timezone, clock = new Intl.DateTimeFormat("en-US", { timeZone: timezone, ...deps }));
+function formatterFor(timezone: string): Intl.DateTimeFormat {
+  let formatter = formatters.get(timezone);
+  if (formatter === undefined) {
+    const fields = { weekday: "short", hour: "numeric", minute: "numeric", hourCycle: "h23" } as const;
+    formatters.set(timezone, formatter = new Intl.DateTimeFormat("en-US", { timeZone: timezone, ...fields }));
   }
-  return clock;
+  return formatter;
 }

@@ -9,9 +9,9 @@ import {
 } from "../accounts/mod.ts";
 import { check } from "../base/mod.ts";
 import type { Node, WriteOptions } from "../node/mod.ts";
-import type { RecordView } from "../records/mod.ts";
 import { invalid } from "./admission.ts";
 import { authorize, portVisibility } from "./authorize.ts";
+import { findUser } from "./lookup.ts";
 import { PORT_VISIBILITIES, type PortVisibility, type Share, shareElement } from "./shares.ts";
 import type { Space } from "./space.ts";
 
@@ -165,11 +165,6 @@ export class SpaceSharing {
     }
     return outcome;
   }
-}
-
-/** Finds a user by ID, username or email. */
-export function findUser(node: Node, name: string): RecordView | undefined {
-  return node.get("user", name) ?? node.findByName("user", "username", name) ?? node.findByName("user", "email", name);
 }
 
 function without(shares: readonly Share[], others: readonly Share[]): Share[] {

@@ -1,9 +1,5 @@
-import { Buffer } from "node:buffer";
 import {
   AttemptLimiter,
-  auditEventOf,
-  type AuditService,
-  created,
   type CreateOutcome,
   deleted,
   type DeleteOutcome,
@@ -14,49 +10,21 @@ import {
   updated,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
-import { check, type Clock, type Entropy } from "../base/mod.ts";
-import { mixedVersionError, type Value, type WriteOptions } from "../node/mod.ts";
-import { recordId } from "../records/mod.ts";
-import { checkSetupSupport, type CreateOptions } from "../resources/mod.ts";
+import type { WriteOptions } from "../node/mod.ts";
+import type { CreateOptions } from "../resources/mod.ts";
+import { checkAction } from "./admission.ts";
 import { authorize, canManageFor, type SpaceAction } from "./authorize.ts";
-import type { DeletedSpace, DeletedSpaces } from "./deleted_spaces.ts";
-import type { RunPolicies } from "./policy.ts";
-import {
-  describeExcess,
-  limitsOf,
-  type Quota,
-  type QuotaDeps,
-  QuotaLocks,
-  quotaOf,
-  spacesOf,
-  usedBy,
-} from "./quota.ts";
-import { type Host, hostsFor, schedulerFor, selectHost } from "./placement.ts";
-import {
-  checkAction,
-  checkCapacity,
-  checkCustomFields,
-  checkTemplate,
-  checkTemplateChange,
-  invalid,
-  placementError,
-} from "./admission.ts";
-import { isSharedWith } from "./shares.ts";
-import {
-  type DesiredState,
-  encodeState,
-  hasNewTemplate,
-  type LifecycleAction,
-  NEVER_STARTED,
-  type ObservedState,
-  type Space,
-  spaceOf,
-  statusOf,
-} from "./space.ts";
-import { rejectWhileMoving } from "./move.ts";
-import { NewSpace, SpaceChange } from "./space_input.ts";
+import { type CreateDeps, createSpace } from "./create.ts";
+import type { DeletedSpace } from "./deleted_spaces.ts";
+import { editSpace } from "./edit.ts";
+import { findVisible, listVisible } from "./lookup.ts";
+import { auditSpace, newRequestId, type OperationDeps } from "./operation.ts";
+import { type Host, hostsFor } from "./placement.ts";
+import { describeExcess, limitsOf, type Quota, QuotaLocks, quotaOf, spacesOf, usedBy } from "./quota.ts";
+import { type DesiredState, hasNewTemplate, type LifecycleAction, type Space, statusOf } from "./space.ts";
 import { isUpdateAvailable } from "./spec_hash.ts";
 import { transferSpace } from "./transfer.ts";
+import { undeleteSpace } from "./undelete.ts";
 
 const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } satisfies Record<
   LifecycleAction,
@@ -66,49 +34,26 @@ const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update:
 /** Creations per user: a burst of 500, then one every 3 minutes. Each leaves a permanent tombstone on every server. */
 const CREATION_LIMITS = { burst: 500, refillMs: 180_000 };
 
-const TEXT_FIELDS = ["name", "description", "note", "shell", "icon_url", "repo", "branch"] as const;
-
 /** Dependencies of {@link SpaceService}. */
-export interface SpaceServiceDeps extends QuotaDeps {
-  readonly policies: RunPolicies;
-  readonly deletedSpaces: DeletedSpaces;
-  readonly audit: AuditService;
-  readonly clock: Clock;
-  readonly entropy: Entropy;
-  /** This server's zone, which is the default for new spaces. */
-  readonly zone: string;
-}
+export type SpaceServiceDeps = Omit<OperationDeps, "locks">;
 
 /** Creates, edits, starts, stops and deletes spaces. Works on any server, because it only writes the desired state. */
 export class SpaceService {
-  readonly #deps: SpaceServiceDeps;
-  readonly #creations: AttemptLimiter;
-  readonly #locks = new QuotaLocks();
+  readonly #deps: CreateDeps;
 
   constructor(deps: SpaceServiceDeps) {
-    this.#deps = deps;
-    this.#creations = new AttemptLimiter(CREATION_LIMITS, () => deps.clock.monotonicMs());
+    const creationLimiter = new AttemptLimiter(CREATION_LIMITS, () => deps.clock.monotonicMs());
+    this.#deps = { ...deps, creationLimiter, locks: new QuotaLocks() };
   }
 
   /** Lists the visible spaces by name, optionally those of one user. The caller's own list includes shared spaces. */
   list(principal: Principal, userId?: string): Space[] {
-    const { node } = this.#deps;
-    const isOwnList = userId === undefined || userId === principal.userId;
-    const candidates = isOwnList
-      ? node.list("space").map((record) => spaceOf(node, record))
-      : spacesOf(this.#deps, userId);
-    return candidates
-      .filter((space) => userId === undefined || space.user_id === userId || isSharedWith(space, principal)).filter((
-        space,
-      ) => this.#isVisible(principal, space)).sort((a, b) => a.name.localeCompare(b.name));
+    return listVisible(this.#deps, principal, userId);
   }
 
   /** Finds a visible space by ID, name or `OWNER--NAME`. The caller's own spaces take precedence. */
   get(principal: Principal, idOrName: string): Space | undefined {
-    const { node } = this.#deps;
-    const record = node.get("space", idOrName) ?? node.findByName("space", "name", idOrName, principal.userId);
-    const space = record === undefined ? this.#findShared(principal, idOrName) : spaceOf(node, record);
-    return space !== undefined && this.#isVisible(principal, space) ? space : undefined;
+    return findVisible(this.#deps, principal, idOrName);
   }
 
   /** Returns a user's limits and usage. */
@@ -145,7 +90,7 @@ export class SpaceService {
     return isUpdateAvailable(space, this.#deps.resources.templates.get(OPERATOR, space.template_id));
   }
 
-  /** Creates a stopped space from {@link NewSpace} input. */
+  /** Creates a stopped space, at most once per idempotency key. */
   async create(
     principal: Principal,
     input: unknown,
@@ -153,113 +98,23 @@ export class SpaceService {
   ): Promise<CreateOutcome> {
     return await this.#deps.resources.creations.make(
       { principal, kinds: ["space"], key, input, isKeyStrict, write },
-      { create: (id) => this.#create(principal, input, write, id) },
+      { create: (id) => createSpace(this.#deps, principal, { input, id, write }) },
     );
   }
 
-  async #create(
-    principal: Principal,
-    input: unknown,
-    write?: WriteOptions,
-    wantedId?: string,
-  ): Promise<CreateOutcome> {
-    const { node, resources, clock, entropy } = this.#deps;
-    if (!principal.can(Permission.UseSpaces) && !principal.can(Permission.ManageSpaces)) return NO_PERMISSION;
-    const checked = check(NewSpace, input);
-    if (!checked.ok) return { kind: "invalid", fields: checked.fields };
-    const { user_id: owner = principal.userId, template_id, selected_node_id, zone, custom_fields = [], ...given } =
-      checked.value;
-    const user = node.get("user", owner) ?? node.findByName("user", "username", owner) ??
-      node.findByName("user", "email", owner);
-    if (user === undefined) return invalid("user_id", "is not a known user");
-    if (user.id !== principal.userId && !principal.can(Permission.ManageSpaces)) {
-      return { kind: "forbidden", reason: "Creating spaces for other users requires the Manage Spaces permission" };
-    }
-    using _lock = await this.#locks.acquire(user.id);
-    const template = resources.templates.get(principal, template_id);
-    const rejection = checkTemplate(template, user) ?? checkCustomFields(template!, custom_fields) ??
-      checkSetupSupport(node, given.repo) ??
-      (given.branch && !given.repo ? invalid("branch", "needs a repository") : undefined);
-    if (rejection !== undefined) return rejection;
-    const hosts = hostsFor(node, template!);
-    const host = selectHost(hosts, { nodeId: selected_node_id, zone, ownZone: this.#deps.zone });
-    if (host === undefined) return placementError(hosts, template!, { nodeId: selected_node_id });
-    const outdated = schedulerFor(node, host.node_id, template!.platform) &&
-      mixedVersionError(node.status(), "Running spaces on a scheduler");
-    if (outdated) return { kind: "wrong_state", reason: outdated };
-    if (node.findByName("space", "name", given.name, user.id) !== undefined) {
-      return { kind: "name_taken", fields: { name: "is taken by another of the owner's spaces" } };
-    }
-    const overLimit = checkCapacity(this.#deps, user.id, template!);
-    if (overLimit !== undefined) return overLimit;
-    const retryAfterSeconds = this.#creations.take(principal.userId);
-    if (retryAfterSeconds > 0) {
-      return { kind: "rate_limited", reason: "You have created too many spaces recently", retryAfterSeconds };
-    }
-    const id = wantedId ?? recordId(clock.wallMs(), entropy(16));
-    const fields: Record<string, Value> = {
-      ...Object.fromEntries(TEXT_FIELDS.map((name) => [name, given[name] ?? ""])),
-      user_id: user.id,
-      template_id: template!.id,
-      zone: host.zone,
-      node_id: host.node_id,
-      custom_fields,
-      wanted: { ...NEVER_STARTED },
-    };
-    const outcome = created(id, await node.write([{ op: "create", kind: "space", id, fields }], write));
-    if (outcome.kind === "created") this.#audit(principal, "Create", { space_id: id, name: given.name });
-    else this.#creations.refund(principal.userId);
-    return outcome;
-  }
-
-  /** Applies {@link SpaceChange} input. Template and custom field changes take effect with the next container. */
+  /** Edits a space. Template and custom field changes take effect with the next container. */
   async update(
     principal: Principal,
     idOrName: string,
     input: unknown,
     { version, write }: { version?: string; write?: WriteOptions } = {},
   ): Promise<UpdateOutcome> {
-    const { node, resources } = this.#deps;
-    using _lock = await this.#lockOwner(this.get(principal, idOrName));
-    const space = this.#authorized(principal, idOrName, "manage");
-    if ("kind" in space) return space;
-    const checked = check(SpaceChange, input);
-    if (!checked.ok) return { kind: "invalid", fields: checked.fields };
-    const { selected_node_id, ...given } = checked.value;
-    const template = resources.templates.get(
-      given.template_id === undefined || given.template_id === space.template_id ? OPERATOR : principal,
-      given.template_id ?? space.template_id,
+    return await this.#withSpace(
+      principal,
+      idOrName,
+      "manage",
+      (space) => editSpace(this.#deps, principal, space, { input, version, write }),
     );
-    const node_id = selected_node_id ?? space.node_id;
-    const moving = rejectWhileMoving(space);
-    if (moving && (node_id !== space.node_id || (template && template.id !== space.template_id))) return moving;
-    if (given.template_id !== undefined && given.template_id !== space.template_id) {
-      const rejection = checkTemplate(template, node.get("user", space.user_id)) ??
-        checkTemplateChange(this.#deps, { ...space, node_id }, template!);
-      if (rejection !== undefined) return rejection;
-      given.template_id = template!.id;
-    }
-    // Clients send back everything they read, including fields that the template no longer declares.
-    const existing = new Set(space.custom_fields.map(({ name }) => name));
-    const added = given.custom_fields?.filter(({ name }) => !existing.has(name)) ?? [];
-    const rejection = (template && checkCustomFields(template, added)) ?? checkSetupSupport(node, given.repo);
-    if (rejection !== undefined) return rejection;
-    const fields: Record<string, Value> = {};
-    for (const [name, value] of Object.entries(given)) if (value !== undefined) fields[name] = value;
-    if (selected_node_id !== undefined && selected_node_id !== space.node_id) {
-      const host = template && hostsFor(node, template).find(({ node_id }) => node_id === selected_node_id);
-      if (host === undefined) return invalid("selected_node_id", "is not a server that can run this template now");
-      if (statusOf(space) === "running") {
-        return { kind: "wrong_state", reason: "The space is running. Stop it before changing its server" };
-      }
-      // The space arrives stopped, with empty volumes.
-      const wanted = { ...NEVER_STARTED, request: this.#newRequest() };
-      Object.assign(fields, { node_id: host.node_id, zone: host.zone, wanted });
-    }
-    const change = { op: "update", kind: "space", id: space.space_id, fields, version } as const;
-    const outcome = updated(await node.write([change], write));
-    if (outcome.kind === "updated" && outcome.version !== space.version) this.#audit(principal, "Update", space);
-    return outcome;
   }
 
   /** Writes the desired state, which the space's host then reconciles. */
@@ -269,15 +124,17 @@ export class SpaceService {
     action: LifecycleAction,
     write?: WriteOptions,
   ): Promise<UpdateOutcome> {
-    // A stop consumes no quota, so it needs no lock.
-    using _lock = action === "stop" ? null : await this.#lockOwner(this.get(principal, idOrName));
-    const space = this.#authorized(principal, idOrName, action === "update" ? "manage" : "operate");
-    return "kind" in space ? space : await this.#request(principal, space, action, write);
+    return await this.#withSpace(
+      principal,
+      idOrName,
+      action === "update" ? "manage" : "operate",
+      (space) => this.#request(principal, space, action, write),
+    );
   }
 
   /** Gives a stopped space to another user; see {@link transferSpace}. */
   transfer(principal: Principal, id: string, input: unknown, write?: WriteOptions): Promise<UpdateOutcome> {
-    return transferSpace({ ...this.#deps, locks: this.#locks }, principal, { id, input, write });
+    return transferSpace(this.#deps, principal, { id, input, write });
   }
 
   /** Stops all of a user's spaces in this zone. `userId` is undefined for an unknown user. */
@@ -314,13 +171,13 @@ export class SpaceService {
     if (rejection !== undefined) return rejection;
     const wanted: DesiredState = {
       run: action !== "stop",
-      request: this.#newRequest(),
+      request: newRequestId(this.#deps.entropy),
       restart: action === "restart" || action === "update",
       renew: action === "update" || (action !== "stop" && hasNewTemplate(space)),
     };
     const change = { op: "update", kind: "space", id: space.space_id, fields: { wanted: { ...wanted } } } as const;
     const outcome = updated(await this.#deps.node.write([change], write));
-    if (outcome.kind === "updated") this.#audit(principal, AUDIT_EVENTS[action], space);
+    if (outcome.kind === "updated") auditSpace(this.#deps, principal, AUDIT_EVENTS[action], space);
     return outcome;
   }
 
@@ -336,7 +193,7 @@ export class SpaceService {
       return { kind: "wrong_state", reason: "The space is running. Stop it first" };
     }
     const outcome = deleted(await this.#deps.node.write([{ op: "delete", kind: "space", id: space.space_id }], write));
-    if (outcome.kind === "deleted") this.#audit(principal, "Delete", space);
+    if (outcome.kind === "deleted") auditSpace(this.#deps, principal, "Delete", space);
     return outcome;
   }
 
@@ -348,65 +205,24 @@ export class SpaceService {
 
   /** Creates a stopped space with the volumes of a deleted one. Only works on the server that has the volumes. */
   async undelete(principal: Principal, id: string, write?: WriteOptions): Promise<CreateOutcome> {
-    const { node, resources, deletedSpaces, clock, entropy, zone } = this.#deps;
     const find = () => this.deletedSpaces(principal).find(({ space_id }) => space_id === id);
-    using _lock = await this.#lockOwner(find()?.space);
-    const kept = find();
-    if (kept === undefined) return { kind: "not_found" };
-    const { user_id, name, template_id } = kept.space;
-    if (node.findByName("space", "name", name, user_id) !== undefined) {
-      return { kind: "name_taken", fields: { name: `"${name}" is taken by a newer space: rename that one first` } };
-    }
-    const template = resources.templates.get(OPERATOR, template_id);
-    const overLimit = template && checkCapacity(this.#deps, user_id, template);
-    if (overLimit !== undefined) return overLimit;
-    const newId = recordId(clock.wallMs(), entropy(16));
-    const { writes, volume_data } = deletedSpaces.handOver(id, newId);
-    const { nodeId } = node.status();
-    const state: ObservedState = {
-      server: nodeId,
-      request: "",
-      phase: "stopped",
-      reason: "",
-      since_ms: clock.wallMs(),
-      engine: "",
-      container_id: "",
-      made_from: "",
-      template_id: "",
-      has_started: true,
-      health: "unknown",
-      update_failed: "",
-    };
-    const fields = {
-      ...kept.space,
-      zone,
-      node_id: nodeId,
-      wanted: { ...NEVER_STARTED },
-      volume_data,
-      state: encodeState(state),
-    };
-    const outcome = created(
-      newId,
-      await node.write([{ op: "create", kind: "space", id: newId, fields }, ...writes], write),
-    );
-    if (outcome.kind === "created") this.#audit(principal, "Undelete", { space_id: newId, name });
-    return outcome;
+    return await this.#deps.locks.run(find()?.space.user_id, async () => {
+      const kept = find();
+      return kept === undefined ? { kind: "not_found" } : await undeleteSpace(this.#deps, principal, kept, write);
+    });
   }
 
-  /** Acquires the owner's quota lock. Re-read the space afterwards, because it may have changed. */
-  #lockOwner(space: Pick<Space, "user_id"> | undefined): Promise<Disposable> {
-    return this.#locks.acquire(space?.user_id ?? "");
-  }
-
-  /** Generates a request ID. */
-  #newRequest(): string {
-    return Buffer.from(this.#deps.entropy(8)).toString("hex");
-  }
-
-  /** Records an audit event under upstream knot's name, such as "Space Start". */
-  #audit(principal: Principal, task: string, { space_id: id, name }: Pick<Space, "space_id" | "name">): void {
-    const details = `${task} of space ${name}`;
-    this.#deps.audit.record(auditEventOf(principal, { event: `Space ${task}`, details, properties: { id } }));
+  /** Runs an authorized operation under the owner's quota lock, with the space as it is once the lock is held. */
+  #withSpace(
+    principal: Principal,
+    idOrName: string,
+    action: SpaceAction,
+    operation: (space: Space) => Promise<UpdateOutcome>,
+  ): Promise<UpdateOutcome> {
+    return this.#deps.locks.run(this.get(principal, idOrName)?.user_id, async () => {
+      const space = this.#authorized(principal, idOrName, action);
+      return "kind" in space ? space : await operation(space);
+    });
   }
 
   #authorized(principal: Principal, idOrName: string, action: SpaceAction): Space | Rejection {
@@ -415,28 +231,4 @@ export class SpaceService {
     const authorization = authorize(this.#deps.node, principal, space, action);
     return authorization.kind === "allowed" ? space : authorization;
   }
-
-  /** A stale record stays visible, so that actions on it fail as unavailable rather than as not found. */
-  #isVisible(principal: Principal, space: Space): boolean {
-    const { node } = this.#deps;
-    return authorize({ get: (kind, id) => node.get(kind, id), isStale: () => false }, principal, space, "view").kind ===
-      "allowed";
-  }
-
-  /** Finds another user's space by `OWNER--NAME`, or by its name if only one such space is shared with the caller. */
-  #findShared(principal: Principal, name: string): Space | undefined {
-    const { node } = this.#deps;
-    const [, ownerName, spaceName] = /^(.+)--(.+)$/.exec(name) ?? [];
-    if (ownerName !== undefined) {
-      const owner = node.findByName("user", "username", ownerName);
-      const record = owner && node.findByName("space", "name", spaceName, owner.id);
-      return record && spaceOf(node, record);
-    }
-    const matches = this.list(principal, principal.userId).filter((space) =>
-      space.name.toLowerCase() === name.toLowerCase()
-    );
-    return matches.length === 1 ? matches[0] : undefined;
-  }
 }
-
-const NO_PERMISSION: Rejection = { kind: "forbidden", reason: "Creating a space requires the Use Spaces permission" };

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import {
   auditEventOf,
-  type AuditService,
   OPERATOR,
   type Principal,
   type Rejection,
@@ -13,9 +12,10 @@ import { mixedVersionError, type WriteOptions } from "../node/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import { checkCapacity, checkTemplate, invalid } from "./admission.ts";
 import { authorize } from "./authorize.ts";
+import { findUser } from "./lookup.ts";
 import { rejectWhileMoving } from "./move.ts";
-import { type QuotaDeps, type QuotaLocks, usesCompute } from "./quota.ts";
-import { findUser } from "./sharing.ts";
+import type { OperationDeps } from "./operation.ts";
+import { usesCompute } from "./quota.ts";
 import { detailsOf, findSpace, type Space } from "./space.ts";
 
 /** A taken name is retried with `-1` to `-10`, as in upstream knot. */
@@ -26,33 +26,38 @@ const STEM_LENGTH_MAX = 61;
 /** The new owner, by ID, username or email. */
 export const TransferRequest = z.object({ user_id: z.string() });
 
-/** Dependencies of {@link transferSpace}. */
-export interface TransferDeps extends QuotaDeps {
-  readonly audit: AuditService;
-  readonly locks: QuotaLocks;
-}
-
 /**
  * Gives a stopped space to another user, ends its shares and makes its ports private. The host then removes the previous
  * owner's container.
  */
 export async function transferSpace(
-  deps: TransferDeps,
+  deps: OperationDeps,
   principal: Principal,
   { id, input, write }: { readonly id: string; readonly input: unknown; readonly write?: WriteOptions },
 ): Promise<UpdateOutcome> {
-  const { node, audit, locks } = deps;
+  const { node, locks } = deps;
   const checked = check(TransferRequest, input);
   const recipient = checked.ok ? findUser(node, checked.value.user_id) : undefined;
-  using _lock = await locks.acquire(recipient?.id ?? "");
-  const space = findSpace(node, id);
-  if (space === undefined) return { kind: "not_found" };
-  const access = authorize(node, principal, space, "transfer");
-  if (access.kind !== "allowed") return access;
-  if (!checked.ok) return { kind: "invalid", fields: checked.fields };
-  if (recipient === undefined || recipient.fields.active === false) return invalid("user_id", "is not an active user");
-  const rejection = checkSpace(deps, space) ?? rejectWhileMoving(space) ?? checkRecipient(deps, space, recipient);
-  if (rejection !== undefined) return rejection;
+  return await locks.run(recipient?.id, async () => {
+    const space = findSpace(node, id);
+    if (space === undefined) return { kind: "not_found" };
+    const access = authorize(node, principal, space, "transfer");
+    if (access.kind !== "allowed") return access;
+    if (!checked.ok) return { kind: "invalid", fields: checked.fields };
+    if (recipient === undefined || recipient.fields.active === false) {
+      return invalid("user_id", "is not an active user");
+    }
+    return checkSpace(deps, space) ?? rejectWhileMoving(space) ?? checkRecipient(deps, space, recipient) ??
+      await changeOwner(deps, principal, { space, recipient, write });
+  });
+}
+
+async function changeOwner(
+  { node, audit }: OperationDeps,
+  principal: Principal,
+  { space, recipient, write }: { space: Space; recipient: RecordView; write?: WriteOptions },
+): Promise<UpdateOutcome> {
+  const { space_id: id } = space;
   const name = namesFor(space).find((name) => node.findByName("space", "name", name, recipient.id) === undefined);
   if (name === undefined) {
     return { kind: "name_taken", fields: { name: "is taken by the new owner's spaces: rename the space first" } };
@@ -69,7 +74,7 @@ export async function transferSpace(
   return outcome;
 }
 
-function checkSpace({ node, resources }: TransferDeps, space: Space): Rejection | undefined {
+function checkSpace({ node, resources }: OperationDeps, space: Space): Rejection | undefined {
   const mixedVersions = mixedVersionError(node.status(), "Transferring a space");
   if (mixedVersions !== undefined) return { kind: "wrong_state", reason: mixedVersions };
   if (usesCompute(space)) return { kind: "wrong_state", reason: `Stop space "${space.name}" before transferring it` };
@@ -85,7 +90,7 @@ function declaresUserVolume(volumes: string): boolean {
   return volumes.split("\n").some((line) => /^[^#]*\.user\./.test(line) && !/\.space\.(?:id|name)\b/.test(line));
 }
 
-function checkRecipient(deps: TransferDeps, space: Space, recipient: RecordView): Rejection | undefined {
+function checkRecipient(deps: OperationDeps, space: Space, recipient: RecordView): Rejection | undefined {
   if (recipient.id === space.user_id) return invalid("user_id", "already owns this space");
   const template = deps.resources.templates.get(OPERATOR, space.template_id);
   if (template === undefined) return invalid("template_id", "was deleted: choose another template first");

@@ -69,7 +69,7 @@ function kindOf(status: number, message: string): DriverError["kind"] {
 }
 
 /** Resolves to undefined if `task` fails with one of `statuses`. */
-export async function unless<T>(statuses: readonly number[], task: Promise<T>): Promise<T | undefined> {
+export async function ignoreStatus<T>(statuses: readonly number[], task: Promise<T>): Promise<T | undefined> {
   try {
     return await task;
   } catch (error) {
@@ -171,7 +171,7 @@ export class EngineClient implements Disposable {
   }
 
   /** Creates the error for a failure reported inside a successful response. */
-  refused(call: Call, why: string): DriverError {
+  streamError(call: Call, why: string): DriverError {
     return new ResponseError(500, `${DRIVER_TITLES[this.name]} cannot ${call.operation}: ${sanitize(why)}`);
   }
 

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { z } from "zod";
 import type { ContainerSpec, PublishedPort } from "../container_spec.ts";
-import { type EngineClient, unless } from "./client.ts";
+import { type EngineClient, ignoreStatus } from "./client.ts";
 import { createBody } from "./create_body.ts";
 import type { Container, ContainerDetails, CreateSettings, Engine } from "./engine.ts";
 import { localName } from "./images.ts";
@@ -103,7 +103,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
         method: "POST",
         path: `/containers/${id}/start`,
       } as const;
-      await unless([304], client.done(call));
+      await ignoreStatus([304], client.done(call));
     },
 
     async stop(id, { graceSeconds }) {
@@ -111,7 +111,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
         const path = `/containers/${id}/unpause`;
         await client.done({ operation: `unpause container ${named(id)}`, method: "POST", path }).catch(() => {});
       }
-      await unless(
+      await ignoreStatus(
         [304, 404],
         client.done({
           operation: `stop container ${named(id)}`,
@@ -131,14 +131,14 @@ export function containerCalls(client: EngineClient): ContainerCalls {
         path: `/containers/${id}`,
         query,
       } as const;
-      await unless([404], client.done(call));
+      await ignoreStatus([404], client.done(call));
     },
   };
 }
 
 async function inspectContainer(client: EngineClient, id: string): Promise<ContainerDetails | undefined> {
   const call = { operation: `inspect container ${named(id)}`, path: `/containers/${encodeURIComponent(id)}/json` };
-  const found = await unless([404], client.json(INSPECTED, call));
+  const found = await ignoreStatus([404], client.json(INSPECTED, call));
   // Engines also match ID prefixes, and a name can look like one.
   if (found === undefined || (found.Id !== id && plainName(found.Name) !== id)) return undefined;
   const { Status, ExitCode, StartedAt, OOMKilled } = found.State;
@@ -215,7 +215,9 @@ async function hasProgram(client: EngineClient, id: string, program: string | un
   // Most programs are in the last directory, and each lookup mounts the container.
   for (const directory of program.includes("/") ? [""] : searchPath.split(":").reverse()) {
     const query = { path: posix.resolve("/", WorkingDir, directory, program) };
-    if (await unless([404], client.head({ operation, method: "HEAD", path: `/containers/${id}/archive`, query }))) {
+    if (
+      await ignoreStatus([404], client.head({ operation, method: "HEAD", path: `/containers/${id}/archive`, query }))
+    ) {
       return true;
     }
   }

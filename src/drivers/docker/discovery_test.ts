@@ -70,7 +70,7 @@ Deno.test("the client names every endpoint it tried, then keeps the first one th
 
 Deno.test("registry errors that a retry cannot fix are permanent", () => {
   using client = new EngineClient("docker", () => []);
-  const kindOf = (message: string) => client.refused({ operation: "pull", path: "" }, message).kind;
+  const kindOf = (message: string) => client.streamError({ operation: "pull", path: "" }, message).kind;
   const permanent = [
     "error parsing HTTP 403 response body: x",
     "status code 401",

@@ -2,7 +2,7 @@ import { Buffer } from "node:buffer";
 import { posix } from "node:path";
 import { z } from "zod";
 import { DriverError } from "../driver.ts";
-import { type EngineClient, unless } from "./client.ts";
+import { type EngineClient, ignoreStatus } from "./client.ts";
 import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 
@@ -39,7 +39,7 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
         path: `/containers/${id}/archive`,
         query: { path: `${path}/` },
       } as const;
-      const headers = await unless([404, 500], client.head(call)); // Docker responds with 500 for a file.
+      const headers = await ignoreStatus([404, 500], client.head(call)); // Docker responds with 500 for a file.
       const stat = headers?.get("X-Docker-Container-Path-Stat");
       if (!stat) return false;
       const { mode, isDir = mode >= DIRECTORY_BIT } = client.parse(STAT, Buffer.from(stat, "base64").toString(), call);

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { RegistryLogin } from "../container_spec.ts";
-import { type Call, type EngineClient, unless } from "./client.ts";
+import { type Call, type EngineClient, ignoreStatus } from "./client.ts";
 import type { Engine } from "./engine.ts";
 import { LayerProgress } from "./layer_progress.ts";
 import { jsonLines } from "./stream.ts";
@@ -52,7 +52,7 @@ export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasIma
       const layers = new LayerProgress();
       for await (const line of jsonLines(await client.open(call), PROGRESS, client, call)) {
         // Errors arrive inside the 200 response.
-        if (line.error) throw client.refused(call, line.error);
+        if (line.error) throw client.streamError(call, line.error);
         if (layers.add(line)) onProgress?.(layers.sum());
       }
     },
@@ -69,7 +69,7 @@ export async function localName(client: EngineClient, image: string): Promise<st
   for (const name of names) {
     const path = imagePath(name);
     const found = client.done({ operation: `find image "${image}"`, path }).then(() => true);
-    if (await unless([404], found)) return name;
+    if (await ignoreStatus([404], found)) return name;
   }
 }
 

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type EngineClient, unless } from "./client.ts";
+import { type EngineClient, ignoreStatus } from "./client.ts";
 import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 
@@ -82,7 +82,7 @@ export function networkCalls(client: EngineClient): NetworkCalls {
     },
 
     async removeNetwork(name) {
-      await unless(
+      await ignoreStatus(
         [404],
         client.done({ operation: `remove network "${name}"`, method: "DELETE", path: `/networks/${name}` }),
       );

@@ -1,9 +1,8 @@
 import { z } from "zod";
-import { systemClock } from "../../base/mod.ts";
-import { Mutex } from "../../base/mod.ts";
+import { Mutex, pause, systemClock } from "../../base/mod.ts";
 import { DriverError } from "../driver.ts";
 import type { OutputChunk, Process, TerminalSize } from "../process.ts";
-import { type Call, type EngineClient, unless } from "./client.ts";
+import { type Call, type EngineClient, ignoreStatus } from "./client.ts";
 import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 import { readAheadOnExit } from "./read_ahead.ts";
@@ -92,10 +91,10 @@ class EngineProcess implements Process {
     const end = performance.now() + EXIT_MS_MAX;
     while (true) {
       const call = { operation: "report a command's exit code", path: `${this.#path}/json` };
-      const found = await unless([404], this.#client.json(INSPECTED, call));
+      const found = await ignoreStatus([404], this.#client.json(INSPECTED, call));
       if (!found?.Running) return found?.ExitCode ?? undefined;
       if (!this.#hasEnded || performance.now() > end) return undefined;
-      await new Promise((resolve) => setTimeout(resolve, EXIT_POLL_MS));
+      await pause(systemClock, EXIT_POLL_MS);
     }
   }
 

@@ -31,7 +31,7 @@ export async function* frames(
       if (rest.length < FRAME_HEADER_BYTES + length) break;
       const bytes = rest.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + length);
       rest = rest.subarray(FRAME_HEADER_BYTES + length);
-      if (stream === ENGINE_ERRORS) throw client.refused(call, new TextDecoder().decode(bytes));
+      if (stream === ENGINE_ERRORS) throw client.streamError(call, new TextDecoder().decode(bytes));
       pending = pending ? appendInPlace(pending, bytes) : bytes;
       if (merge && rest[0] === stream && startsWithFrame(rest)) continue;
       yield { stream: stream === 2 ? "stderr" : "stdout", bytes: pending };

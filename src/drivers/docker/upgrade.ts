@@ -16,7 +16,7 @@ export interface RawConnection {
 /** The outcome of an upgrade. */
 export type Upgraded =
   | { readonly kind: "upgraded"; readonly raw: RawConnection }
-  | { readonly kind: "refused"; readonly status: number; readonly body: string };
+  | { readonly kind: "rejected"; readonly status: number; readonly body: string };
 
 /**
  * Posts JSON with `Upgrade: tcp`, which `fetch` cannot do. Engines respond with 101, old ones with 200. `signal`
@@ -48,7 +48,7 @@ export async function upgrade(
     }
     const bytes = Math.min(Number(/^content-length: *(\d+)/im.exec(headers)?.[1] ?? 0), ERROR_BYTES_MAX);
     const errorBody = await readUntil(connection, rest, (read) => read.length >= bytes);
-    return { kind: "refused", status, body: new TextDecoder().decode(errorBody) };
+    return { kind: "rejected", status, body: new TextDecoder().decode(errorBody) };
   } finally {
     signal.removeEventListener("abort", close);
     if (mustClose) close();

@@ -1,3 +1,4 @@
+import { Mutex } from "../../base/mod.ts";
 import { DriverError, type SpaceIdentity } from "../driver.ts";
 import type { ContainerDetails, Engine } from "./engine.ts";
 import { LABELS } from "./labels.ts";
@@ -28,7 +29,8 @@ export class UserNetworks {
   readonly #engine: Engine;
   readonly #settings: NetworkSettings;
   readonly #leases = new Set<{ readonly userId: string }>();
-  #lastChange: Promise<unknown> = Promise.resolve();
+  /** Serializes the creation and removal of networks. */
+  readonly #mutex = new Mutex();
 
   constructor(engine: Engine, settings: NetworkSettings) {
     this.#engine = engine;
@@ -41,8 +43,8 @@ export class UserNetworks {
     const find = async () => (await this.#engine.networks()).find((network) => network.name === name);
     this.#leases.add(lease);
     try {
-      await this.#lastChange;
-      const network = await find() ?? await this.#serialize(() => this.#create(name, userId)).then(find);
+      await this.#mutex.run(() => Promise.resolve()); // Waits for a removal that has not seen the lease.
+      const network = await find() ?? await this.#mutex.run(() => this.#create(name, userId)).then(find);
       if (network === undefined) throw new DriverError("transient", `The network "${name}" was removed while in use`);
       return { id: network.id, name, [Symbol.dispose]: () => void this.#leases.delete(lease) };
     } catch (error) {
@@ -80,7 +82,7 @@ export class UserNetworks {
   async release({ networks }: ContainerDetails): Promise<void> {
     for (const { name } of networks.filter(({ name }) => isUserNetwork(name))) {
       const userId = name.slice(NAME_PREFIX.length);
-      await this.#serialize(async () => {
+      await this.#mutex.run(async () => {
         if ([...this.#leases].some((lease) => lease.userId === userId)) return;
         if ((await this.#engine.containers({ [LABELS.user]: userId })).length === 0) {
           await this.#engine.removeNetwork(name);
@@ -115,12 +117,6 @@ export class UserNetworks {
       `Cannot create the owner's private network: no subnet is free in ${ranges.join(", ")}. ` +
         "Add a range to server.local_containers.network_ranges",
     );
-  }
-
-  #serialize(change: () => Promise<void>): Promise<void> {
-    const done = this.#lastChange.then(change);
-    this.#lastChange = done.catch(() => {});
-    return done;
   }
 }
 

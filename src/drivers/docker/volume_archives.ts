@@ -3,7 +3,7 @@
 import { z } from "zod";
 import { DriverError } from "../driver.ts";
 import { collectStdout } from "../process.ts";
-import { type EngineClient, unless } from "./client.ts";
+import { type EngineClient, ignoreStatus } from "./client.ts";
 import type { Engine, VolumeTransfer } from "./engine.ts";
 import { commandCalls } from "./process.ts";
 
@@ -88,7 +88,7 @@ export async function removeVolumeHelpers(client: EngineClient, name: string): P
   const operation = `remove the helper container of volume "${name}"`;
   const query = { all: "true", filters: JSON.stringify({ label: [`${HELPER_LABEL}=${name}`] }) };
   for (const { Id } of await client.json(z.array(Identified), { operation, path: "/containers/json", query })) {
-    await unless(
+    await ignoreStatus(
       [404],
       client.done({ operation, method: "DELETE", path: `/containers/${Id}`, query: { force: "true", v: "true" } }),
     );

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type EngineClient, unless } from "./client.ts";
+import { type EngineClient, ignoreStatus } from "./client.ts";
 import { labelFilter } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 import { removeVolumeHelpers } from "./volume_archives.ts";
@@ -34,7 +34,7 @@ export function volumeCalls(client: EngineClient): VolumeCalls {
       await removeVolumeHelpers(client, name);
       // Without `force`: Podman would remove the containers that use the volume.
       const path = `/volumes/${encodeURIComponent(name)}`;
-      await unless([404], client.done({ operation: `remove volume "${name}"`, method: "DELETE", path }));
+      await ignoreStatus([404], client.done({ operation: `remove volume "${name}"`, method: "DELETE", path }));
     },
 
     async volumeSizes() {
