@@ -3,7 +3,7 @@ import { packTar, unpackTar } from "modern-tar";
 import { z } from "zod";
 import type { Mount } from "../container_spec.ts";
 import { type ToolArchive, TOOLS_VOLUME } from "../driver.ts";
-import { type EngineClient, unless } from "./client.ts";
+import { type EngineClient, ignoreStatus } from "./client.ts";
 import { fileCalls } from "./files.ts";
 
 /** `nocopy` keeps an image from seeding the shared volume with its own files. */
@@ -63,7 +63,7 @@ async function rotateVersions(
 ): Promise<void> {
   const call = { operation: `remove old versions of ${name}`, path: `/containers/${helperId}/archive` };
   const indexName = `${name}.versions`;
-  const archive = await unless([404], client.open({ ...call, query: { path: `${mountPoint}/${indexName}` } }));
+  const archive = await ignoreStatus([404], client.open({ ...call, query: { path: `${mountPoint}/${indexName}` } }));
   const index = archive && (await unpackTar(archive))[0]?.data;
   const versions = [...new Set([id, ...new TextDecoder().decode(index).match(/\w+/g) ?? []])];
   const file = (name: string, body = "") => ({ header: { name, size: body.length }, body });
