@@ -16,11 +16,10 @@ const MAX_CLOSE_REASON_BYTES = 123;
 
 /**
  * Wraps a WebSocket, which may still be connecting. Each chunk is one message. There is no half-close: `closeWrite`
- * closes the socket. With `text`, chunks are sent as text messages.
+ * closes the socket. With `text`, chunks that are valid UTF-8 are sent as text messages.
  */
 export function fromWebSocket(socket: WebSocket, { text = false }: { readonly text?: boolean } = {}): ByteStream {
   const unread: Uint8Array[] = [];
-  const decoder = new TextDecoder();
   let unreadBytes = 0;
   let hasEnded = false;
   let wakeReader: (() => void) | undefined;
@@ -44,7 +43,7 @@ export function fromWebSocket(socket: WebSocket, { text = false }: { readonly te
     async write(chunk) {
       await drainTo(MAX_UNSENT_BYTES);
       if (socket.readyState !== WebSocket.OPEN) return; // Unread messages must still be delivered.
-      socket.send(text ? decoder.decode(chunk, { stream: true }) : chunk as Uint8Array<ArrayBuffer>);
+      socket.send((text ? decodeUtf8(chunk) : undefined) ?? chunk as Uint8Array<ArrayBuffer>);
     },
     async closeWrite() {
       await drainTo(0);
@@ -82,4 +81,12 @@ export function fromWebSocket(socket: WebSocket, { text = false }: { readonly te
 
 function closeReason({ message }: StreamError): string {
   return message.slice(0, new TextEncoder().encodeInto(message, new Uint8Array(MAX_CLOSE_REASON_BYTES)).read);
+}
+
+function decodeUtf8(bytes: Uint8Array): string | undefined {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    return undefined;
+  }
 }

@@ -26,6 +26,16 @@ SHELL=$(command -v "\${knot_shells%% *}")
 [ -n "$USER" ] || USER=$(id -un 2>/dev/null) || USER=$(id -u 2>/dev/null)
 export SHELL USER LOGNAME="\${LOGNAME:-$USER}"`;
 
+/**
+ * Runtimes set a terminal's size only after its command has started, so this waits up to a second for it. Without
+ * `iutf8` and LANG, most programs mangle non-ASCII input.
+ */
+const PREPARE_TERMINAL = `export LANG="\${LANG:-C.UTF-8}"; knot_round=0
+stty iutf8 2>/dev/null && while [ $((knot_round += 1)) -le 50 ]; do
+  case $(stty size) in [1-9]*) break; esac
+  sleep 0.02
+done 2>/dev/null`;
+
 /** Terminals start in the image's WORKDIR if it has one. */
 const PREFER_IMAGE_WORKDIR = `[ "$PWD" = / ] || : "\${KNOT_WORKDIR:=$PWD}"`;
 
@@ -44,10 +54,10 @@ shift 2`;
 
 /**
  * Debian's and Alpine's /etc/profile overwrite PATH. If the image extends PATH, a login shell reads the profile, restores
- * the image's entries and starts the interactive shell. Without LANG, most shells mangle non-ASCII input.
+ * the image's entries and starts the interactive shell.
  */
-const LOGIN_SHELL = `export LANG="\${LANG:-C.UTF-8}"
-case $SHELL:$PATH in */fish:* | *sh:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin) exec "$SHELL" -l; esac
+const LOGIN_SHELL =
+  `case $SHELL:$PATH in */fish:* | *sh:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin) exec "$SHELL" -l; esac
 export KNOT_PATH="$PATH"
 exec "$SHELL" -lc 'case :$PATH: in *:"$KNOT_PATH":*) ;; *) PATH=$KNOT_PATH:$PATH; esac; unset KNOT_PATH; exec "$SHELL"'`;
 
@@ -102,11 +112,12 @@ export interface LaunchDefaults {
  */
 export async function launch(exec: Exec, request: ExecRequest, defaults: LaunchDefaults): Promise<LaunchedProcess> {
   const { command, workdir = "", terminal, environment = [] } = request;
-  const script = typeof command === "string"
-    ? [PREAMBLE, CHANGE_DIRECTORY, 'exec "$SHELL" -c "$1"']
+  const steps = typeof command === "string"
+    ? [CHANGE_DIRECTORY, 'exec "$SHELL" -c "$1"']
     : command.length > 0
-    ? [PREAMBLE, CHANGE_DIRECTORY, 'exec "$@"']
-    : [PREAMBLE, PREFER_IMAGE_WORKDIR, CHANGE_DIRECTORY, LOGIN_SHELL];
+    ? [CHANGE_DIRECTORY, 'exec "$@"']
+    : [PREFER_IMAGE_WORKDIR, CHANGE_DIRECTORY, LOGIN_SHELL];
+  const script = [PREAMBLE, ...terminal ? [PREPARE_TERMINAL] : [], ...steps];
   const shells = [...new Set([defaults.shell || SHELLS[0], ...SHELLS])].join(" ");
   const entries = [
     ...(terminal ? TERMINAL_ENVIRONMENT : []),

@@ -22,7 +22,7 @@ export interface ConnectionDeps extends WakeDeps {
  */
 export async function serveConnection(
   transport: SshTransport,
-  login: ProvenLogin,
+  login: ProvenLogin & { readonly ip: string },
   deps: ConnectionDeps,
 ): Promise<void> {
   const { node, connector, metrics } = deps;
@@ -47,7 +47,7 @@ export async function serveConnection(
     unsubscribe();
     metrics.connections.dec();
   });
-  const context = { transport, space, metrics };
+  const context = { transport, clientIp: login.ip, space, metrics };
   const forwarding = new Forwarding(context);
   transport.client.on("session", (accept, reject) => {
     if (transport.channelCount > MAX_CHANNELS) return reject();

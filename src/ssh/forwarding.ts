@@ -15,6 +15,7 @@ const SOCKET_DIRECTORIES = ["/tmp", "/dev/shm"];
 /** An authenticated SSH connection and the space behind it. */
 export interface SshContext {
   readonly transport: SshTransport;
+  readonly clientIp: string;
   readonly space: SpaceConnection;
   readonly metrics: SshMetrics;
 }
@@ -68,17 +69,17 @@ export class Forwarding {
       "local_forward",
       space.dial(address),
       (stream) => this.#pipe("local_forward", stream, accept()),
-      reject,
+      (error) => transport.rejectChannel(reject, error.message),
     );
   }
 
   /** Responds to a request once `result` settles, unless the client has disconnected by then. */
-  #respond<T>(type: string, result: Promise<T>, accept?: (value: T) => void, reject?: () => void): void {
+  #respond<T>(type: string, result: Promise<T>, accept?: (value: T) => void, reject?: (error: Error) => void): void {
     const { transport: { closed }, metrics } = this.#context;
-    result.then((value) => closed.aborted || accept?.(value)).catch(() => {
+    result.then((value) => closed.aborted || accept?.(value)).catch((error) => {
       if (closed.aborted) return;
       metrics.errors.inc({ type });
-      reject?.();
+      reject?.(error);
     });
   }
 

@@ -125,7 +125,7 @@ export class SshServer {
       fingerprint: login.fingerprint,
     };
     try {
-      await serveConnection(transport, login, { ...this.#deps, metrics: this.metrics });
+      await serveConnection(transport, { ...login, ip }, { ...this.#deps, metrics: this.metrics });
       this.#deps.log.info("SSH login accepted", fields);
       return "accepted";
     } catch (error) {

@@ -28,6 +28,9 @@ export class SshSession {
   constructor(session: Session, context: SshContext, forwarding: Forwarding) {
     this.#context = context;
     context.transport.adoptSession(session);
+    // Programs detect SSH by these: Debian's bash then reads ~/.bashrc for commands too. Only the client's IP is real.
+    this.#setVariable("SSH_CLIENT", `${context.clientIp} 0 22`);
+    this.#setVariable("SSH_CONNECTION", `${context.clientIp} 0 127.0.0.1 22`);
     // `accept` and `reject` are undefined if the client wants no response.
     session.on("env", (accept, reject, { key, val }) => (this.#setVariable(key, val) ? accept : reject)?.());
     session.on("pty", (accept, _reject, info) => {

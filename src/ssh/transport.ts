@@ -33,6 +33,7 @@ interface Internals {
     readonly _cipher: { allocPacket(payloadLength: number): Buffer; encrypt(packet: Buffer): void };
     openssh_authAgent(id: number, window: number, packetSize: number): void;
     channelClose(id: number): void;
+    channelOpenFail(id: number, code: number, description: string): void;
   };
 }
 
@@ -108,6 +109,15 @@ export class SshTransport {
   openAgentChannel(callback: ChannelCallback): void {
     const { _protocol, _chanMgr } = this.#internals;
     _protocol.openssh_authAgent(_chanMgr.add(callback), CHANNEL_WINDOW_BYTES, CHANNEL_PACKET_BYTES);
+  }
+
+  /** Calls ssh2's `reject` for a channel, adding the description that the client shows. */
+  rejectChannel(reject: () => void, description: string): void {
+    const { _protocol } = this.#internals;
+    const { channelOpenFail } = _protocol;
+    _protocol.channelOpenFail = (id, code) => channelOpenFail.call(_protocol, id, code, printable(description));
+    reject();
+    _protocol.channelOpenFail = channelOpenFail;
   }
 
   /** Makes sure that ssh2 releases a session, even one that never starts a command. */

@@ -11,7 +11,7 @@ const IDLE_TIMEOUT_S = 100;
 export interface UpgradeOptions {
   /** Closed with the socket. Closing it, as revoking access does, closes the socket. */
   readonly connection?: SpaceConnection;
-  /** Sends text messages rather than binary ones. */
+  /** Sends valid UTF-8 as text messages. */
   readonly text?: boolean;
 }
 

@@ -34,6 +34,15 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
     assert.equal((await shell.finished).code, 7);
   },
 
+  async "a command with a terminal starts with its size, UTF-8 and the variables of an SSH session"(machine, host) {
+    const output = await machine.run(`ssh -tt ${host} 'stty size; stty -a; echo $LANG $SSH_CONNECTION'`);
+    assert.match(output, /^24 80[^]*\siutf8[^]*C\.UTF-8 127\.0\.0\.1 /);
+  },
+
+  async "a failed forward reports its cause"(machine, host) {
+    assert.match((await machine.attempt(`ssh -W localhost:7999 ${host}`)).stderr, /localhost:7999.*refused/);
+  },
+
   async "scp, sftp and rsync copy trees with modes and times"(machine, host) {
     const output = await machine.run(
       `rm -rf tree back synced; mkdir -p 'tree/ü b'; head -c 3000000 /dev/urandom >'tree/ü b/f'

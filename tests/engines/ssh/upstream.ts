@@ -27,6 +27,11 @@ export const UPSTREAM_REQUESTS: Readonly<Record<string, (api: ApiClient) => Prom
     assert.match(await run({}), /^Error: Invalid request: command/);
   },
 
+  async "the run stream keeps output that is not UTF-8"(api) {
+    const request = JSON.stringify({ command: String.raw`printf '\0\377\376\n'` });
+    assert.deepEqual(await openSocket(api, "/space-io/box/run", request).closed, [BINARY, END]);
+  },
+
   async "the copy stream transfers binary files and creates directories"(api) {
     const copy = async (request: object) =>
       JSON.parse(String(await openSocket(api, "/space-io/box/copy", JSON.stringify(request)).closed));
