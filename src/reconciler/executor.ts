@@ -1,3 +1,4 @@
+import { Mutex } from "../base/mod.ts";
 import { type DriverInstance, type PrepareOptions, STOP_GRACE_PERIOD_MS } from "../drivers/mod.ts";
 import type { Node } from "../node/mod.ts";
 import type { Space } from "../spaces/mod.ts";
@@ -27,6 +28,8 @@ export interface ActionContext extends PrepareOptions {
 /** Carries out the planner's actions. Failures are thrown, and the reconciler decides whether to retry. */
 export class Executor {
   readonly #deps: ExecutorDeps;
+  /** A schedule opens for all spaces at once, and each must see the quota that the others have taken. */
+  readonly #autoStarts = new Mutex();
 
   constructor(deps: ExecutorDeps) {
     this.#deps = deps;
@@ -42,6 +45,10 @@ export class Executor {
         const isLaunching = snapshot.isLaunching && action.phase === "starting" && isActive(primary);
         return observer.recordAttempt(space.space_id, { crashes: snapshot.crashes, isLaunching });
       }
+      case "auto_start":
+        return await this.#autoStarts.run(async () => {
+          if (snapshot.canAutoStart()) await this.execute({ kind: "report", phase: "starting" }, context);
+        });
       case "roll_back":
         observer.forget(space.space_id);
         return await status.report(space, { phase: "starting", updateFailed: action.reason }, primary);

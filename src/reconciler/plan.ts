@@ -34,6 +34,8 @@ export interface Snapshot<I extends Instance = Instance> extends RunPolicy {
 /** A step that changes something. The reconciler takes a new snapshot after each. */
 export type Action<I extends Instance = Instance> =
   | { readonly kind: "report"; readonly phase: Phase; readonly reason?: string }
+  /** Begins a scheduled start, unless another one has taken the owner's quota since. */
+  | { readonly kind: "auto_start" }
   /** Abandons an update in favor of the instance that it was to replace. */
   | { readonly kind: "roll_back"; readonly reason: string }
   | { readonly kind: "create"; readonly replaces?: I }
@@ -159,7 +161,7 @@ function planExit({ crashes, instances, keepsRootFilesystem }: Snapshot, instanc
 function planAutoStart({ canAutoStart, schedule, state }: Snapshot): Step<never> {
   if (!schedule.isOpen) return { kind: "converged", untilMs: schedule.untilMs };
   const isDue = state !== undefined && state.request !== "" && state.since_ms < schedule.sinceMs;
-  return isDue && canAutoStart() ? { kind: "report", phase: "starting" } : CONVERGED;
+  return isDue && canAutoStart() ? { kind: "auto_start" } : CONVERGED;
 }
 
 /** Checks whether an instance was created for the last accepted request. */

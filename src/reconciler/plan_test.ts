@@ -86,7 +86,7 @@ const CASES: ReadonlyArray<readonly [what: string, snapshot: Parameters<typeof s
   [
     "starts a space automatically when the schedule opens",
     { state: STOPPED, instances: [OFF], schedule: OPEN, canAutoStart: () => true },
-    { kind: "report", phase: "starting" },
+    { kind: "auto_start" },
   ],
   [
     "does not auto-start a space that was stopped in the current window",

@@ -185,3 +185,28 @@ Deno.test("a space is recreated if its container is stuck in removal", async () 
   await server.clock.run(5 * MINUTE_MS);
   assert.equal((await server.during(engine.containers({}))).length, 1);
 });
+
+for (const kind of ["template", "user"]) {
+  Deno.test(`a start waits for a ${kind} that has not been replicated yet`, async () => {
+    const server = new SingleHost();
+    await server.begin();
+    const { disk, nodeId } = server.host;
+    const space = { name: "web", template_id: "home", user_id: "ana", node_id: nodeId, [`${kind}_id`]: "late" };
+    await disk.write([{ op: "create", kind: "space", id: "web", fields: space }]);
+    await server.during(server.spaces.service.act(OPERATOR, "web", "start"));
+    assert.match(server.space("web")!.state!.reason, /has not been replicated/);
+    const fields = { name: "late", username: "late", platform: "docker", job: JSON.stringify({ volumes: [] }) };
+    await disk.write([{ op: "create", kind, id: "late", fields }]);
+    await server.clock.run(3 * MINUTE_MS);
+    assert.equal(server.space("web")?.state?.phase, "running");
+  });
+}
+
+Deno.test("the name of a space cannot select a volume that knot did not create for it", async () => {
+  const server = new SingleHost();
+  await server.begin({ job: JSON.stringify({ volumes: ["NAME-data"] }) });
+  const [engine] = server.host.engines;
+  await server.during(engine.createVolume({ name: "postgres-data", labels: {} }));
+  await server.run(await server.create("postgres", "home"));
+  assert.match(engine.runningSpecs()[0].mounts[0].source, /^postgres-data-[\da-f]{8}$/);
+});

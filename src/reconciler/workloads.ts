@@ -46,10 +46,15 @@ export class Workloads {
    * Renders a space's workload and durably records its volumes, so that a crash cannot orphan them.
    *
    * @param current the driver that holds the space's volumes
-   * @throws {InvalidJobError | DriverError}
+   * @throws {InvalidJobError | DriverError | Error}
    */
   async build(space: Space, current?: DriverName): Promise<{ driver: Driver; workload: Workload }> {
-    const { drivers, ledger, claims } = this.#deps;
+    const { node, drivers, ledger, claims } = this.#deps;
+    for (const [kind, id] of [["template", space.template_id], ["user", space.user_id]]) {
+      if (node.get(kind, id) === undefined && !node.ids(kind).includes(id)) {
+        throw new Error(`The space's ${kind} has not been replicated to the host server yet`);
+      }
+    }
     const [{ template, job }, jobHash] = await Promise.all([this.render(space), this.#jobHash(space)]);
     const driver = drivers.forPlatform(template.platform, current);
     await claims.acquire(space.space_id, driver);
@@ -57,7 +62,13 @@ export class Workloads {
     if (job.volumes.some(({ name }) => !name.includes(space.space_id))) await claims.refresh(driver);
     await ledger.adopt(space, driver.name, []);
     await this.identifyVolumes();
-    const names = await ledger.assign(space, { volumes: job.volumes, source: template.volumes, jobHash });
+    const names = await ledger.assign(space, {
+      volumes: job.volumes,
+      mounts: "nomad" in job ? [] : job.container.mounts,
+      foreign: await foreignVolumes(driver, space, job),
+      source: template.volumes,
+      jobHash,
+    });
     await claims.acquire(space.space_id, driver); // Copies the new volumes into the claim.
     if ("nomad" in job || !driver.capabilities.shared) await createHostPaths(job.paths ?? []);
     return { driver, workload: this.toWorkload(space, { template, job }, names) };
@@ -222,6 +233,14 @@ export function identityOf(space: Space): SpaceIdentity {
   const volumes = Object.values(volume_data).filter(({ type }) => type === "volume").map(({ id }) => id);
   const predecessor = containerId !== "" || volumes.length > 0 ? { containerId, volumes } : undefined;
   return { spaceId: space.space_id, spaceName: space.name, userId: space.user_id, predecessor };
+}
+
+/** Lists the existing volumes that a user would reach just by naming a space after them. */
+async function foreignVolumes(driver: Driver, space: Space, { volumes }: ReadyJob): Promise<string[]> {
+  const chosen = volumes.filter(({ key }) => key.includes("{space.name}") && !/\{(user\.|space\.id)/.test(key));
+  if (chosen.length === 0) return [];
+  const foreign = (await driver.volumes.list()).filter(({ spaceId }) => spaceId !== space.space_id);
+  return chosen.map(({ name }) => name).filter((name) => foreign.some((volume) => volume.name === name));
 }
 
 /** Hashes a job independently of key order. The default container name is not part of the job. */

@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { OPERATOR, type OwnerIndex } from "../accounts/mod.ts";
 import { Mutex } from "../base/mod.ts";
 import type { Node } from "../node/mod.ts";
@@ -7,6 +8,9 @@ import { isFrozenByMove } from "./move.ts";
 import { type Space, spaceOf, statusOf } from "./space.ts";
 
 const NO_LIMITS = { max_spaces: 0, compute_units: 0, storage_units: 0, max_tunnels: 0 };
+const GroupIds = z.array(z.string()).default([]).catch([]);
+
+type Limits = typeof NO_LIMITS;
 
 /** The resources that a user's spaces consume. */
 export interface QuotaUsage {
@@ -15,12 +19,19 @@ export interface QuotaUsage {
   readonly storageUnits: number;
 }
 
-/** Sums the limits of a user and their groups. A total of 0 means unlimited. */
-export function limitsOf(node: Node, userId: string) {
+/**
+ * Sums the limits of a user and their groups. A total of 0 means unlimited.
+ *
+ * Groups merge by element, so concurrent removals can leave a user without a limit that each writer meant to keep. Such
+ * a limit comes from `quota_groups`, the whole list as its last writer saved it.
+ */
+export function limitsOf(node: Node, userId: string): Limits {
   const user = node.get("user", userId);
-  const records = [user, ...(user?.sets.groups ?? []).map((id) => node.get("group", id))];
-  const limits = records.map((record) => readFields(record ?? { fields: {} }, NO_LIMITS));
-  const sum = (name: keyof typeof NO_LIMITS) => limits.reduce((total, one) => total + one[name], 0);
+  const withGroups = (ids: readonly string[]) =>
+    [user, ...ids.map((id) => node.get("group", id))].map((record) => readFields(record ?? { fields: {} }, NO_LIMITS));
+  const merged = withGroups(user?.sets.groups ?? []), saved = withGroups(GroupIds.parse(user?.fields.quota_groups));
+  const total = (limits: readonly Limits[], name: keyof Limits) => limits.reduce((sum, one) => sum + one[name], 0);
+  const sum = (name: keyof Limits) => total(merged, name) || total(saved, name);
   return {
     max_spaces: sum("max_spaces"),
     compute_units: sum("compute_units"),
@@ -63,7 +74,7 @@ export function usedBy(resources: Resources, spaces: readonly Space[]): QuotaUsa
 
 /** A user's limits and current usage. */
 export interface Quota {
-  readonly limits: ReturnType<typeof limitsOf>;
+  readonly limits: Limits;
   readonly used: ReturnType<typeof usedBy>;
 }
 

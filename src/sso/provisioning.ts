@@ -130,7 +130,8 @@ export class Provisioning {
         name
       );
     if (changed.length === 0) return;
-    assertCommitted(await node.write([{ op: "update", kind: "user", id: user.id, sets, base: user }]));
+    const fields = changed.includes("groups") ? { quota_groups: [...new Set(sets.groups)] } : undefined;
+    assertCommitted(await node.write([{ op: "update", kind: "user", id: user.id, fields, sets, base: user }]));
     this.#audit("User Update", user.id, "Applied the group claim to", { changed: changed.join(", ") });
   }
 

@@ -68,8 +68,9 @@ export class SimulatedEngine implements Engine {
   fault: (call: SimulatedCall) => Fault | undefined = () => undefined;
   /** The contents of volumes as tar archives, by name. A volume without an entry is empty. */
   readonly volumeContents = new Map<string, Uint8Array>();
+  /** Returns the latency of a call. */
+  delayMs: (call: SimulatedCall) => number;
   readonly #clock: Clock;
-  readonly #delayMs: (call: SimulatedCall) => number;
   readonly #images: Set<string>;
   readonly #volumes = new Map<string, Volume>();
   readonly #containers = new Map<string, SimulatedContainer>();
@@ -87,7 +88,7 @@ export class SimulatedEngine implements Engine {
   }) {
     this.name = name;
     this.#clock = clock;
-    this.#delayMs = delayMs;
+    this.delayMs = delayMs;
     this.#images = new Set(images);
     this.#created = name === "docker" ? 0 : FIRST_OF_PODMAN; // No two engines give the same id.
   }
@@ -371,7 +372,7 @@ export class SimulatedEngine implements Engine {
   ): Promise<T> {
     const call = { method, subject };
     const fault = this.fault(call);
-    await this.#pass(fault === "hang" ? ANSWER_MS_MAX : this.#delayMs(call), signal);
+    await this.#pass(fault === "hang" ? ANSWER_MS_MAX : this.delayMs(call), signal);
     if (fault instanceof DriverError) throw fault;
     const result = fault === "hang" ? undefined : task({ isCutOff: fault !== undefined });
     if (fault !== undefined) throw new DriverError("unavailable", `The engine is unreachable when asked to ${method}`);

@@ -3,6 +3,7 @@
  *
  * A binding is a volume's identity, `OWNER:USER_ID:KEY`, which survives renames. It is mapped to a runtime name once.
  */
+import { posix } from "node:path";
 import { TOOLS_VOLUME } from "../../drivers/mod.ts";
 import { shortHash } from "../../spaces/mod.ts";
 import type { JobVolume } from "../../templates/mod.ts";
@@ -43,15 +44,26 @@ export function movedVolumeName(
   return `${spaceId}-m${sequence}-${suffixOf(binding)}${suffixOf(moveId)}`;
 }
 
+interface VolumeContext {
+  readonly own: VolumeHolder;
+  readonly others: readonly VolumeHolder[];
+  /** The template spells the name out, so no user chose it. */
+  readonly isLiteral: boolean;
+  /** The runtime has an unrelated volume of the rendered name. */
+  readonly isForeign?: boolean;
+  /** Where the job mounts the volume. */
+  readonly target?: string;
+}
+
 /**
  * Returns the runtime name of a volume: the recorded one, else the rendered name. If that name belongs to another owner,
  * for example a renamed user, the volume gets a suffix instead of that owner's files.
  *
- * @param isLiteral the template spells the name out, so no user chose it
+ * A space's new volume that covers a `VOLUME` of the image takes over that volume, so that its files stay in place.
  */
 export function resolveVolume(
   volume: JobVolume,
-  { own, others, isLiteral }: { own: VolumeHolder; others: readonly VolumeHolder[]; isLiteral: boolean },
+  { own, others, isLiteral, isForeign, target }: VolumeContext,
 ): string {
   const userId = own.space.user_id;
   const binding = bindingOf(volume, userId);
@@ -59,7 +71,11 @@ export function resolveVolume(
   const recorded = (volume.owner === "space" ? [own] : holders).find(({ bindings }) => binding in bindings);
   if (recorded !== undefined) return recorded.bindings[binding];
 
-  const name = Object.hasOwn(own.volumes, volume.name) ? own.volumes[volume.name] : volume.name;
+  const isKnown = Object.hasOwn(own.volumes, volume.name);
+  const covered = target && own.bindings[bindingOf({ owner: "image", key: posix.resolve(target) })];
+  if (covered && !isKnown && volume.owner === "space") return covered;
+
+  const name = isKnown ? own.volumes[volume.name] : volume.name;
   const canShare = (holder: VolumeHolder) => {
     const owners = Object.keys(holder.bindings).filter((other) => holder.bindings[other] === name).map(parseBinding);
     if (holder === own) return owners.every((other) => other.owner !== "user" || other.userId === userId);
@@ -67,7 +83,8 @@ export function resolveVolume(
     if (owners.length === 0) return isLiteral || holder.space.user_id === userId;
     return owners.every((other) => other.owner === volume.owner && (other.owner !== "user" || other.userId === userId));
   };
-  if (name !== TOOLS_VOLUME && holders.filter((holder) => holds(holder, name)).every(canShare)) return name;
+  const isReserved = name === TOOLS_VOLUME || (isForeign && !isKnown);
+  if (!isReserved && holders.filter((holder) => holds(holder, name)).every(canShare)) return name;
   return `${volume.name}-${suffixOf([binding, volume.owner === "space" && own.space_id])}`;
 }
 

@@ -5,7 +5,7 @@ import { DRIVER_NAMES, type DriverInstance, type DriverName, type Instance } fro
 import type { Node, Write } from "../../node/mod.ts";
 import type { RecordView } from "../../records/mod.ts";
 import { type DeletedSpaces, RestorableFields, RETENTION_MS, shortHash, type Space } from "../../spaces/mod.ts";
-import type { JobVolume } from "../../templates/mod.ts";
+import type { JobVolume, Mount } from "../../templates/mod.ts";
 import { bindingOf, holds, identifyVolumes, latestMovedCopy, resolveVolume } from "./bindings.ts";
 
 const Names = z.array(z.string()).catch(() => []);
@@ -39,6 +39,17 @@ export interface LedgerEntry extends z.output<typeof Fields> {
 
 /** The part of a space that an entry is created from. */
 type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data">;
+
+/** The volumes of the instance that a space is about to get. */
+interface Assignment {
+  readonly volumes: readonly JobVolume[];
+  readonly mounts: readonly Mount[];
+  /** Rendered names that the runtime already uses for unrelated volumes. */
+  readonly foreign: readonly string[];
+  /** The template's unrendered volume definition. */
+  readonly source: string;
+  readonly jobHash?: string;
+}
 
 /**
  * Records which volumes belong to each space of this server. Entries are written before any volume is created, so a
@@ -197,18 +208,24 @@ export class VolumeLedger implements DeletedSpaces {
 
   /**
    * Records the instance that a space is about to get, and returns the runtime names of its volumes by rendered name.
-   * Requires {@link adopt}. `source` is the template's unrendered volume list.
+   * Requires {@link adopt}.
    */
   async assign(
     space: Space,
-    { volumes, source, jobHash = "" }: { volumes: readonly JobVolume[]; source: string; jobHash?: string },
+    { volumes, mounts, foreign, source, jobHash = "" }: Assignment,
   ): Promise<Map<string, string>> {
     const names = new Map<string, string>();
     const literals = source.split(/[\s:"',]+/);
     await this.update(space.space_id, (own) => {
       const others = this.neighborsOf(own);
       for (const volume of volumes) {
-        const name = resolveVolume(volume, { own, others, isLiteral: literals.includes(volume.name) });
+        const name = resolveVolume(volume, {
+          own,
+          others,
+          isLiteral: literals.includes(volume.name),
+          isForeign: foreign.includes(volume.name),
+          target: mounts.find((mount) => mount.source === volume.name)?.target,
+        });
         own.bindings[bindingOf(volume, space.user_id)] = name;
         own.dropped = own.dropped.filter((other) => other !== name);
         addVolume(own, volume.name, name);
@@ -256,6 +273,10 @@ export class VolumeLedger implements DeletedSpaces {
     await this.update(spaceId, (entry) => {
       entry.origins = Object.fromEntries(Object.entries(entry.origins).filter(([id]) => id === requestId));
       if (volumes === undefined) return;
+      for (const { name, target, fromImage } of volumes) {
+        const binding = bindingOf({ owner: "image", key: target });
+        if (!fromImage && entry.bindings[binding] === name) delete entry.bindings[binding]; // The job declares it now.
+      }
       entry.dropped = Object.values(entry.volumes).filter((name) => !volumes.some((volume) => volume.name === name));
     });
   }

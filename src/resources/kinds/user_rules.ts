@@ -122,7 +122,8 @@ export function userRules({ node, timezone, accounts: { access, members, oidcIss
       if (changed !== undefined && changed.kind !== "hashed") return changed;
       const secrets = sealed(record, given, { seesSecrets: seesSecrets(change) });
       const link = given.oidc_subject === undefined ? {} : oidcIdentityFields(oidcIssuer ?? "", given.oidc_subject);
-      const values = { ...open, ...link, ...secrets, ...changed?.fields };
+      const quota = given.groups !== undefined && { quota_groups: given.groups }; // See `limitsOf()`.
+      const values = { ...open, ...quota, ...link, ...secrets, ...changed?.fields };
       return { values: { ...values, ...sshKeyFields(record, values) } };
     },
     /** Serialize and recheck changes that remove an admin, so two admins cannot demote each other concurrently. */
