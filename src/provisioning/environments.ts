@@ -6,7 +6,7 @@ import type { PersistentDirectories } from "../reconciler/mod.ts";
 import { readFields } from "../records/mod.ts";
 import { type GitKeys, repositoryName } from "../resources/mod.ts";
 import { shortHash, type Space, startId } from "../spaces/mod.ts";
-import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES } from "./scripts.ts";
+import { CHOOSE_DIRECTORY, FIND_GIT_INSTALLER, INSTALL_GIT_FILES } from "./scripts.ts";
 
 /** A space controls the output of its scripts, so only a plausible path is accepted. */
 const PATH = /^\/\P{C}{1,1024}$/u;
@@ -97,6 +97,11 @@ export class Environments {
 /** Tells whether a directory of a space holds a Git repository. */
 export async function hasClone(local: LocalSpace, directory: string): Promise<boolean> {
   return await runForPath(local, ['[ -e "$1/.git" ] && printf %s "$1"', directory]) !== undefined;
+}
+
+/** Checks whether a space lacks Git and is able to install it. */
+export async function shouldInstallGit(local: LocalSpace): Promise<boolean> {
+  return await runForPath(local, [FIND_GIT_INSTALLER]) !== undefined;
 }
 
 /** Runs a script that prints a path. Avoids `LocalSpace.exec`, which waits for the environment being prepared. */

@@ -18,16 +18,22 @@ export interface PlanInputs {
   readonly inputs: Readonly<Record<SetupStep, string>>;
   /** The space has a repository, but no clone of it. */
   readonly isCloneMissing: boolean;
+  /** The container lacks Git and can install it. */
+  readonly installsGit?: boolean;
 }
 
 /**
  * Decides which steps run. The clone and the creation script run once, dotfiles once per container, and the start
  * script once per start. A retry runs what has not completed; after a success it repeats dotfiles and the start script.
  */
-export function planSetup(space: Pick<Space, "setup" | "state">, { inputs, isCloneMissing }: PlanInputs): SetupPlan {
+export function planSetup(
+  space: Pick<Space, "setup" | "state">,
+  { inputs, isCloneMissing, installsGit }: PlanInputs,
+): SetupPlan {
   const start = startId(space),
     isRepeat = space.setup.start === start && ["none", "succeeded"].includes(space.setup.status);
   const tokens = {
+    git: "installed",
     clone: shortHash(inputs.clone),
     dotfiles: shortHash([inputs.dotfiles, space.state?.container_id]),
     create: "once",
@@ -36,7 +42,9 @@ export function planSetup(space: Pick<Space, "setup" | "state">, { inputs, isClo
   const isStale = { clone: isCloneMissing, dotfiles: isRepeat, create: isCloneMissing, start: isRepeat };
   // An absent step counts as completed, so that a creation script added later does not run in existing spaces.
   const isCompleted = (step: SetupStep) =>
-    inputs[step] === "" || (space.setup.completed[step] === tokens[step] && !isStale[step]);
+    step === "git"
+      ? !installsGit
+      : inputs[step] === "" || (space.setup.completed[step] === tokens[step] && !isStale[step]);
   return {
     steps: SETUP_STEPS.filter((step) => !isCompleted(step)).map((step) => ({ step, token: tokens[step] })),
     completed: Object.fromEntries(SETUP_STEPS.filter(isCompleted).map((step) => [step, tokens[step]])),

@@ -2,7 +2,10 @@ import assert from "node:assert/strict";
 import { type ObservedState, type SetupState, startId } from "../spaces/mod.ts";
 import { type PlanInputs, planSetup } from "./plan.ts";
 
-const ALL: PlanInputs = { inputs: { clone: "repo", dotfiles: "dots", create: "a", start: "b" }, isCloneMissing: false };
+const ALL: PlanInputs = {
+  inputs: { git: "repo", clone: "repo", dotfiles: "dots", create: "a", start: "b" },
+  isCloneMissing: false,
+};
 const NEW: SetupState = { start: "", request: "", status: "none", step: "", error: "", directory: "", completed: {} };
 const running = (container_id: string, since_ms: number) =>
   ({ phase: "running", container_id, since_ms }) as ObservedState;
@@ -26,6 +29,7 @@ Deno.test("each setup step runs once per space, container or start", () => {
   assert.equal(steps(NEW, FIRST), "clone,dotfiles,create,start");
   assert.equal(steps(after(ALL), running("one", 2)), "start", "restart");
   assert.equal(steps(after(ALL), running("two", 2)), "dotfiles,start", "update");
+  assert.equal(steps(after(ALL), running("two", 2), { ...ALL, installsGit: true }), "git,dotfiles,start");
   assert.equal(steps(after(ALL), FIRST), "dotfiles,start", "retry after a success");
   assert.equal(steps(after(ALL, "dotfiles"), FIRST), "dotfiles", "retry after a failure");
   assert.equal(steps(after(ALL), running("one", 2), { ...ALL, isCloneMissing: true }), "clone,create,start");

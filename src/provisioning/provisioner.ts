@@ -14,12 +14,14 @@ import {
   startId,
   statusOf,
 } from "../spaces/mod.ts";
-import { type Environments, hasClone } from "./environments.ts";
+import { type Environments, hasClone, shouldInstallGit } from "./environments.ts";
 import type { GitKeys } from "../resources/mod.ts";
 import { planSetup } from "./plan.ts";
 import { killStep, runStep } from "./run_step.ts";
 import { SetupLogs } from "./setup_logs.ts";
 
+/** The scripts depend on the clone and on each other, but can run after these steps have failed. */
+const OPTIONAL_STEPS: readonly SetupStep[] = ["git", "dotfiles"];
 const DEFAULT_TIMEOUT_S = 30 * 60;
 /** Shorter than the shortest idle timeout, so that a space is not stopped during its setup. */
 const TOUCH_INTERVAL_MS = 20_000;
@@ -137,6 +139,7 @@ export class Provisioner {
       const { steps, completed } = planSetup(space, {
         inputs,
         isCloneMissing: directory !== "" && !await hasClone(local, directory),
+        installsGit: inputs.git !== "" && await shouldInstallGit(local),
       });
       state = { ...state, completed, directory: directory || previous.directory };
       for (const { step, token } of steps) {
@@ -144,8 +147,8 @@ export class Provisioner {
         const error = await this.#runStep(local, { step, input: inputs[step], signal });
         if (error === undefined) state = { ...state, completed: { ...state.completed, [step]: token } };
         else state = { ...state, step, error: [state.error, error].filter(Boolean).join(". ") };
-        // The scripts depend on the clone and on each other, but not on personal dotfiles.
-        if (error !== undefined && (step !== "dotfiles" || signal.aborted)) break;
+        if (step === "git") environments.forget(space_id); // The configuration depends on Git's version.
+        if (error !== undefined && (!OPTIONAL_STEPS.includes(step) || signal.aborted)) break;
       }
       return { ...state, status: state.error === "" ? "succeeded" : "failed" };
     } catch (error) {

@@ -2,8 +2,14 @@ import type { Clock } from "../base/mod.ts";
 import { feedInput, type LocalSpace } from "../connect/mod.ts";
 import { collectStdout } from "../drivers/mod.ts";
 import type { SetupStep } from "../spaces/mod.ts";
-import { CLONE_REPOSITORY, INSTALL_DOTFILES, KILL_STEP, RUN_STEP } from "./scripts.ts";
+import { CLONE_REPOSITORY, INSTALL_DOTFILES, INSTALL_GIT, KILL_STEP, RUN_STEP } from "./scripts.ts";
 import type { StepOutput } from "./setup_logs.ts";
+
+const BUILT_IN_SCRIPTS: Partial<Record<SetupStep, string>> = {
+  git: INSTALL_GIT,
+  clone: CLONE_REPOSITORY,
+  dotfiles: INSTALL_DOTFILES,
+};
 
 /** One execution of a setup step. */
 export interface StepRun {
@@ -26,11 +32,7 @@ export async function runStep(
   local: LocalSpace,
   { step, input, output, clock, timeoutMs, signal }: StepRun,
 ): Promise<string | undefined> {
-  const script = step === "clone"
-    ? CLONE_REPOSITORY
-    : step === "dotfiles"
-    ? INSTALL_DOTFILES
-    : input.replaceAll("\r\n", "\n");
+  const script = BUILT_IN_SCRIPTS[step] ?? input.replaceAll("\r\n", "\n");
   const environment = [
     markerOf(local, step),
     "GIT_TERMINAL_PROMPT=0",

@@ -72,16 +72,22 @@ exit $code`;
 /** Kills every process that has the environment entry in $1. */
 export const KILL_STEP = String.raw`kill -KILL $(grep -lsF "$1" /proc/[0-9]*/environ | cut -d/ -f3)`;
 
+/** Prints the path of a package manager, if Git is missing and the space's user can install it. */
+export const FIND_GIT_INSTALLER = String.raw`command -v git >/dev/null || [ "$(id -u)" != 0 ] ||
+  command -v apt-get || command -v apk`;
+
+/** Installs Git and what it needs for SSH and HTTPS URLs. */
+export const INSTALL_GIT = String.raw`#!/bin/sh -e
+packages="git openssh-client ca-certificates"
+command -v apt-get >/dev/null || exec apk add --no-cache $packages
+export DEBIAN_FRONTEND=noninteractive
+dpkg --configure -a # Completes an interrupted attempt.
+apt-get update -qq
+apt-get install -qq --no-install-recommends -o Dpkg::Use-Pty=0 $packages >/dev/null
+git --version`;
+
 /** Defines `clone URL DIRECTORY [OPTION]`. It uses a staging directory, so an interruption leaves no partial clone. */
 const CLONE_FUNCTION = String.raw`#!/bin/sh -e
-if ! command -v git >/dev/null && [ "$(id -u)" = 0 ]; then
-  packages="git openssh-client ca-certificates"
-  if command -v apt-get >/dev/null; then
-    apt-get update -qq && DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends $packages || :
-  elif command -v apk >/dev/null; then
-    apk add --no-cache $packages || :
-  fi
-fi
 command -v git >/dev/null || { echo "The image has no git. Install it, then retry."; exit 1; }
 require_empty() {
   [ -z "$(ls -A "$1")" ] || { printf '%s already contains other files. Move them away, then retry.\n' "$1"; exit 1; }

@@ -19,6 +19,7 @@ export function setupInputs(node: Pick<Node, "get">, space: Space): Readonly<Rec
   });
   const { dotfiles_repo } = readFields(node.get("user", space.user_id) ?? absent, { dotfiles_repo: "" });
   return {
+    git: space.repo || dotfiles_repo,
     clone: space.repo,
     dotfiles: dotfiles_repo,
     create: template.on_create_script.trim(),

@@ -1,13 +1,14 @@
 import { z } from "zod";
 
 /** The steps that prepare a started space, in order. */
-export const SETUP_STEPS = ["clone", "dotfiles", "create", "start"] as const;
+export const SETUP_STEPS = ["git", "clone", "dotfiles", "create", "start"] as const;
 
 /** One of {@link SETUP_STEPS}. */
 export type SetupStep = (typeof SETUP_STEPS)[number];
 
 /** Names of the steps in logs and messages. */
 export const SETUP_STEP_TITLES: Readonly<Record<SetupStep, string>> = {
+  git: "Installing Git",
   clone: "Cloning the repository",
   dotfiles: "Installing dotfiles",
   create: "Running the creation script",

@@ -156,6 +156,25 @@ async function linkedDotfiles({ api, origin }: Scene): Promise<void> {
   await put(api, `users/${ADMIN.username}`, { dotfiles_repo: "" });
 }
 
+async function missingGit({ api, origin }: Scene): Promise<void> {
+  // Git is outside the PATH until this stand-in for the package manager links it.
+  const apk = `printf '#!/bin/sh\\nln -s /usr/bin/git /usr/bin/ssh /bin' >/root/apk; chmod +x /root/apk`;
+  const { job } = await api.get("/api/templates/plain");
+  const { template_id } = await api.create("/api/templates?wait=30s", {
+    name: "bare",
+    platform: "docker",
+    job: `${job.replace("[", '["${{ .space.id }}-home:/root",')}\nuser: root\nenvironment: ["PATH=/bin:/root"]`,
+  });
+  await startSpace(api, { name: "bare", template_id, repo: `${origin}/home/dev/shop.git` });
+  await expectSetup(api, "bare", "failed");
+  assert.match(await setupLog(api, "bare"), /The image has no git/);
+  await shell(api, "bare", apk);
+  await retry(api, "bare", "succeeded");
+  await new HostedSpace(api, "bare").act("update");
+  await expectSetup(api, "bare", "succeeded");
+  assert.equal(await shell(api, "bare", "git log --format=%s"), "first\n");
+}
+
 async function timeoutAndCrash({ api, cluster }: Scene): Promise<void> {
   const leftovers = () => shell(api, "odd", "busybox ps -o args | grep -cx 'sleep 7777' || true");
   await put(api, "templates/plain", {
@@ -184,5 +203,6 @@ Deno.test("spaces that start from a repository", async (test) => {
   await test.step("an update keeps the files and repeats only the start script", () => updateKeepsWork(scene));
   await test.step("URLs, branches and names stay data, and no file is overwritten", () => inputStaysData(scene));
   await test.step("dotfiles without a script are linked, with backups", () => linkedDotfiles(scene));
+  await test.step("a missing Git is installed, and again in a new container", () => missingGit(scene));
   await test.step("a timeout or server crash is reported and can be retried", () => timeoutAndCrash(scene));
 });
