@@ -49,6 +49,7 @@ export function handOver(space: Space, move: MoveState, target: { zone: string; 
     zone: target.zone,
     move_state: { ...move, phase: "done" },
     volume_data: {},
+    upstream_paths: {},
     wanted: resumedState(space, move),
     ...space.state && { state: encodeState({ ...space.state, ...noInstance, server: move.to, engine: target.driver }) },
   };

@@ -70,7 +70,7 @@ export class Workloads {
       jobHash,
     });
     await claims.acquire(space.space_id, driver); // Copies the new volumes into the claim.
-    if ("nomad" in job || !driver.capabilities.shared) await createHostPaths(job.paths ?? []);
+    if ("nomad" in job || !driver.capabilities.shared) await createHostPaths(job.paths ?? [], space);
     return { driver, workload: this.toWorkload(space, { template, job }, names) };
   }
 
@@ -110,7 +110,7 @@ export class Workloads {
       templateId: template.id,
       volumes: [...names.values()],
       volumeSizes: Object.fromEntries(job.volumes.map(({ name, sizeBytes }) => [names.get(name), sizeBytes])),
-      job: this.#driverJob(job, names),
+      job: this.#driverJob(space, job, names),
     };
   }
 
@@ -124,7 +124,7 @@ export class Workloads {
     return { ...directories, private: directories.private.filter((path) => mounted?.includes(path) ?? true) };
   }
 
-  #driverJob(job: ReadyJob, names: ReadonlyMap<string, string>): Workload["job"] {
+  #driverJob(space: Space, job: ReadyJob, names: ReadonlyMap<string, string>): Workload["job"] {
     if ("nomad" in job) {
       return {
         ...job.nomad,
@@ -140,7 +140,7 @@ export class Workloads {
       mounts: mounts.map((mount) => ({
         ...mount,
         source: job.paths?.includes(mount.source)
-          ? resolveHostPath(mount.source)
+          ? resolveHostPath(mount.source, space)
           : names.get(mount.source) ?? mount.source,
       })),
     };

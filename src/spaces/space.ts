@@ -119,6 +119,8 @@ export const SpaceFields = z.object({
   custom_fields: z.array(z.object({ name: z.string(), value: z.string() })).catch([]),
   /** Inherited volumes: runtime names by the names that the template renders. */
   volume_data: z.record(z.string(), z.object({ id: z.string(), type: z.string() })).catch({}),
+  /** The directories that upstream knot resolved the template's `paths` to, with its own home and working directory. */
+  upstream_paths: z.record(z.string(), z.string()).catch({}),
   wanted: DesiredFields.catch(NEVER_STARTED),
 });
 

@@ -28,6 +28,9 @@ const User = z.object({
 });
 const Token = z.object({ user_id: text, name: text, scopes: strings });
 
+/** Upstream accepts some addresses that are invalid here, such as `a..b@my_host.com`, and users sign in with them. */
+const upstreamEmail = z.string().max(254).regex(/^[a-z\d][\w&'+=.-]*@(?:[\w-]+\.)+[a-z]{2,}$/i);
+
 const DISPLAY_NAMES = { field: "name", propose: proposeDisplayName, ignoreCase: true };
 
 /** Imports groups. */
@@ -70,7 +73,7 @@ export function importUsers(importer: Importer, entries: readonly UpstreamEntry[
   const emails = importer.assignNames(users, {
     kind: "user",
     field: "email",
-    schema: email,
+    schema: z.union([email, upstreamEmail]),
     propose: (address, attempt) =>
       attempt === 1
         ? address.trim()

@@ -42,6 +42,12 @@ export class Importer {
     return this.#records.has(`${kind}/${id}`);
   }
 
+  /** Returns the fields of an imported record. */
+  get(kind: string, id: string): Readonly<Record<string, Value>> | undefined {
+    const state = this.#records.get(`${kind}/${id}`);
+    return state && viewRecord(state, "").fields;
+  }
+
   /** Returns the fields of the imported records of one kind. */
   fieldsOf(kind: string): Readonly<Record<string, Value>>[] {
     return this.records.filter((state) => state.kind === kind).map((state) => viewRecord(state, "").fields);
@@ -84,10 +90,13 @@ export class Importer {
       return true;
     };
     const original = ({ entry }: Candidate<T>) => String(entry[field] ?? "");
+    const lastAttempts = new Map<string, number>(); // Keeps many records of one name from taking quadratic time.
     for (const candidate of candidates.filter((one) => !claim(one, original(one)))) {
       const name = original(candidate);
-      let attempt = 1;
+      const series = JSON.stringify([scopes(candidate.data), propose(name, 1)]);
+      let attempt = lastAttempts.get(series) ?? 1;
       while (!claim(candidate, propose(name, attempt))) attempt++;
+      lastAttempts.set(series, attempt);
       const cause = schema.safeParse(name).data === name ? "a duplicate" : "reserved or invalid";
       this.note("renamed", candidate.label, `${field} "${name}" is ${cause}; now "${names.get(candidate.id)}"`);
     }
@@ -114,7 +123,7 @@ export class Importer {
 
   /** Returns the IDs that refer to imported records, and reports the others. */
   existing(label: string, kind: string, ids: readonly string[]): string[] {
-    for (const id of ids.filter((id) => !this.has(kind, id))) {
+    for (const id of ids.filter((id) => id !== "" && !this.has(kind, id))) {
       this.note("changed", label, `refers to the deleted or missing ${kind} ${id}, which grants nothing`);
     }
     return ids.filter((id) => this.has(kind, id));
@@ -136,8 +145,8 @@ export class Importer {
   /** Includes the owner of a space or token, because many users choose the same names. */
   #label(noun: string, entry: UpstreamEntry): string {
     const label = `${noun} "${entry.name ?? entry.username ?? ""}"`;
-    const owner = this.#records.get(`user/${entry.user_id}`);
-    return owner === undefined ? label : `${label} of ${viewRecord(owner, "").fields.username}`;
+    const owner = this.get("user", String(entry.user_id));
+    return owner === undefined ? label : `${label} of ${owner.username}`;
   }
 }
 

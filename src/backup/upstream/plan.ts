@@ -22,8 +22,8 @@ export async function planUpstreamImport(backup: UpstreamBackup, target: Restore
   importUsers(importer, backup.Users.flatMap(({ User }) => User ? [User] : []));
   importTokens(importer, backup.Users.flatMap(({ Tokens }) => Tokens));
   importTemplates(importer, backup.Templates);
-  await validateTemplates(importer);
   importVariables(importer, backup.TemplateVars);
+  await validateTemplates(importer);
   importSpaces(importer, backup.Users.flatMap(({ Spaces }) => Spaces), upstreamNodeId);
   reportUnsupported(importer, backup);
   const rows = [

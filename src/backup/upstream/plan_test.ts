@@ -168,3 +168,37 @@ Deno.test("a Nomad space keeps its job's ID and the volume names that a rename w
   assert.deepEqual([fields.node_id, fields.upstream_container_id], ["", "ann-db"]);
   assert.deepEqual(fields.volume_data, { ann_db: { id: "ann_db", type: "nomad" } });
 });
+
+Deno.test("an email address that only upstream accepts is kept, because its user signs in with it", async () => {
+  const { values } = await importBackup({ Users: [{ User: { ...ann.User, email: "a..b@my_host.example.com" } }] });
+  assert.deepEqual(values("user", "email"), ["a..b@my_host.example.com"]);
+});
+
+Deno.test("a space keeps the directories that upstream resolved its paths to", async () => {
+  const backup = upstreamBackup();
+  backup.Users[2].Spaces[0].volume_data = {
+    "~/db": { id: "/root/db", Namespace: "_path", type: "path" },
+    csi: { id: "csi", Namespace: "", type: "csi" },
+  };
+  const { fields } = (await importBackup(backup)).find("space", "db");
+  assert.deepEqual(fields.upstream_paths, { "~/db": "/root/db" });
+  assert.deepEqual(fields.volume_data, { csi: { id: "csi", type: "nomad" } });
+});
+
+Deno.test("another server's space without volumes is unassigned if it never started, and reported otherwise", async () => {
+  const backup = upstreamBackup();
+  Object.assign(backup.Users[2].Spaces[0], { node_id: "other", volume_data: null, template_hash: "" });
+  Object.assign(backup.Users[2].Spaces[1], { node_id: "other", volume_data: null });
+  const { find, report } = await importBackup(backup);
+  assert.deepEqual(["db", "web-shop"].map((name) => find("space", name).fields.node_id), ["", "other"]);
+  assert.match(report, /"web-shop" of ann: .*select its server under Edit/);
+});
+
+Deno.test("undefined variables and health checks without a target are reported", async () => {
+  const backup = upstreamBackup();
+  backup.TemplateVars[0].is_deleted = true;
+  backup.Templates[0].health_check_type = "tcp";
+  const { find, report } = await importBackup(backup);
+  assert.match(report, /"Database": refers to the undefined variable "db_password"/);
+  assert.equal(find("template", "Database").fields.health_check_type, "none");
+});

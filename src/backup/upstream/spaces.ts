@@ -14,6 +14,7 @@ const Details = z.object({
   shell: text,
   icon_url: text,
 });
+const Volume = z.object({ id: text, Namespace: text, type: text });
 const Space = Details.extend({
   zone: text,
   node_id: text,
@@ -25,12 +26,10 @@ const Space = Details.extend({
   /** Older versions share a space with one user at most. */
   shared_with_user_id: text,
   custom_fields: z.array(z.object({ name: text, value: text })).nullish(),
-  volume_data: z.record(z.string(), z.object({ id: text, Namespace: text })).nullish(),
+  volume_data: z.record(z.string(), Volume).nullish(),
 });
 type SpaceCandidate = Candidate<z.output<typeof Space>>;
 
-/** Values of a volume's `Namespace` that mean a named volume of a container engine. */
-const ENGINE_NAMESPACES = ["_docker", "_podman", ""];
 const UNSUPPORTED_FIELDS = ["alt_names", "depends_on", "stack", "pool_id", "port_forwards", "startup_script_id"];
 
 /**
@@ -50,7 +49,11 @@ export function importSpaces(importer: Importer, entries: readonly UpstreamEntry
   for (const space of spaces) {
     const { id, label, data } = space;
     const isLocal = data.node_id === backupNodeId && backupNodeId !== "";
-    const nodeId = isLocal ? importer.nodeId : data.node_id;
+    const volumes = Object.entries(data.volume_data ?? {});
+    const hasFiles = data.template_hash !== "" || volumes.length > 0;
+    // The other servers rejoin under new IDs. Without a server, a space goes to any that can run it in its zone.
+    const nodeId = isLocal ? importer.nodeId : hasFiles ? data.node_id : "";
+    if (!isLocal && hasFiles) reportUnknownHost(importer, space);
     reportCaveats(importer, space, { isLocal });
     const sharedWith = [...data.shares, data.shared_with_user_id].filter((user) =>
       user !== "" && user !== data.user_id
@@ -65,7 +68,13 @@ export function importSpaces(importer: Importer, entries: readonly UpstreamEntry
       node_id: nodeId,
       custom_fields: data.custom_fields ?? [],
       volume_data: inheritedVolumes(importer, space),
-      upstream_container_id: data.container_id,
+      upstream_paths: Object.fromEntries(
+        volumes.filter(([, { id, Namespace }]) => Namespace === "_path" && id !== "").map((
+          [path, { id }],
+        ) => [path, id]),
+      ),
+      // Upstream may have started the space since the backup, by default under this name.
+      upstream_container_id: data.container_id || `${importer.get("user", data.user_id)!.username}-${space.entry.name}`,
       // Without `has_started`, a template's first-boot steps would run again on the old files.
       ...(data.template_hash !== "" && {
         state: {
@@ -116,13 +125,6 @@ function reportCaveats(
       `moves from zone "${data.zone}" to "${zone}", where other templates and variables may apply; check server.zone`,
     );
   }
-  if (!isLocal && data.node_id !== "" && data.template_hash !== "") {
-    importer.note(
-      "warning",
-      label,
-      `its volumes are on another server (zone "${data.zone}"); add that machine to the cluster before starting it`,
-    );
-  }
   if (!importer.has("template", data.template_id)) {
     importer.note("warning", label, "its template is deleted or missing; choose another one before starting it");
   }
@@ -130,11 +132,25 @@ function reportCaveats(
   if (dropped.length > 0) importer.note("skipped", `${dropped.join(", ")} of ${label}`, "knot has no such feature");
 }
 
-/** Host paths, and Nomad volumes named after the space's ID, need no mapping: the template names them again. */
+function reportUnknownHost(importer: Importer, { label, data }: SpaceCandidate): void {
+  if (importer.get("template", data.template_id)?.platform === "nomad") return;
+  const remedy = Object.values(data.volume_data ?? {}).some(isEngineVolume)
+    ? "it starts once the machine with its volumes is in the cluster"
+    : "no volume identifies that machine, so select its server under Edit";
+  importer.note("warning", label, `may be on another server (zone "${data.zone}"); ${remedy}`);
+}
+
+/** A Nomad volume has a type, and its namespace can be empty. */
+function isEngineVolume({ Namespace, type }: z.output<typeof Volume>): boolean {
+  return ["_docker", "_podman"].includes(Namespace) || (Namespace === "" && type === "");
+}
+
+/** Nomad volumes named after the space's ID need no mapping: the template names them again. */
 function inheritedVolumes(importer: Importer, { id: spaceId, label, data }: SpaceCandidate): Value {
   const volumes: [string, Value][] = [];
-  for (const [name, { id, Namespace }] of Object.entries(data.volume_data ?? {})) {
-    if (ENGINE_NAMESPACES.includes(Namespace)) volumes.push([name, { id: id || name, type: "volume" }]);
+  for (const [name, volume] of Object.entries(data.volume_data ?? {})) {
+    const { id, Namespace } = volume;
+    if (isEngineVolume(volume)) volumes.push([name, { id: id || name, type: "volume" }]);
     else if (Namespace === "_apple") {
       importer.note("skipped", `volume "${name}" of ${label}`, "Apple containers are not supported");
     } else if (Namespace !== "_path" && !name.includes(spaceId)) volumes.push([name, { id: name, type: "nomad" }]);

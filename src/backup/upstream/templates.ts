@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { lineKey, proposeIdentifier, systemClock } from "../../base/mod.ts";
 import { KINDS } from "../../resources/mod.ts";
-import { claimedZones, describeIssue, validateSpecification, YamlReader } from "../../templates/mod.ts";
+import { claimedZones, describeIssue, healthTarget, validateSpecification, YamlReader } from "../../templates/mod.ts";
 import { decryptField, type UpstreamEntry } from "./file.ts";
 import type { Importer } from "./importer.ts";
 import { flag, proposeDisplayName, strings, text } from "./values.ts";
@@ -19,6 +19,8 @@ const Template = z.object({
 const Variable = z.object({ zones: strings, value: text, protected: flag, restricted: flag, local: flag });
 
 const UNSUPPORTED_PLATFORMS = ["manual", "apple"];
+
+const VARIABLE_NAME = /(?<=\W\.var\.)\w+/g;
 
 /** Base64 of at least a nonce, one byte and a tag. */
 const MAY_BE_CIPHERTEXT = /^(?=.{40})[A-Za-z0-9+/]+={0,2}$/;
@@ -51,14 +53,10 @@ export function importTemplates(importer: Importer, entries: readonly UpstreamEn
       );
     }
     const values = importer.readFields(template, fields, otherFields);
-    if (values.health_check_type === "custom") {
-      // Run as a shell command, the script would always fail, and could restart the template's spaces in a loop.
+    const problem = healthCheckProblem(values.health_check_type, String(values.health_check_config));
+    if (problem !== undefined) {
+      importer.note("changed", label, `its ${values.health_check_type} health check was disabled: ${problem}`);
       values.health_check_type = "none";
-      importer.note(
-        "changed",
-        label,
-        "its custom health check is an upstream script and was disabled; rewrite it as a shell command",
-      );
     }
     if (entry.with_vscode_tunnel) {
       importer.note("skipped", `VS Code tunnel of ${label}`, "enable SSH or the browser editor instead");
@@ -77,12 +75,21 @@ export function importTemplates(importer: Importer, entries: readonly UpstreamEn
   }
 }
 
-/** Warns about the imported templates whose spaces cannot start here. */
+/** Finds a health check that would always fail here, and could restart the template's spaces in a loop. */
+function healthCheckProblem(type: unknown, config: string): string | undefined {
+  if (type === "custom") return "it is an upstream script; rewrite it as a shell command";
+  if ((type === "tcp" || type === "http") && healthTarget(type, config) === undefined) return "its target is invalid";
+}
+
+/** Warns about the imported templates whose spaces cannot start here. Variables must be imported first. */
 export async function validateTemplates(importer: Importer): Promise<void> {
   const yaml = new YamlReader(systemClock);
+  const variables = new Set(
+    ["template_variable", "local_variable"].flatMap((kind) => importer.fieldsOf(kind)).map(({ name }) => name),
+  );
   for (const fields of importer.fieldsOf("template")) {
-    const warn = (cause: string) =>
-      importer.note("warning", `template "${fields.name}"`, `needs an edit before use: ${cause}`);
+    const label = `template "${fields.name}"`;
+    const warn = (cause: string) => importer.note("warning", label, `needs an edit before use: ${cause}`);
     const specification = {
       platform: String(fields.platform),
       job: String(fields.job),
@@ -93,6 +100,14 @@ export async function validateTemplates(importer: Importer): Promise<void> {
     }
     const { errors } = await validateSpecification(specification, { yaml, userId: "" });
     for (const error of errors) warn(describeIssue(error));
+    const used = new Set(`${specification.job}\n${specification.volumes}`.match(VARIABLE_NAME));
+    for (const name of used.difference(variables)) {
+      importer.note(
+        "warning",
+        label,
+        `refers to the undefined variable "${name}"; create it unless the job tests for it`,
+      );
+    }
   }
 }
 
