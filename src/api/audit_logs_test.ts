@@ -70,3 +70,14 @@ Deno.test("looking at the audit log and downloading it are two permissions", asy
   assert.equal((await fixture.send("GET", "/api/audit-logs", { as })).status, 200);
   assert.equal((await fixture.send("GET", "/api/audit-logs/export", { as })).status, 403);
 });
+
+Deno.test("pages continue beyond the size limit of one server's log", async () => {
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const { audit } = fixture.accounts;
+  const { items: [entry] } = await audit.find({}, { start: 0, itemsMax: 1 });
+  const items = [...Array(100_001).fill(entry), { ...entry, details: "oldest" }];
+  audit.find = (_query, { itemsMax }) => Promise.resolve({ count: items.length, items: items.slice(0, itemsMax) });
+  const { body } = await fixture.send("GET", "/api/audit-logs?scope=cluster&start=100001", { as });
+  assert.deepEqual(body.items.map(({ details }: { details: string }) => details), ["oldest"]);
+});

@@ -172,10 +172,10 @@ export const OTHER_ROUTES: Readonly<Record<string, RouteDescription>> = {
     body: z.object({ ssh_public_key: text, github_username: text.optional() }),
   },
   "GET /api/users/whoami/git-key": {
-    about: "Returns the public key that the caller's spaces use for Git",
+    about: "Get the public key that the caller's spaces use for Git",
     answer: z.object({ public_key: text }),
   },
-  "POST /api/users/whoami/git-key": { about: "Replaces the caller's Git key", answer: z.object({ public_key: text }) },
+  "POST /api/users/whoami/git-key": { about: "Replace the caller's Git key", answer: z.object({ public_key: text }) },
   "PUT /api/users/whoami/ssh-private-key": {
     about: "Set the current user's SSH private key",
     body: z.object({ ssh_private_key: text }),
@@ -216,7 +216,7 @@ export const OTHER_ROUTES: Readonly<Record<string, RouteDescription>> = {
     answer: z.array(z.object({ node_id: text, hostname: text, running_spaces: number, total_spaces: number })),
   },
   "GET /api/templates/{id}/zones": {
-    about: "Lists the zones that can run a template, each with a URL at which clients can measure their latency",
+    about: "List the zones that can run a template, each with a URL at which clients can measure their latency",
     answer: z.array(z.object({ zone: text, url: text, round_trip_ms: number.nullable(), is_default: yesNo })),
   },
   ...SHARING_ROUTES,
@@ -237,7 +237,7 @@ export const OTHER_ROUTES: Readonly<Record<string, RouteDescription>> = {
   "DELETE /api/spaces/{id}": { about: "Delete a stopped space", query: write },
   ...MOVE_ROUTES,
   "POST /api/spaces/{id}/start": { about: "Start a space", query: write },
-  "POST /api/spaces/{id}/setup": { about: "Retries the setup of a running space" },
+  "POST /api/spaces/{id}/setup": { about: "Retry the setup of a running space" },
   "POST /api/spaces/{id}/stop": { about: "Stop a space", query: write },
   "POST /api/spaces/{id}/restart": { about: "Restart a space", query: write },
   "POST /api/spaces/{id}/update": {

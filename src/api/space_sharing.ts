@@ -18,17 +18,17 @@ const text = z.string();
 /** OpenAPI descriptions of {@link sharingRoutes}. */
 export const SHARING_ROUTES = {
   "GET /api/spaces/{id}/share": {
-    about: "Lists the users and groups that a space is shared with",
+    about: "List the users and groups that a space is shared with",
     answer: z.object({ shares: z.array(z.object({ kind: z.enum(["user", "group"]), id: text, name: text })) }),
   },
-  "POST /api/spaces/{id}/share": { about: "Shares a space with more users or groups", body: ShareRequest },
+  "POST /api/spaces/{id}/share": { about: "Share a space with more users or groups", body: ShareRequest },
   "DELETE /api/spaces/{id}/share": {
-    about: "Removes the named shares; without a name, the owner removes all and a recipient leaves",
+    about: "Remove the named shares; without a name, the owner removes all and a recipient leaves",
     query: ["user_id", "group_id"],
   },
-  "POST /api/spaces/{id}/transfer": { about: "Transfers a stopped space to another user", body: TransferRequest },
+  "POST /api/spaces/{id}/transfer": { about: "Transfer a stopped space to another user", body: TransferRequest },
   "GET /api/spaces/{id}/ports": {
-    about: "Lists a space's declared, opened and listening ports",
+    about: "List a space's declared, opened and listening ports",
     answer: z.object({
       ports: z.array(
         VisibilityRequest.extend({ port: z.number(), name: text, protocol: text, listening: z.boolean(), url: text }),
@@ -37,7 +37,7 @@ export const SHARING_ROUTES = {
       discovery_error: text,
     }),
   },
-  "PUT /api/spaces/{id}/ports/{port}": { about: "Sets the visibility of a web port", body: VisibilityRequest },
+  "PUT /api/spaces/{id}/ports/{port}": { about: "Set the visibility of a web port", body: VisibilityRequest },
 };
 
 /** Builds the routes under `/api/spaces` for sharing, transfer and web ports. */

@@ -89,7 +89,8 @@ async function keepRenewed(
       log.error("Cannot obtain a TLS certificate", {
         domains,
         reason: (error as Error).message,
-        remedy: `check that the CA is reachable, and that port 80 of each name leads to "${httpListen}" on this server`,
+        remedy: `check server.acme, the CA in server.tls.ca_file if it is private, and that port 80 of each name ` +
+          `leads to "${httpListen}" on this server`,
         retrySeconds: retryMs / 1000,
       });
       await pause(clock, retryMs, signal);

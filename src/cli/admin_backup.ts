@@ -31,7 +31,7 @@ export function adminBackupCommand(io: Io, connector: AdminConnector): Command {
   const command = new Command("backup")
     .description("back up the database of a running or stopped server")
     .argument("<FILE>", "file to create or replace, with mode 600")
-    .option("-r, --recipient <KEY>", "encrypt to an age public key; repeatable", collect)
+    .option("-r, --recipient <KEY>", "encrypt to an age public key (repeatable)", collect)
     .option("-e, --encrypt-key <PASSPHRASE>", "encrypt with a passphrase [KNOT_BACKUP_ENCRYPT_KEY]")
     .option("--json", "print the result as JSON")
     .addHelpText("after", HELP);

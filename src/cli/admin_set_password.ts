@@ -12,7 +12,7 @@ export function adminSetPasswordCommand(io: Io, withAdmin: WithAdmin): Command {
     .argument("<USER>", "email or username")
     .addHelpText(
       "after",
-      "\nRevokes all of the user's sessions.\n\nExample:\n  knot admin set-password ann@example.com",
+      "\nRevokes the user's sessions and API tokens, and disables their SSH keys.\n\nExample:\n  knot admin set-password ann@example.com",
     );
   return command.action(async (user: string) => {
     const password = await readNewPassword(io);

@@ -68,7 +68,7 @@ export function flagsOf(command: Command): Flags {
 function optionsOf(key: Key): Option[] {
   const { flag, short, placeholder, help, environment, form } = definitionOf(key);
   const names = short === undefined ? `--${flag}` : `-${short}, --${flag}`;
-  const description = `${help} [${environment}]`;
+  const description = `${help}${form === "list" ? " (repeatable)" : ""} [${environment}]`;
   switch (form) {
     case "boolean": // Supports `--flag`, `--flag=false` and a hidden `--no-flag`.
       return [new Option(`${names} [${placeholder}]`, description), new Option(`--no-${flag}`).hideHelp()];

@@ -87,7 +87,7 @@ class Scanner {
       try {
         utf8.decode(this.#bytes.subarray(at, this.#at));
       } catch {
-        throw refused("a text is not UTF-8");
+        throw refused("a string is not UTF-8");
       }
       return;
     }

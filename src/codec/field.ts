@@ -52,7 +52,7 @@ export const text: Field<string> = {
     return value;
   },
   decode(plain) {
-    if (typeof plain !== "string") throw malformed("a text is missing");
+    if (typeof plain !== "string") throw malformed("a string is missing");
     if (plain.length > TEXT_UNITS_MAX) throw tooLarge("text", plain.length, TEXT_UNITS_MAX);
     return plain;
   },

@@ -59,7 +59,7 @@ export const ENGINE_KEYS = {
     flag: "network-range",
     environment: "KNOT_LOCAL_CONTAINERS_NETWORK_RANGES",
     placeholder: "CIDR",
-    help: "address range for users' private networks; repeat the flag for more (default 10.213.0.0/16, 172.29.0.0/16)",
+    help: "address range for users' private networks (default 10.213.0.0/16, 172.29.0.0/16)",
   },
 } as const;
 

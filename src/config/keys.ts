@@ -171,7 +171,7 @@ export const KEYS = {
     flag: "trusted-proxy",
     environment: "KNOT_TRUSTED_PROXIES",
     placeholder: "ADDRESS",
-    help: "IP address or CIDR range of a reverse proxy whose X-Forwarded-For is trusted (repeatable)",
+    help: "IP address or CIDR range of a reverse proxy whose X-Forwarded-For is trusted",
   },
   "server.data_dir": {
     schema: path({ lengthMin: 1 }),
@@ -214,7 +214,7 @@ export const KEYS = {
     flag: "cluster-peer",
     environment: "KNOT_CLUSTER_PEERS",
     placeholder: "ADDRESS",
-    help: "address of a peer to join (repeatable)",
+    help: "address of a peer to join",
   },
   "server.cluster.compression": {
     schema: toggle(),
@@ -274,7 +274,7 @@ export const KEYS = {
     flag: "local-container-runtime-pref",
     environment: "KNOT_LOCAL_CONTAINERS_RUNTIME_PREF",
     placeholder: "NAME",
-    help: "container engine preference for templates that allow either (repeatable; default docker, podman)",
+    help: "container engine preference for templates that allow either (default docker, podman)",
   },
   "tls.skip_verify": {
     schema: toggle(),

@@ -38,7 +38,7 @@ const WARNING_KEYS_MAX = 256;
 /** What the log says of whom we turned away; the rest is noise of strangers. */
 const REJECTIONS: Readonly<Record<string, string>> = {
   other_key: "Rejected a server with a different cluster key",
-  other_pair: "Two servers use one id with different key pairs",
+  other_pair: "Two servers use one ID with different key pairs",
   other_protocol: "Rejected a server with an incompatible protocol: upgrade the older one",
   other_transport: "Rejected a server that uses the other transport",
 };

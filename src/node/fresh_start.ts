@@ -68,7 +68,7 @@ export function forgetFormerId(
     const former = node.status().members.find(({ id }) => id === formerNodeId);
     if (former === undefined || former.state === "alive" || former.state === "suspect") return;
     unsubscribe();
-    if (node.forget(formerNodeId) === "forgotten") log.info("Forgot the former id of this server", { formerNodeId });
+    if (node.forget(formerNodeId) === "forgotten") log.info("Removed the former ID of this server", { formerNodeId });
   };
   const unsubscribe = node.onStatus(look);
   return unsubscribe;

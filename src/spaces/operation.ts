@@ -6,6 +6,16 @@ import type { RunPolicies } from "./policy.ts";
 import type { QuotaDeps, QuotaLocks } from "./quota.ts";
 import type { Space } from "./space.ts";
 
+const AUDIT_VERBS = {
+  Create: "Created",
+  Update: "Updated",
+  Delete: "Deleted",
+  Undelete: "Restored",
+  Start: "Started",
+  Stop: "Stopped",
+  Restart: "Restarted",
+} as const;
+
 /** Dependencies of the operations that change a space. */
 export interface OperationDeps extends QuotaDeps {
   readonly locks: QuotaLocks;
@@ -27,9 +37,9 @@ export function newRequestId(entropy: Entropy): string {
 export function auditSpace(
   { audit }: OperationDeps,
   principal: Principal,
-  operation: string,
+  operation: keyof typeof AUDIT_VERBS,
   { space_id: id, name }: Pick<Space, "space_id" | "name">,
 ): void {
-  const details = `${operation} of space ${name}`;
+  const details = `${AUDIT_VERBS[operation]} space ${name}`;
   audit.record(auditEventOf(principal, { event: `Space ${operation}`, details, properties: { id } }));
 }

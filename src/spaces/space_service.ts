@@ -26,10 +26,7 @@ import { isUpdateAvailable } from "./spec_hash.ts";
 import { transferSpace } from "./transfer.ts";
 import { undeleteSpace } from "./undelete.ts";
 
-const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } satisfies Record<
-  LifecycleAction,
-  string
->;
+const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } as const;
 
 /** Creations per user: a burst of 500, then one every 3 minutes. Each leaves a permanent tombstone on every server. */
 const CREATION_LIMITS = { burst: 500, refillMs: 180_000 };

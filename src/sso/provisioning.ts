@@ -82,13 +82,14 @@ export class Provisioning {
   }
 
   #chooseNames(identity: Identity, id: string): { username: string; email: string } {
-    const { node } = this.deps;
+    const { config, node } = this.deps;
     const address = email.safeParse(identity.email).data ?? `${id}@sso.invalid`;
     if (node.findByName("user", "email", address) !== undefined) {
+      const alternative = config.ssoOnly ? "" : ", or sign in to it and link single sign-on under My account";
       throw new SsoError(
         "rejected",
-        `An account with the email ${address} already exists. Sign in to it and link single sign-on under My account, ` +
-          `or ask an administrator to set its SSO subject to "${identity.subject}"`,
+        `An account with the email ${address} already exists. ` +
+          `Ask an administrator to set its SSO subject to "${identity.subject}"${alternative}`,
       );
     }
     let name = identity.username;

@@ -52,10 +52,10 @@ export class YamlReader {
     if (text.length <= INLINE_CHARACTERS_MAX && !mayExpand) return readText(text, options);
     const own = this.#waiting.get(userId) ?? [];
     if (own.length >= WAITING_OF_USER_MAX) {
-      return { kind: "busy", reason: `You have ${own.length} long texts waiting to be read as YAML` };
+      return { kind: "busy", reason: `You have ${own.length} large YAML documents waiting to be parsed` };
     }
     if (this.#waitingCount >= WAITING_MAX) {
-      return { kind: "busy", reason: "Too many long texts are waiting to be read as YAML" };
+      return { kind: "busy", reason: "Too many large YAML documents are waiting to be parsed" };
     }
     const task: Task = { text, options, done: Promise.withResolvers() };
     this.#waiting.set(userId, [...own, task]);

@@ -62,7 +62,7 @@ export function clusterRoute(options: ClusterRouteOptions): Handler {
     } catch (error) {
       place.leave();
       options.log.debug("Cannot upgrade a cluster connection", { remote, error: String(error) });
-      return c.json({ error: "This is not a valid websocket upgrade" }, 400);
+      return c.json({ error: "This is not a valid WebSocket upgrade" }, 400);
     }
   }
 

@@ -184,7 +184,7 @@ class HostPortTransport implements Transport {
   async #resolve(to: Address): Promise<Target[]> {
     if (isUrlAddress(to)) {
       const way = "this server uses TCP and UDP, and all servers of a cluster must use the same transport";
-      throw new DialError(`Cannot connect to "${to}": it is a websocket address, but ${way}`, {
+      throw new DialError(`Cannot connect to "${to}": it is a WebSocket address, but ${way}`, {
         reason: "other_transport",
       });
     }

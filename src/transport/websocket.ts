@@ -168,7 +168,7 @@ class Websockets implements WebsocketTransport {
       const outcome = await openWebsocket({ url: way.url, client: way.client, signal, response, adopt });
       if (outcome.kind === "opened") return outcome.stream;
       await askForChallenge({ ...question, response });
-      throw new DialError(`Cannot connect to "${to}": the websocket was refused: ${outcome.cause}`);
+      throw new DialError(`Cannot connect to "${to}": the WebSocket handshake failed: ${outcome.cause}`);
     } catch (error) {
       const failure = way.relay?.failure;
       way.close();
@@ -183,7 +183,7 @@ class Websockets implements WebsocketTransport {
       if (!parseHostPort(to)) {
         throw new DialError(`Cannot connect to "${to}": it is not a URL like wss://host/`, { reason: "bad_address" });
       }
-      const way = "this server uses websockets, and all servers of a cluster must use the same transport";
+      const way = "this server uses WebSockets, and all servers of a cluster must use the same transport";
       throw new DialError(`Cannot connect to "${to}": it is a host:port address, but ${way}`, {
         reason: "other_transport",
       });
@@ -209,7 +209,7 @@ class Websockets implements WebsocketTransport {
   #respond(to: Address, challenge: string, theirKey: Uint8Array | undefined): string {
     const response = this.#options.admission.respond(challenge, theirKey);
     if (isToken(response)) return response;
-    throw new DialError(`Cannot connect to "${to}": its challenge cannot be answered`, { reason: "not_knot" });
+    throw new DialError(`Cannot connect to "${to}": its challenge is malformed`, { reason: "not_knot" });
   }
 
   #accept(socket: WebSocket, remote: string, place: StrangerPlace): (reason: string) => void {

@@ -93,7 +93,7 @@ Deno.test("websocketTransport() says what it has met in place of a peer", async 
     [
       "a challenge, but no websocket",
       () => Response.json({ protocol: "knot-cluster", challenge: "abc" }),
-      /the websocket was refused: .*; a proxy in front of it must pass on the headers Upgrade and Connection$/,
+      /the WebSocket handshake failed: .*; a proxy in front of it must pass on the headers Upgrade and Connection$/,
       "unreachable",
     ],
   ];

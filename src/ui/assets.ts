@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
  * Locations of the static files relative to this module: next to the bundle, or in the source tree. The bundle comes
  * first, because from a compiled executable the other path is an untrusted host directory.
  */
-const STATIC_FOLDER_CANDIDATES = ["./static", "../../static"];
+const STATIC_DIRECTORY_CANDIDATES = ["./static", "../../static"];
 
 /** A browser keeps a fingerprinted address for a year, the longest that RFC 9111 caches honour in practice. */
 const FINGERPRINTED_MAX_AGE_S = 31_536_000;
@@ -37,19 +37,19 @@ export interface Assets {
  *
  * @throws {Error} if the directory is not found
  */
-export function loadAssets(folder: string = findStaticFolder()): Assets {
+export function loadAssets(directory: string = findStaticDirectory()): Assets {
   const assets = new Map<string, Asset>();
-  for (const entry of Deno.readDirSync(folder)) {
+  for (const entry of Deno.readDirSync(directory)) {
     const isVendor = entry.isDirectory && entry.name === "vendor";
     const names = isVendor
-      ? [...Deno.readDirSync(`${folder}/vendor`)].map(({ name }) => `vendor/${name}`)
+      ? [...Deno.readDirSync(`${directory}/vendor`)].map(({ name }) => `vendor/${name}`)
       : entry.isFile
       ? [entry.name]
       : [];
     for (const name of names) {
       const contentType = CONTENT_TYPES[name.slice(name.lastIndexOf(".") + 1)];
       if (contentType === undefined) continue;
-      const bytes = Deno.readFileSync(`${folder}/${name}`);
+      const bytes = Deno.readFileSync(`${directory}/${name}`);
       assets.set(name, { bytes, contentType, etag: etagOf(bytes) });
     }
   }
@@ -78,12 +78,12 @@ function etagOf(bytes: Uint8Array): string {
   return `"${createHash("sha256").update(bytes).digest("hex").slice(0, 16)}"`;
 }
 
-function findStaticFolder(): string {
+function findStaticDirectory(): string {
   const here = import.meta.dirname ?? ".";
-  const tried = STATIC_FOLDER_CANDIDATES.map((candidate) => `${here}/${candidate}`);
-  const found = tried.find((folder) => {
+  const tried = STATIC_DIRECTORY_CANDIDATES.map((candidate) => `${here}/${candidate}`);
+  const found = tried.find((directory) => {
     try {
-      return Deno.statSync(`${folder}/style.css`).isFile;
+      return Deno.statSync(`${directory}/style.css`).isFile;
     } catch {
       return false; // Not there, or not readable: the next candidate may be.
     }

@@ -8,7 +8,7 @@ const webSocket = (about: string, ...query: string[]) => ({ about: `${about} (We
 /** OpenAPI descriptions of the stream and file routes. */
 export const STREAM_ROUTES = {
   "GET /api/ssh": {
-    about: "Returns the SSH host key, the caller's public keys, and the spaces they can reach over SSH",
+    about: "Get the SSH host key, the caller's public keys, and the spaces they can reach over SSH",
     answer: z.object({
       host_key: text,
       spaces: z.array(text),
@@ -23,17 +23,17 @@ export const STREAM_ROUTES = {
   "GET /space-io/{id}/run": webSocket("Runs a shell line in a space"),
   "GET /space-io/{id}/copy": webSocket("Copies one file to or from a space"),
   "POST /api/spaces/{id}/files/read": {
-    about: "Reads a file, or a range of its lines",
+    about: "Read a file, or a range of its lines",
     body: ReadRequest,
     answer: result.extend({ content: text.optional(), size: count, total_lines: count, offset: count, limit: count }),
   },
   "POST /api/spaces/{id}/files/write": {
-    about: "Writes a file or creates a symbolic link",
+    about: "Write a file or create a symbolic link",
     body: WriteRequest,
     answer: result.extend({ bytes_written: count }),
   },
   "POST /api/spaces/{id}/files/delete": {
-    about: "Deletes a file or directory",
+    about: "Delete a file or directory",
     body: DeleteRequest,
     answer: result.extend({ removed: count }),
   },

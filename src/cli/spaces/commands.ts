@@ -31,7 +31,7 @@ interface CreateOptions extends Output {
   readonly zone?: string;
   readonly repo?: string;
   readonly branch?: string;
-  readonly set: readonly string[];
+  readonly set?: readonly string[];
   readonly start?: true;
 }
 
@@ -41,7 +41,7 @@ interface EditOptions {
   readonly template?: string;
   readonly repo?: string;
   readonly branch?: string;
-  readonly set: readonly string[];
+  readonly set?: readonly string[];
 }
 
 /** `knot spaces …`: manages spaces on any server. */
@@ -57,7 +57,7 @@ export function spacesCommand(io: Io): Command {
     .addCommand(showCommand(io))
     .addCommand(createCommand(io))
     .addCommand(actionCommand(io, "start", "start a space and wait until it is running"))
-    .addCommand(actionCommand(io, "stop", "stop a space and keep its data"))
+    .addCommand(actionCommand(io, "stop", "stop a space; on Nomad and Kubernetes, only its volumes are kept"))
     .addCommand(actionCommand(io, "restart", "restart a space"))
     .addCommand(
       actionCommand(io, "update", "recreate a space from the latest version of its template; only volumes are kept"),
@@ -153,13 +153,13 @@ function createCommand(io: Io): Command {
     .requiredOption("--template <NAME>", "template name or ID (see knot templates list)")
     .option("--description <TEXT>", "description of the space")
     .option("--zone <ZONE>", `zone to run in, or "nearest" (default: the connected server's)`)
-    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect, [])
+    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
     .option("--repo <URL>", "Git repository to clone; see knot spaces git-key for private ones")
     .option("--branch <NAME>", "branch or tag to check out")
     .option("--start", "start the space and wait until it is running")
     .option("--json", "print the ID as JSON")
-    .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set branch=main --start")
-    .action(async (name: string, { template, set, start, json, ...given }: CreateOptions) => {
+    .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set size=large --start")
+    .action(async (name: string, { template, set = [], start, json, ...given }: CreateOptions) => {
       const remote = remoteOf(io);
       const tried = `Cannot create space "${name}"`;
       const fields = {
@@ -222,13 +222,13 @@ function editCommand(io: Io): Command {
     .description("edit a space; custom field changes apply at the next knot spaces update")
     .argument("<NAME>", "name or ID")
     .option("--repo <URL>", "Git repository to clone at the next start or setup retry")
-    .option("--branch <NAME>", "branch or tag for a clone that has not been made yet")
+    .option("--branch <NAME>", "branch or tag to check out if the repository is not cloned yet")
     .option("--name <NAME>", "rename the space")
     .option("--template <NAME>", "switch templates at the next start; only volumes are kept")
     .option("--description <TEXT>", "description of the space")
-    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect, [])
+    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
     .action(
-      async (name: string, { set, template, ...given }: EditOptions) => {
+      async (name: string, { set = [], template, ...given }: EditOptions) => {
         const remote = remoteOf(io);
         const tried = `Cannot edit space "${name}"`;
         const space = await remote.read({ path: addressOf(name), tried });

@@ -42,7 +42,7 @@ export function execCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .argument("<COMMAND...>", "program and arguments")
     .option("-w, --workdir <PATH>", "working directory, relative to the space's repository or home directory")
-    .option("-e, --env <KEY[=VALUE]>", "set an environment variable, or pass on a local one; repeatable", collect)
+    .option("-e, --env <KEY[=VALUE]>", "set an environment variable, or pass on a local one (repeatable)", collect)
     .option("-i, --interactive", "pass on standard input")
     .option("--stdin", "same as --interactive")
     .option("-t, --tty", "allocate a terminal")

@@ -8,7 +8,7 @@ export function extendCommand(io: Io): Command {
   return new Command("extend")
     .description("keep a space running even if it is idle")
     .argument("<NAME>", "name or ID")
-    .option("--minutes <N>", "for how long from now, up to 1440", "60")
+    .option("--minutes <N>", "minutes from now, up to 1440", "60")
     .action(async (name: string, { minutes }: { minutes: string }) => {
       const json = { minutes: Number(minutes) };
       await remoteOf(io).call({

@@ -19,10 +19,10 @@ export function shareCommand(io: Io): Command {
     .description("share a space with users or groups, or list its shares")
     .argument("<NAME>", "name or ID")
     .argument("[USER...]", "username, email or ID")
-    .option("--group <GROUP>", "share with a group; repeatable", collect, [])
+    .option("--group <GROUP>", "share with a group (repeatable)", collect)
     .option("--json", "print the shares as JSON")
     .addHelpText("after", "\nExample:\n  knot spaces share web-shop ben chloe --group designers")
-    .action(async (name: string, users: string[], { group: groups, json }: { group: string[]; json?: true }) => {
+    .action(async (name: string, users: string[], { group: groups = [], json }: { group?: string[]; json?: true }) => {
       const remote = remoteOf(io);
       const path = `${addressOf(name)}/share`;
       if (users.length + groups.length > 0) {
@@ -43,8 +43,8 @@ export function unshareCommand(io: Io): Command {
     .description("remove shares of your space, or leave a space that is shared with you")
     .argument("<NAME>", "name or ID")
     .argument("[USER...]", "username, email or ID; without a user or group, all shares are removed")
-    .option("--group <GROUP>", "remove a group's share; repeatable", collect, [])
-    .action(async (name: string, users: string[], { group: groups }: { group: string[] }) => {
+    .option("--group <GROUP>", "remove a group's share (repeatable)", collect)
+    .action(async (name: string, users: string[], { group: groups = [] }: { group?: string[] }) => {
       const query = new URLSearchParams([
         ...users.map((user) => ["user_id", user]),
         ...groups.map((group) => ["group_id", group]),

@@ -24,7 +24,7 @@ export function zonesCommand(io: Io): Command {
   return new Command("zones")
     .description("measure your latency to each zone that can run a template")
     .requiredOption("--template <NAME>", "name or ID of the template")
-    .option("--json", "as a JSON array, nearest first")
+    .option("--json", "print as a JSON array, nearest first")
     .action(async ({ template, json }: { template: string; json?: true }) => {
       const zones = await zonesFor(io, template);
       if (zones.length === 0) throw new CommandFailure(`No zone can run template "${template}" now`);

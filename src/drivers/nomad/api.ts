@@ -12,7 +12,7 @@ export interface NomadSettings {
   readonly keyFile: string;
 }
 
-/** Creates a client of the Nomad API. TLS files are read for each request, so renewed certificates apply at once. */
+/** Creates a client of the Nomad API. TLS files are read for each request, so renewed certificates apply immediately. */
 export function nomadApi({ addr, token, namespace, region, caFile, certFile, keyFile }: NomadSettings): ApiClient {
   const read = async (path: string) => path === "" ? undefined : await Deno.readTextFile(path);
   return new ApiClient("Nomad", {

@@ -63,7 +63,8 @@ export class Nomad implements Scheduler {
 
   async probe(): Promise<void> {
     this.#clusterId();
-    await this.#api.json({ operation: "list jobs", path: "/jobs", query: { prefix: JOB_PREFIX, per_page: "1" } });
+    const operation = `list the jobs of namespace "${this.#settings.namespace}"`;
+    await this.#api.json({ operation, path: "/jobs", query: { prefix: JOB_PREFIX, per_page: "1" } });
   }
 
   async instances(spaceId?: string): Promise<Instance[]> {

@@ -151,14 +151,19 @@ export class ApiClient implements Disposable {
     if (status === 401) this.#source.invalidate?.();
     const cause = errorText(body).replace(/\s+/g, " ").trim().slice(0, ERROR_LENGTH_MAX);
     if (status === 404 && PROXY_NOT_FOUND.test(cause)) {
-      const reason = "its address does not lead to the API (HTTP 404). Check the address and any proxy";
-      return new DriverError("unavailable", `Cannot reach ${this.#title} to ${operation}: ${reason}`);
+      return this.#wrongAddress(operation, "HTTP 404");
     }
     return new ApiError(status, `${this.#title} could not ${operation}: ${cause} (HTTP ${status})`);
   }
 
+  #wrongAddress(operation: string, evidence: string): DriverError {
+    const reason = `its address does not lead to the API (${evidence}). Check the address and any proxy`;
+    return new DriverError("unavailable", `Cannot reach ${this.#title} to ${operation}: ${reason}`);
+  }
+
   #toDriverError({ operation }: ApiRequest, error: unknown): DriverError {
     if (error instanceof DriverError) return error;
+    if (error instanceof SyntaxError) return this.#wrongAddress(operation, "the response is not JSON");
     const root = error instanceof Error && error.cause instanceof Error ? error.cause : error;
     const reason = root instanceof Error ? root.message : String(root);
     return new DriverError("unavailable", `Cannot reach ${this.#title} to ${operation}: ${reason}`, { cause: error });
