@@ -59,7 +59,9 @@ async function ownerFor({ driver, instance }: Target, directory: string): Promis
   const output = await runHelper((command) => driver.exec(instance, command), OWNER_SCRIPT, [directory]);
   const ids = /^(\d+) (\d+)\s*$/.exec(output);
   if (ids !== null) return { uid: Number(ids[1]), gid: Number(ids[2]) };
-  // The space is stopped or has no shell. The first header of the directory's archive names its owner.
+  const user = await driver.files.userOf?.(instance); // The space is stopped or has no shell.
+  if (user !== undefined) return { uid: user.uid, gid: user.gid };
+  // The first header of the directory's archive names its owner.
   const archive = await driver.files.read(instance, directory).catch(() => undefined);
   for await (const { header: { uid, gid } } of archive?.pipeThrough(createTarDecoder()) ?? []) return { uid, gid };
   return { uid: 0, gid: 0 };

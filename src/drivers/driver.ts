@@ -176,6 +176,8 @@ export interface DriverFiles {
   /** Extracts an archive into an existing directory. Never replaces a directory with a file or the reverse. */
   write(instance: InstanceRef, directory: string, archive: ReadableStream<Uint8Array>): Promise<void>;
   isDirectory(instance: InstanceRef, path: string): Promise<boolean>;
+  /** Resolves the user of an instance without running anything in it. Undefined for root. */
+  userOf?(instance: InstanceRef): Promise<{ readonly uid: number; readonly gid: number } | undefined>;
 }
 
 /** The persistent volumes that knot created in a runtime. */

@@ -152,7 +152,9 @@ function planExit({ crashes, instances, keepsRootFilesystem }: Snapshot, instanc
   const exit = `The container exited with code ${instance.exitCode}`;
   const cause = instance.reason ? `: ${instance.reason}` : "";
   if (crashes < CRASHES_MAX) return { kind: "report", phase: "starting", reason: `${exit}${cause}.` };
-  const advice = instance.exitCode === 0 && !cause ? " The template needs a long-running command." : "";
+  const advice = instance.exitCode === 0 && !cause
+    ? " The template needs a long-running command, such as sleep infinity."
+    : "";
   const reason = `${exit}, ${crashes} times shortly after starting${cause}.${advice}`;
   return instances.length > 1 ? { kind: "roll_back", reason } : { kind: "report", phase: "failed", reason };
 }

@@ -155,7 +155,7 @@ const CASES: ReadonlyArray<readonly [what: string, snapshot: Parameters<typeof s
     kind: "report",
     phase: "failed",
     reason: "The container exited with code 0, 3 times shortly after starting. " +
-      "The template needs a long-running command.",
+      "The template needs a long-running command, such as sleep infinity.",
   }],
   ["completes an interrupted removal", {
     state: { phase: "starting" },

@@ -20,7 +20,7 @@ export {
   renderJob,
   renderNomadJob,
 } from "./render_job.ts";
-export { type SchedulerName, SCHEDULERS, unsupportedKeys } from "./scheduler_support.ts";
+export { PODMAN_UNSUPPORTED_KEYS, type SchedulerName, SCHEDULERS, unsupportedKeys } from "./scheduler_support.ts";
 export {
   describeIssue,
   isContainerJob,

@@ -7,6 +7,9 @@ export const SCHEDULERS = ["nomad", "kubernetes"] as const;
 /** One of {@link SCHEDULERS}. */
 export type SchedulerName = (typeof SCHEDULERS)[number];
 
+/** Keys that Podman's Docker-compatible API accepts and ignores. */
+export const PODMAN_UNSUPPORTED_KEYS = ["gpus", "runtime"] as const;
+
 type Support<T> = boolean | ((value: T) => boolean);
 type OptionTable = {
   readonly [K in keyof Required<ContainerOptions>]: readonly [

@@ -12,7 +12,7 @@ import { sampleRootValue } from "./job_values.ts";
 import { literalsIn } from "./language/literals.ts";
 import type { LineMessage } from "./language/render.ts";
 import { locate, locateYamlError, type Rendering, renderWithPlaceholders } from "./rendering.ts";
-import { SCHEDULERS, unsupportedKeys } from "./scheduler_support.ts";
+import { PODMAN_UNSUPPORTED_KEYS, SCHEDULERS, unsupportedKeys } from "./scheduler_support.ts";
 import { readYamlTree } from "./yaml_text.ts";
 
 const TRIALS_MAX = 48;
@@ -107,7 +107,7 @@ function runTrial(rendering: Rendering, options: ValidationOptions): Trial {
   };
   const root = documentRoot(read.tree, context), volumes = new VolumeSet([SAMPLE_ID]);
   for (const path of paths) volumes.paths.set(path, path);
-  if (format === "job") checkSchedulers(root, parseJob(root, { spaceId: SAMPLE_ID, name: "", volumes }), options);
+  if (format === "job") checkDriverSupport(root, parseJob(root, { spaceId: SAMPLE_ID, name: "", volumes }), options);
   else if (format === "nomad_volumes") parseNomadVolumes(root, volumes);
   else volumes.parseDefinition(root);
   return {
@@ -118,11 +118,18 @@ function runTrial(rendering: Rendering, options: ValidationOptions): Trial {
   };
 }
 
-function checkSchedulers(root: Field, job: Job, { platform, schedulers = [] }: ValidationOptions): void {
+function checkDriverSupport(root: Field, job: Job, { platform, schedulers = [] }: ValidationOptions): void {
   const keys = root.kind === "map" ? root.entries().map(([key]) => key) : [];
+  const keyOf = (name: string) => keys.find(({ raw }) => raw === name) ?? root;
+  if (platform === "podman") {
+    for (const name of PODMAN_UNSUPPORTED_KEYS) {
+      if (name in job.container) keyOf(name).error(`the podman driver does not support ${name}`);
+    }
+    if (job.container.domainName) keyOf("domainname").warn("domainname is ignored by Podman");
+  }
   for (const scheduler of SCHEDULERS) {
     for (const unsupported of unsupportedKeys(scheduler, job)) {
-      const key = keys.find(({ raw }) => raw === unsupported.split(" ")[0]) ?? root;
+      const key = keyOf(unsupported.split(" ")[0]);
       const message = `the ${scheduler} driver does not support ${unsupported}`;
       if (platform === scheduler) key.error(message);
       else if (platform === "container" && schedulers.includes(scheduler)) {

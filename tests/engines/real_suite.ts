@@ -86,6 +86,27 @@ export function testRealEngine(name: EngineName): EngineTest {
     });
   });
 
+  test("reports every port of a range", async ({ engine, started, labels }) => {
+    const ports = [8100, 8101].map((port) => ({ hostPort: port, containerPort: port, protocol: "tcp" as const }));
+    await started({ network: "", ports });
+    assert.deepEqual(new Set((await engine.containers(labels))[0].ports), new Set(ports));
+  });
+
+  test("names no container ID or host path in a file error", async ({ engine, started }) => {
+    const id = await started();
+    for (const path of ["/nowhere", "/bin/busybox/file"]) {
+      await assertDriverError(engine.readFiles(id, path), "rejected", /^(?!.*[\da-f]{12})/);
+    }
+  });
+
+  test("keeps a long line intact in the tail of a log", async ({ engine, started }) => {
+    const id = await started({ command: ["sh", "-c", "seq 30; echo $(seq 9000); echo last; sleep 1000"] });
+    const lines = (tail?: number) => Array.fromAsync(engine.logs(id, { tail }), ({ text }) => text);
+    await until("the log is complete", 30_000, async () => (await lines()).length === 32);
+    const all = await lines();
+    assert.deepEqual([await lines(1_000), (await lines(10)).slice(-3), await lines(1)], [all, all.slice(-3), ["last"]]);
+  });
+
   test("applies backpressure to unread output", async ({ engine, started }) => {
     const id = await started();
     const writer = await engine.run(id, { command: ["head", "-c", String(OUTPUT_BYTES), "/dev/zero"] });
@@ -107,7 +128,7 @@ export function testRealEngine(name: EngineName): EngineTest {
 
   test("says why a container does not start", async ({ engine, spec }) => {
     const id = await engine.create(spec({ command: ["no-such-program"] }));
-    const why = { kind: "rejected", message: /cannot start container [0-9a-f]{12}: .*no-such-program/i };
+    const why = { kind: "rejected", message: /cannot start the container: exec: "no-such-program": [^:]+$/ };
     await assert.rejects(engine.start(id), why);
   });
   test("adds the default init process only if the program exists", async ({ engine, spec, name }) => {

@@ -2,12 +2,14 @@
 import assert from "node:assert/strict";
 import { packTar, unpackTar } from "modern-tar";
 import { ADMIN, until } from "../e2e/mod.ts";
+import { outputOf } from "./engine_suite.ts";
 import { TEST_IMAGE } from "./real_engine.ts";
 import { DEADLINE_MS, type HostedSpace, IDLE, type SpaceHost, WEB_JOB, withSpaceHost } from "./space_host.ts";
 import { loadImage } from "./test_images.ts";
 
 /** Users in the isolation test. Set KNOT_TEST_USERS=50 to exceed Docker's default address pools. */
 const USERS = Number(Deno.env.get("KNOT_TEST_USERS") ?? 2);
+const ANCHOR = "knot-network-anchor";
 const BUSYBOX = `image: ${TEST_IMAGE}`;
 
 async function authorization({ server }: SpaceHost): Promise<Record<string, string>> {
@@ -30,7 +32,7 @@ async function type(host: SpaceHost, space: HostedSpace, line: string, expected:
 const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
   async "a volume that the image declares survives an update and an undelete, and is exported"(host) {
     const image = await loadImage(host.real, "database", { Volumes: { "/data/": {} } });
-    const space = await host.start(await host.template([`image: ${image}`, IDLE]));
+    const template = await host.template([`image: ${image}`, IDLE]), space = await host.start(template);
     await space.run("echo rows >/data/table; chown 12:34 /data/table");
     await space.act("update");
     assert.equal(await space.run("cat /data/table"), "rows");
@@ -44,6 +46,9 @@ const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
     const restored = host.space((await host.api.create(`${space.path}/undelete`, {})).space_id);
     await restored.act("start");
     assert.equal(await restored.run("stat -c %u:%g /data/table"), "12:34");
+    await host.put(`/api/templates/${template}`, { job: `image: ${image}\n${IDLE}\nvolumes: [/data]` });
+    await restored.act("update");
+    assert.equal(await restored.run("cat /data/table"), "rows", "the job declares the volume now");
   },
 
   async "volumes, copied files and shells respect the image's user and environment"(host) {
@@ -56,18 +61,22 @@ const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
       "${{ .space.id }}-work:/workspace",
       "${{ .space.id }}-app:/app",
       "${{ .space.id }}-cache:/workspace/cache",
+      "${{ .space.id }}-pip:/home/dev/.cache/pip",
     ];
     const space = await host.start(await host.template([`image: ${image}`, IDLE], mounts));
     assert.equal(
-      await space.run("touch /workspace/a /workspace/cache/a /app/a; mkdir shop; echo $USER $LOGNAME $PWD"),
+      await space.run("touch /workspace/a /workspace/cache/a /app/a .cache/a; mkdir shop; echo $USER $LOGNAME $PWD"),
       "dev dev /home/dev",
     );
     assert.equal(await space.run("pwd", "shop"), "/home/dev/shop");
     assert.match(await space.run("pwd", "missing"), /^knot: cannot change to working directory "missing"/);
-    const body = (await packTar([{ header: { name: "copied", size: 1, uid: 501 }, body: "x" }])).slice();
     const url = `${host.server.url}${space.path}/files?path=/tmp&owner=folder`;
-    await (await fetch(url, { method: "PUT", headers: await authorization(host), body })).text();
-    assert.equal(await space.run("stat -c %u:%g /tmp/copied"), "1000:1001");
+    for (const action of ["stop", "start"]) {
+      const body = (await packTar([{ header: { name: `before-${action}`, size: 1, uid: 501 }, body: "x" }])).slice();
+      await (await fetch(url, { method: "PUT", headers: await authorization(host), body })).text();
+      await space.act(action);
+    }
+    assert.equal(await space.run("stat -c %u:%g /tmp/before-*"), "1000:1001\n1000:1001");
     using _ = await type(host, space, "echo $USER,$PWD,$FROM_PROFILE,$PATH", /dev,\/app,yes,\/opt\/go\/bin:/);
   },
 
@@ -109,6 +118,24 @@ const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
     await space.act("stop");
   },
 
+  async "a space starts under its new name after its network was pruned"(host) {
+    const user_id = await host.user("pruned");
+    const space = await host.start(await host.template([WEB_JOB]), { user_id });
+    await space.act("stop");
+    // Podman keeps a network that a stopped container uses.
+    if (host.engine.name === "docker") await host.engine.removeNetwork(`knot-user-${user_id}`);
+    await host.put(space.path, { name: "renamed" });
+    await space.act("start");
+    await until("the name resolves", DEADLINE_MS, async () => (await space.reachable(["renamed"])).length === 1);
+    await space.act("stop");
+    await host.api.request("DELETE", space.path);
+    await until(
+      "the network is removed",
+      DEADLINE_MS,
+      async () => (await host.engine.networks()).every(({ name }) => !name.includes(user_id)),
+    );
+  },
+
   async "a user's spaces reach each other by name, and no other user's by name or address"(host) {
     const template = await host.template([WEB_JOB]);
     const all = [];
@@ -127,31 +154,28 @@ const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
       );
       assert.deepEqual(await sibling.reachable(targets.filter((target) => target !== name && target !== address)), []);
     }
-    // Podman drops the isolation of all networks when one of them goes down.
-    await (await host.start(template, { user_id: await host.user("leaver") })).act("stop");
-    const [first, second] = all;
+    // Podman drops the isolation of all networks when one of them goes down. knot is not running to repair that.
+    const leaver = await host.start(template, { user_id: await host.user("leaver") });
+    const [first, second] = all, { engine, server } = host;
+    const containerOf = async ({ id }: HostedSpace) => (await engine.containers({ "knot.space": id }))[0].id;
+    await server.kill();
+    try {
+      await engine.remove(await containerOf(leaver));
+      const command = ["timeout", "2", "wget", "-qO-", `http://${second.address}:8000/hosts`];
+      assert.equal((await outputOf(await engine.run(await containerOf(first.space), { command }))).stdout, "");
+    } finally {
+      await server.start();
+      await server.ready();
+    }
+    if (engine.name !== "podman") return;
+    await until("the space is recreated", DEADLINE_MS, () => leaver.address());
+    await leaver.act("stop");
+    await engine.remove(ANCHOR);
+    await until("the anchor is recreated", DEADLINE_MS, () => engine.container(ANCHOR));
     await until(
       "isolation holds",
       DEADLINE_MS,
       async () => (await first.space.reachable([second.address])).length === 0,
-    );
-  },
-
-  async "a space starts under its new name after its network was pruned"(host) {
-    const user_id = await host.user("pruned");
-    const space = await host.start(await host.template([WEB_JOB]), { user_id });
-    await space.act("stop");
-    // Podman keeps a network that a stopped container uses.
-    if (host.engine.name === "docker") await host.engine.removeNetwork(`knot-user-${user_id}`);
-    await host.put(space.path, { name: "renamed" });
-    await space.act("start");
-    await until("the name resolves", DEADLINE_MS, async () => (await space.reachable(["renamed"])).length === 1);
-    await space.act("stop");
-    await host.api.request("DELETE", space.path);
-    await until(
-      "the network is removed",
-      DEADLINE_MS,
-      async () => (await host.engine.networks()).every(({ name }) => !name.includes(user_id)),
     );
   },
 };

@@ -18,7 +18,7 @@ security_opt: [no-new-privileges:true]
 ulimits: {nofile: 512, nproc: 512}
 group_add: ["77"]
 sysctls: {net.core.somaxconn: 999}
-extra_hosts: {db: 10.0.0.7}
+extra_hosts: {db: 10.0.0.7, gateway: host-gateway}
 ports: ["127.0.0.1:8080:80"]
 volumes: ["home:/home/dev", /data]`;
 
@@ -33,6 +33,7 @@ async function composeKeys(host: SpaceHost): Promise<void> {
     "grep Groups /proc/1/status | grep -cw 77": "1",
     "cat /proc/sys/net/core/somaxconn": "999",
     "grep -c '10.0.0.7.db' /etc/hosts; grep -c ' / [^ ]* ro' /proc/mounts": "1\n1",
+    "grep -c '^[0-9.]*.gateway$' /etc/hosts": "1",
     "touch ~/file /data/file && echo written": "written",
   };
   assert.equal(await space.run(Object.keys(checks).join("\n")), Object.values(checks).join("\n"));

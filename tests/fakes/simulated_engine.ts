@@ -151,6 +151,7 @@ export class SimulatedEngine implements Engine {
       return container && {
         ...shown(container),
         user: "",
+        bindTargets: [],
         imageId: container.spec.image,
         program: container.spec.command[0] ?? "",
         networkMode: container.spec.network,
@@ -177,8 +178,8 @@ export class SimulatedEngine implements Engine {
     );
   }
 
-  touchNetwork(name: string): Promise<void> {
-    return this.#call("touchNetwork", name, () => {});
+  holdNetwork(name: string): Promise<void> {
+    return this.#call("holdNetwork", name, () => {});
   }
 
   removeNetwork(name: string): Promise<void> {

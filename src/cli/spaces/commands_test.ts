@@ -107,6 +107,15 @@ Deno.test("a command may have options without -- in front", async () => {
   assert.deepEqual(JSON.parse(sent), { command: ["ls", "-l", "/"], workdir: "/tmp" });
 });
 
+Deno.test("logs accepts docker's durations and negative tail, and cp an owner with a dot", async () => {
+  await using ann = await desk();
+  const urls: string[] = [];
+  const fetch = (url: string) => (urls.push(url.split("/api/spaces/")[1]), Promise.resolve(new Response("")));
+  await ann.run(["spaces", "logs", "web", "-f", "--tail=-1", "--since", "1.5h", "--until", "500ms"], "", { fetch });
+  await ann.run(["spaces", "cp", "ann.lee--web:/a", "-"], "", { fetch });
+  assert.deepEqual(urls, ["web/logs?tail=all", "ann.lee--web/files?path=%2Fa"]);
+});
+
 Deno.test("a deletion says how to undo it, if the space ever had volumes", async () => {
   await using ann = await desk();
   const remove = async (has_ever_started: boolean) =>

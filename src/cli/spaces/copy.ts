@@ -64,7 +64,7 @@ export function extractRequest(path: string, open: () => ReadableStream<Uint8Arr
 
 /** A space's name has at least two characters, so `C:\file` is a local path. */
 function parseSpacePath(text: string): SpacePath | undefined {
-  const [, space, path] = /^([a-z\d][a-z\d-]+):(.*)$/is.exec(text) ?? [];
+  const [, space, path] = /^((?:[a-z][a-z\d.-]*--)?[a-z\d][a-z\d-]+):(.*)$/is.exec(text) ?? [];
   if (space === undefined) return undefined;
   if (/^~(?:\/|$)/.test(path)) {
     throw new CommandFailure(`Cannot use "${text}": ~ is not expanded, so write the full path`, "usage");

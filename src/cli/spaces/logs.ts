@@ -5,7 +5,7 @@ import { remoteOf } from "../records/remote.ts";
 import { jsonLines, safeForTerminal } from "./output.ts";
 import { addressOf } from "./space.ts";
 
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
+const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
 interface LogsOptions {
   readonly tail?: string;
@@ -29,12 +29,15 @@ export function logsCommand(io: Io): Command {
     .option("--until <TIME>", "omit lines after a timestamp, or newer than a duration")
     .action(async (name: string, options: LogsOptions) => {
       const { since, until, follow, times, timestamps = times, tail = since || until ? "all" : "1000" } = options;
-      if (!/^(?:\d+|all)$/.test(tail)) {
+      if (!/^(?:-?\d+|all)$/.test(tail)) {
         throw new CommandFailure(`Cannot use --tail "${tail}": write a number of lines, or "all"`, "usage");
       }
       const sinceMs = since ? parseTime(since, io.nowMs()) : -Infinity,
         untilMs = until ? parseTime(until, io.nowMs()) : Infinity;
-      const query = new URLSearchParams({ tail, ...(follow && { follow: "true" }) });
+      const query = new URLSearchParams({
+        tail: tail.startsWith("-") ? "all" : tail,
+        ...(follow && untilMs > io.nowMs() && { follow: "true" }),
+      });
       const tried = `Cannot read the log of space "${name}"`;
       const response = await remoteOf(io).call({ path: `${addressOf(name)}/logs?${query}`, tried, isStream: true });
       let isContinued = false;
@@ -52,8 +55,11 @@ export function logsCommand(io: Io): Command {
 
 /** Parses a duration before now, Unix seconds or an RFC 3339 time. */
 function parseTime(text: string, nowMs: number): number {
-  if (/^(?:\d+[smh])+$/.test(text)) {
-    return [...text.matchAll(/(\d+)(.)/g)].reduce((ms, [, count, unit]) => ms - Number(count) * UNIT_MS[unit], nowMs);
+  if (/^(?:\d+(?:\.\d+)?(?:ms|[smh]))+$/.test(text)) {
+    return [...text.matchAll(/([\d.]+)([a-z]+)/g)].reduce(
+      (ms, [, count, unit]) => ms - Number(count) * UNIT_MS[unit],
+      nowMs,
+    );
   }
   const ms = /^\d{4}-/.test(text) ? Date.parse(text) : Number(text) * 1_000;
   if (Number.isFinite(ms)) return ms;

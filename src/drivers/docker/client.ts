@@ -1,8 +1,8 @@
 import { z } from "zod";
-import { printable } from "../../base/mod.ts";
 import { DRIVER_TITLES, DriverError } from "../driver.ts";
 import { type Endpoint, type EngineAddress, engineAddress } from "./address.ts";
 import type { EngineName } from "./engine.ts";
+import { ResponseError, sanitize } from "./errors.ts";
 import { type RawConnection, upgrade } from "./upgrade.ts";
 
 /** Most requests take milliseconds, but an engine that starts many containers is slower. */
@@ -11,25 +11,10 @@ const TIMEOUT_MS = 60_000;
 const VERSION_MS_MAX = 10_000;
 /** Ten times the size of a list of 500 containers. */
 const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
-/** Limit of the engine's message in an error. */
-const REASON_LENGTH_MAX = 1_000;
 /** The client supports API versions from 1.41 to this one. */
 const API_MINOR_MAX = 44;
 /** Podman's native API has its own version numbers. */
 const LIBPOD_PREFIX = "/v4.0.0";
-
-/** Messages of errors that a retry cannot fix. Engines return most errors as status 500 without a code. */
-const PERMANENT = new RegExp(
-  [
-    "not found|no such file|denied|unauthorized|invalid reference|manifest unknown|name unknown|no matching manifest",
-    "must be lowercase|unknown capability|invalid volume|invalid mount|duplicate mount|unable to set memory limit",
-    "cannot overwrite|file exists|not a directory|no command or entrypoint|no container with name|address already in use|port is already allocated",
-    "forbidden|\\b40[134]\\b(?![.:/-]\\w)|authentication required|no basic auth|incorrect username|x509|no such host",
-    "HTTP response to HTTPS|no image found|short-name|unsupported media type|exec format error|read-only file system",
-    "unable to find (user|group)|could not select device driver|unknown runtime|cannot assign requested address",
-  ].join("|"),
-  "i",
-);
 
 const VERSION = z.object({ ApiVersion: z.string(), MinAPIVersion: z.string().optional() });
 const ERROR_BODY = z.object({ message: z.string() });
@@ -50,22 +35,6 @@ export interface Call {
   /** Timeout for the body with {@link EngineClient.open}. Omitted for endless streams. */
   readonly bodyTimeoutMs?: number;
   readonly signal?: AbortSignal;
-}
-
-/** An error response of an engine. */
-export class ResponseError extends DriverError {
-  readonly status: number;
-
-  constructor(status: number, message: string) {
-    super(kindOf(status, message), message);
-    this.status = status;
-  }
-}
-
-/** Classifies an error response. 409 concerns a container's momentary state. */
-function kindOf(status: number, message: string): DriverError["kind"] {
-  if (status >= 500) return PERMANENT.test(message) ? "rejected" : "transient";
-  return status === 409 || status === 429 ? "transient" : "rejected";
 }
 
 /** Resolves to undefined if `task` fails with one of `statuses`. */
@@ -172,7 +141,7 @@ export class EngineClient implements Disposable {
 
   /** Creates the error for a failure reported inside a successful response. */
   streamError(call: Call, why: string): DriverError {
-    return new ResponseError(500, `${DRIVER_TITLES[this.name]} cannot ${call.operation}: ${sanitize(why)}`);
+    return this.#responseError(call, 500, why);
   }
 
   [Symbol.dispose](): void {
@@ -279,10 +248,7 @@ export class EngineClient implements Disposable {
     } catch {
       // A proxy in between may respond with text or HTML.
     }
-    return new ResponseError(
-      status,
-      `${DRIVER_TITLES[this.name]} cannot ${call.operation}: ${sanitize(reason) || `status ${status}`}`,
-    );
+    return new ResponseError(status, { subject: `${DRIVER_TITLES[this.name]} cannot ${call.operation}`, reason });
   }
 
   #failure(call: Call, error: unknown): DriverError {
@@ -322,11 +288,4 @@ function timeoutError(ms: number): DOMException {
 
 function isTimeout(reason: unknown): boolean {
   return reason instanceof DOMException && reason.name === "TimeoutError";
-}
-
-/** Details that do not help users: Podman's copy options and Docker's endpoint IDs. */
-const NOISE = / for copier\.request\{.*\}| on endpoint \S+ \([\da-f]+\)/s;
-
-function sanitize(reason: string): string {
-  return printable(reason.replace(NOISE, "").trim().slice(0, REASON_LENGTH_MAX));
 }

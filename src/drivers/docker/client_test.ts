@@ -82,7 +82,7 @@ Deno.test("an error response names the operation and is classified", async () =>
   await withEngine((request) => replies[new URL(request.url).pathname].clone(), async (host) => {
     using engine = openEngine({ name: "docker", host });
     replies["/v1.41/containers/a/start"] = Response.json({ message: "no space\u001b[2J left" }, { status: 500 });
-    await fails(engine.start("a"), "transient", /^Docker cannot start container "a": no space\\u001b\[2J left$/);
+    await fails(engine.start("a"), "transient", /^Docker cannot start the container: no space\\u001b\[2J left$/);
     replies["/v1.41/containers/a/start"] = new Response("<h1>Not here</h1>", { status: 404 });
     await fails(engine.start("a"), "rejected", /: <h1>Not here<\/h1>$/);
     replies["/v1.41/containers/a/start"] = new Response(null, { status: 502 });
@@ -94,9 +94,14 @@ Deno.test("an error response names the operation and is classified", async () =>
       "rejected",
       /: driver failed: listen tcp4 0\.0\.0\.0:80: bind: address already in use$/,
     );
-    // Podman's messages for template errors, which a retry cannot fix.
+    // Messages for template errors, which a retry cannot fix.
     for (
       const message of [
+        "write /proc/sys/net/core/somaxconn: invalid argument: unknown",
+        "error setting rlimit type 7: operation not permitted",
+        'invalid tmpfs option ["bogus"]',
+        "container create: requested CPUs are not available",
+        "fill out specgen: unrecognized namespace mode bogus passed",
         "normalizing name for compat API: repository name must be lowercase",
         'container create: "CAP_FOO": unknown capability',
         "runc create failed: unable to set memory limit to 1024 (current usage: 2420736)",
@@ -107,7 +112,7 @@ Deno.test("an error response names the operation and is classified", async () =>
       ]
     ) {
       replies["/v1.41/containers/a/start"] = Response.json({ message }, { status: 500 });
-      await fails(engine.start("a"), "rejected", /cannot start container "a"/);
+      await fails(engine.start("a"), "rejected", /cannot start the container/);
     }
   });
 });
@@ -190,7 +195,7 @@ Deno.test("a truncated response is an error", async () => {
   await withRawEngine({ reply: "HTTP/1.1 101 Upg", isOpen: false }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
     await fails(
-      client.upgrade({ operation: "think", path: "/think" }),
+      client.upgrade({ operation: "ping", path: "/ping" }),
       "unavailable",
       /is unreachable: it closed the connection/,
     );
@@ -200,13 +205,13 @@ Deno.test("a truncated response is an error", async () => {
 Deno.test("a request to a hanging engine times out", async () => {
   await withRawEngine({ reply: "HTTP/1.1 ", isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
-    const call = { operation: "think", path: "/think", timeoutMs: 50 };
+    const call = { operation: "ping", path: "/ping", timeoutMs: 50 };
     await fails(client.json(z.unknown(), call), "unavailable", /is unreachable: timed out after 0\.05 s/);
     await fails(client.upgrade(call), "unavailable", /is unreachable: timed out after 0\.05 s/);
   });
   await withRawEngine({ reply: "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
-    const body = await client.open({ operation: "think", path: "/think", bodyTimeoutMs: 50 });
+    const body = await client.open({ operation: "ping", path: "/ping", bodyTimeoutMs: 50 });
     await fails(Array.fromAsync(body), "unavailable", /is unreachable: timed out after 0\.05 s/);
   });
 });
@@ -217,12 +222,12 @@ Deno.test("a stream can be aborted after garbage collection", async () => {
   const reply = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
   await withRawEngine({ reply, isOpen: true }, async (host) => {
     using client = new EngineClient("docker", () => [{ host }]);
-    const leaving = new AbortController();
-    const chunks = await client.open({ operation: "stream events", path: "/events", signal: leaving.signal });
+    const abort = new AbortController();
+    const chunks = await client.open({ operation: "stream events", path: "/events", signal: abort.signal });
     const next = chunks.getReader().read();
     await new Promise((resolve) => setTimeout(resolve)); // Objects of the current task are not collectable yet.
     collectGarbage();
-    leaving.abort();
+    abort.abort();
     await assert.rejects(next, DriverError);
   });
 });
@@ -272,11 +277,11 @@ Deno.test("the client negotiates the API version, and again after a rejection", 
   const directory = await Deno.makeTempDir();
   const path = `${directory}/engine.sock`;
   let version = { ApiVersion: "1.30", MinAPIVersion: "1.12" };
-  const asked: string[] = [];
+  const requested: string[] = [];
   const server = Deno.serve({ path, onListen() {} }, (request) => {
     const { pathname } = new URL(request.url);
     if (pathname === "/version") return Response.json(version);
-    asked.push(pathname.split("/")[1]);
+    requested.push(pathname.split("/")[1]);
     return Response.json({ message: "client version is too old" }, { status: 400 });
   });
   try {
@@ -286,7 +291,7 @@ Deno.test("the client negotiates the API version, and again after a rejection", 
     await assert.rejects(engine.info());
     version = { ApiVersion: "1.60", MinAPIVersion: "1.50" };
     await assert.rejects(engine.info());
-    assert.deepEqual(asked, ["v1.30", "v1.44", "v1.50"]);
+    assert.deepEqual(requested, ["v1.30", "v1.44", "v1.50"]);
   } finally {
     await server.shutdown();
     await Deno.remove(directory, { recursive: true });

@@ -10,26 +10,33 @@ import { localName } from "./images.ts";
 const STOP_MS_MAX = 60_000;
 
 const LABELS = z.record(z.string(), z.string()).nullish().transform((labels) => labels ?? {});
-const VOLUMES = z.array(z.object({ Type: z.string(), Name: z.string().nullish(), Destination: z.string() })).nullish()
-  .transform((mounts) =>
-    (mounts ?? []).flatMap(({ Type, Name, Destination }) =>
-      Type === "volume" && Name ? [{ name: Name, target: Destination }] : []
-    )
-      .sort((a, b) => a.target < b.target ? -1 : 1)
-  );
+const MOUNTS = z.array(z.object({ Type: z.string(), Name: z.string().nullish(), Destination: z.string() })).nullish();
 const PORT = z.object({
   IP: z.string().nullish(),
   PrivatePort: z.number(),
   PublicPort: z.number().nullish(),
   Type: z.string(),
 });
+/** Converts the ports of an inspection to the format of the list. */
+const PORT_BINDINGS = z.record(z.string(), z.array(z.object({ HostIp: z.string(), HostPort: z.string() })).nullish())
+  .transform((ports) =>
+    Object.entries(ports).flatMap(([key, bindings]) => {
+      const [port, Type] = key.split("/");
+      return (bindings ?? []).map(({ HostIp, HostPort }) => ({
+        IP: HostIp,
+        PrivatePort: Number(port),
+        PublicPort: Number(HostPort),
+        Type,
+      }));
+    })
+  );
 const LISTED = z.array(z.object({
   Id: z.string(),
   Names: z.array(z.string()).nullish(),
   Labels: LABELS,
   State: z.string(),
   Status: z.string(),
-  Mounts: VOLUMES,
+  Mounts: MOUNTS,
   Ports: z.array(PORT).nullish(),
 }));
 /** The engines' timestamp for an event that has not happened. */
@@ -47,12 +54,13 @@ const INSPECTED = z.object({
   Config: z.object({ Labels: LABELS, Cmd: z.array(z.string()).nullish(), User: z.string().default("") }),
   HostConfig: z.object({ NetworkMode: z.string().default(""), Memory: z.number().default(0) }).prefault({}),
   NetworkSettings: z.object({
+    Ports: PORT_BINDINGS.nullish(),
     Networks: z.record(
       z.string(),
       z.object({ NetworkID: z.string().default(""), Aliases: z.array(z.string()).nullish() }),
     ).nullish(),
   }).nullish(),
-  Mounts: VOLUMES,
+  Mounts: MOUNTS,
 });
 const CREATED = z.object({ Id: z.string() });
 const COMPONENTS = z.object({ Components: z.array(z.object({ Name: z.string() })).nullish() });
@@ -79,27 +87,29 @@ export function containerCalls(client: EngineClient): ContainerCalls {
         id: Id,
         name: plainName(Names?.[0] ?? ""),
         labels: Labels,
-        volumes: Mounts,
+        volumes: volumesOf(Mounts),
         ports: State === "running" ? publishedPorts(Ports ?? []) : [],
         ...stateOf(State, Number(/^Exited \((\d+)\)/.exec(Status)?.[1] ?? 0)),
       }));
       if (client.name !== "podman") return found;
-      // After a power loss, Podman lists containers that have run as created. Inspecting them shows the truth.
-      const known = async (one: Container): Promise<Container> =>
-        await container(one.id).catch(() => ({ ...one, state: "stopped" as const })) ?? one;
-      return await Promise.all(found.map((one) => one.state === "created" ? known(one) : one));
+      // Podman's list has only the first port of a range, and after a power loss shows used containers as created.
+      return await Promise.all(found.map(async (listed) => {
+        if (listed.state !== "created" && listed.ports.length === 0) return listed;
+        const fallback = listed.state === "created" ? { ...listed, state: "stopped" as const } : listed;
+        return await container(listed.id).catch(() => fallback) ?? listed;
+      }));
     },
 
     create: (spec, settings = {}) => createContainer(client, spec, settings),
 
     async rename(id, name) {
-      const operation = `rename container ${named(id)} to ${named(name)}`;
+      const operation = `rename the container to "${name}"`;
       await client.done({ operation, method: "POST", path: `/containers/${id}/rename`, query: { name } });
     },
 
     async start(id) {
       const call = {
-        operation: `start container ${named(id)}`,
+        operation: "start the container",
         method: "POST",
         path: `/containers/${id}/start`,
       } as const;
@@ -109,12 +119,12 @@ export function containerCalls(client: EngineClient): ContainerCalls {
     async stop(id, { graceSeconds }) {
       if (client.name === "podman") { // Podman cannot stop a paused container. For any other, unpausing fails harmlessly.
         const path = `/containers/${id}/unpause`;
-        await client.done({ operation: `unpause container ${named(id)}`, method: "POST", path }).catch(() => {});
+        await client.done({ operation: "unpause the container", method: "POST", path }).catch(() => {});
       }
       await ignoreStatus(
         [304, 404],
         client.done({
-          operation: `stop container ${named(id)}`,
+          operation: "stop the container",
           method: "POST",
           path: `/containers/${id}/stop`,
           query: { t: String(graceSeconds) },
@@ -126,7 +136,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
     async remove(id, { keepVolumes = false } = {}) {
       const query = { force: "true", v: String(!keepVolumes) };
       const call = {
-        operation: `remove container ${named(id)}`,
+        operation: "remove the container",
         method: "DELETE",
         path: `/containers/${id}`,
         query,
@@ -137,7 +147,7 @@ export function containerCalls(client: EngineClient): ContainerCalls {
 }
 
 async function inspectContainer(client: EngineClient, id: string): Promise<ContainerDetails | undefined> {
-  const call = { operation: `inspect container ${named(id)}`, path: `/containers/${encodeURIComponent(id)}/json` };
+  const call = { operation: "inspect the container", path: `/containers/${encodeURIComponent(id)}/json` };
   const found = await ignoreStatus([404], client.json(INSPECTED, call));
   // Engines also match ID prefixes, and a name can look like one.
   if (found === undefined || (found.Id !== id && plainName(found.Name) !== id)) return undefined;
@@ -149,8 +159,9 @@ async function inspectContainer(client: EngineClient, id: string): Promise<Conta
     labels: found.Config.Labels,
     state: state === "created" && StartedAt !== NEVER ? "stopped" : state,
     exitCode,
-    volumes: found.Mounts,
-    ports: [],
+    volumes: volumesOf(found.Mounts),
+    bindTargets: found.Mounts?.filter(({ Type }) => Type === "bind").map(({ Destination }) => Destination) ?? [],
+    ports: state === "running" ? publishedPorts(found.NetworkSettings?.Ports ?? []) : [],
     user: found.Config.User,
     program: found.Config.Cmd?.[0] ?? "",
     imageId: found.Image,
@@ -170,7 +181,7 @@ async function createContainer(
   spec: ContainerSpec,
   { prefersInit, openStdin, aliases }: CreateSettings,
 ): Promise<string> {
-  const operation = `create container ${named(spec.name)}`;
+  const operation = `create container "${spec.name}"`;
   const isDocker = client.name === "docker";
   const hasDockerInit = async () =>
     (await client.json(COMPONENTS, { operation, path: "/version" })).Components?.some(({ Name }) =>
@@ -209,7 +220,7 @@ async function createContainer(
 /** Looks a job's program up in a container that has not started. The image's own command and `sh` are assumed to exist. */
 async function hasProgram(client: EngineClient, id: string, program: string | undefined): Promise<boolean> {
   if (program === undefined || ["sh", "/bin/sh"].includes(program)) return true;
-  const operation = `find "${program}" in container ${named(id)}`;
+  const operation = `find "${program}"`;
   const { Config: { Env, WorkingDir } } = await client.json(PROCESS, { operation, path: `/containers/${id}/json` });
   const searchPath = Env?.findLast((entry) => entry.startsWith("PATH="))?.slice("PATH=".length) ?? DEFAULT_PATH;
   // Most programs are in the last directory, and each lookup mounts the container.
@@ -229,9 +240,10 @@ export function labelFilter(labels: Readonly<Record<string, string>>): string[] 
   return Object.entries(labels).map(([name, value]) => `${name}=${value}`);
 }
 
-/** Formats a container's name or short ID for messages. */
-export function named(id: string): string {
-  return /^[0-9a-f]{64}$/.test(id) ? id.slice(0, 12) : `"${id}"`;
+function volumesOf(mounts: z.output<typeof MOUNTS>): Container["volumes"] {
+  return (mounts ?? [])
+    .flatMap(({ Type, Name, Destination }) => Type === "volume" && Name ? [{ name: Name, target: Destination }] : [])
+    .sort((a, b) => a.target < b.target ? -1 : 1);
 }
 
 /** Docker lists a port that is bound to all addresses twice, for IPv4 and IPv6. */

@@ -20,10 +20,11 @@ import type { Command, Process } from "../process.ts";
 import type { ContainerDetails, Engine, EngineName } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { planMainProcess } from "./main_process.ts";
-import { IsolationRepair } from "./podman_isolation.ts";
+import { NetworkAnchor } from "./network_anchor.ts";
+import { checkPodmanSupport, resolveHostGateway } from "./podman_job.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
 import { type NetworkSettings, UserNetworks } from "./user_networks.ts";
-import { chownAfterStart, chownBeforeStart } from "./volume_owner.ts";
+import { chownAfterStart, chownBeforeStart, resolveUser } from "./volume_owner.ts";
 import { DockerVolumes } from "./volume_store.ts";
 import { containerJobOf, exitReason, pullImage, toInstance, uncoveredVolumes, workloadLabels } from "./workload.ts";
 
@@ -53,13 +54,13 @@ export class DockerDriver implements Driver {
   readonly #deps: DockerDriverDeps;
   readonly #engine: Engine;
   readonly #networks: UserNetworks | undefined;
-  readonly #isolation: IsolationRepair | undefined;
+  readonly #anchor: NetworkAnchor | undefined;
 
   constructor(deps: DockerDriverDeps) {
     const engine = this.#engine = deps.engine;
     this.#deps = deps;
     this.#networks = deps.network?.ranges.length ? new UserNetworks(engine, deps.network) : undefined;
-    this.#isolation = this.#networks && engine.name === "podman" ? new IsolationRepair(engine) : undefined;
+    this.#anchor = this.#networks && engine.name === "podman" ? new NetworkAnchor(engine, this.#networks) : undefined;
     this.name = engine.name;
     this.volumes = new DockerVolumes(engine, deps);
     this.files = {
@@ -67,6 +68,7 @@ export class DockerDriver implements Driver {
       read: ({ id }, path) => engine.readFiles(id, path),
       write: ({ id }, directory, archive) => engine.writeFiles(id, directory, archive),
       isDirectory: ({ id }, path) => engine.isDirectory(id, path),
+      userOf: ({ id }) => engine.container(id).then((container) => container && resolveUser(engine, container)),
     };
   }
 
@@ -78,7 +80,7 @@ export class DockerDriver implements Driver {
   }
 
   async instances(spaceId?: string): Promise<Instance[]> {
-    if (spaceId === undefined) this.#isolation?.retry();
+    if (spaceId === undefined) this.#anchor?.retry();
     const containers = await this.#engine.containers(spaceId === undefined ? {} : { [LABELS.space]: spaceId });
     const instances = containers.filter(({ labels }) => isManaged(this.#deps, labels)).map(toInstance);
     if (spaceId === undefined) return instances;
@@ -89,11 +91,10 @@ export class DockerDriver implements Driver {
   }
 
   async *changes(signal: AbortSignal): AsyncIterable<string> {
-    this.#isolation?.schedule();
+    this.#anchor?.enqueue();
     for await (const event of this.#engine.events({}, signal)) {
-      if (event.labels[LABELS.space] === undefined) continue;
-      if (event.isCleanup) this.#isolation?.schedule(event);
-      else yield event.labels[LABELS.space];
+      this.#anchor?.onEvent(event);
+      if (LABELS.space in event.labels && !event.isCleanup) yield event.labels[LABELS.space];
     }
   }
 
@@ -103,6 +104,7 @@ export class DockerDriver implements Driver {
 
   async create(workload: Workload, options: CreateOptions): Promise<void> {
     const { container } = containerJobOf(workload);
+    if (this.name === "podman") checkPodmanSupport(container);
     await this.prepare(workload, options);
     const image = await this.#engine.image(container.image);
     const imageMounts: Mount[] = [];
@@ -124,6 +126,7 @@ export class DockerDriver implements Driver {
       command,
       name: await this.#freeName(container.name, workload.spaceId),
       network: network?.name ?? container.network,
+      extraHosts: await resolveHostGateway(this.#engine, container.extraHosts, network?.name ?? container.network),
       mounts: [...container.mounts, ...imageMounts, TOOLS_MOUNT],
       labels: { ...labels, ...workloadLabels(workload) },
     }, { ...settings, aliases: network && [workload.spaceName.toLowerCase()] });
@@ -141,10 +144,11 @@ export class DockerDriver implements Driver {
       // An update is being rolled back. Another container may have taken the name since.
       await engine.rename(id, container.name.replace(REPLACED_SUFFIX, "")).catch(() => {});
     }
-    using _network = await this.#networks?.attach(container, space);
+    using network = await this.#networks?.attach(container, space);
     const isFirstStart = container.state === "created";
     if (isFirstStart && engine.name === "docker") await chownBeforeStart(engine, container);
-    await engine.start(id);
+    const start = () => engine.start(id);
+    await (this.#anchor && network ? this.#anchor.protect(network.name, start) : start());
     if (isFirstStart && engine.name === "podman") await chownAfterStart(engine, container);
   }
 

@@ -1,6 +1,7 @@
 import type { ContainerSpec, PublishedPort, RegistryLogin } from "../container_spec.ts";
 import type { LogLine, LogOptions, MountedVolume, PullProgress, ToolArchive, Usage } from "../driver.ts";
 import type { Command, Process } from "../process.ts";
+
 /** The engines that implement Docker's API. */
 export type EngineName = "docker" | "podman";
 
@@ -41,6 +42,8 @@ export interface ContainerDetails extends Container {
   /** The first word of its command. */
   readonly program: string;
   readonly imageId: string;
+  /** The mount points of host directories. */
+  readonly bindTargets: readonly string[];
   readonly networkMode: string;
   readonly networks: ReadonlyArray<{ readonly id: string; readonly name: string; readonly aliases: readonly string[] }>;
   readonly isOomKilled: boolean;
@@ -70,6 +73,8 @@ export interface Network {
   readonly id: string;
   readonly name: string;
   readonly subnets: readonly string[];
+  /** Only reported for Podman. */
+  readonly gateway?: string;
 }
 
 /** A named volume. */
@@ -128,8 +133,8 @@ export interface Engine {
   networks(): Promise<Network[]>;
   /** Creates a bridge network that is isolated from the others. */
   createNetwork(network: { name: string; subnet: string; labels: Readonly<Record<string, string>> }): Promise<void>;
-  /** Starts and removes a container in a network, which makes the engine apply the network's firewall rules. */
-  touchNetwork(name: string, image: string): Promise<void>;
+  /** Sets up the networking of a container that runs no program, and creates it in `network` if missing. Podman only. */
+  holdNetwork(network: string, containerName: string): Promise<void>;
   removeNetwork(name: string): Promise<void>;
   connectNetwork(id: string, network: string, aliases: readonly string[]): Promise<void>;
   disconnectNetwork(id: string, network: string): Promise<void>;

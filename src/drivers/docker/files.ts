@@ -3,7 +3,6 @@ import { posix } from "node:path";
 import { z } from "zod";
 import { DriverError } from "../driver.ts";
 import { type EngineClient, ignoreStatus } from "./client.ts";
-import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 
 /** 10 GB at 3 MB/s. */
@@ -14,6 +13,7 @@ const DIRECTORY_BIT = 2 ** 31;
 const STAT = z.object({ mode: z.number(), isDir: z.boolean().optional() });
 const MOUNTED = z.object({
   State: z.object({ Running: z.boolean() }),
+  HostConfig: z.object({ Tmpfs: z.record(z.string(), z.string()).nullish() }),
   Mounts: z.array(z.object({ Destination: z.string() })),
 });
 
@@ -21,8 +21,8 @@ const MOUNTED = z.object({
 export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isDirectory" | "writeFiles"> {
   return {
     async readFiles(id, path) {
-      const operation = `read "${path}" in container ${named(id)}`;
-      await requireReachableVolumes(client, { id, path, operation });
+      const operation = `read "${path}"`;
+      await requireReachable(client, { id, path, operation });
       return await client.open({
         operation,
         path: `/containers/${id}/archive`,
@@ -32,7 +32,7 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
     },
 
     async isDirectory(id, path) {
-      const operation = `inspect "${path}" in container ${named(id)}`;
+      const operation = `inspect "${path}"`;
       const call = {
         operation,
         method: "HEAD",
@@ -47,8 +47,8 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
     },
 
     async writeFiles(id, directory, archive) {
-      const operation = `write to "${directory}" in container ${named(id)}`;
-      await requireReachableVolumes(client, { id, path: directory, operation });
+      const operation = `write to "${directory}"`;
+      await requireReachable(client, { id, path: directory, operation });
       const path = `/containers/${id}/archive`;
       // Unlike Docker, Podman replaces the archive's owners unless `copyUIDGID` is false.
       const query = { path: directory, noOverwriteDirNonDir: "true", copyUIDGID: "false" };
@@ -57,13 +57,23 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
   };
 }
 
-/** Rejects paths above a volume of a stopped Podman container, where Podman would silently skip the volume. */
-async function requireReachableVolumes(
+/** Rejects the paths whose mounts an engine silently skips: a tmpfs in Docker, and volumes of a stopped Podman container. */
+async function requireReachable(
   client: EngineClient,
   { id, path, operation }: { id: string; path: string; operation: string },
 ): Promise<void> {
-  if (client.name !== "podman") return;
-  const { State, Mounts } = await client.json(MOUNTED, { operation, path: `/containers/${id}/json` });
+  const { State, Mounts, HostConfig } = await client.json(MOUNTED, { operation, path: `/containers/${id}/json` });
+  if (client.name === "docker") {
+    const tmpfs = ["/dev/shm", ...Object.keys(HostConfig.Tmpfs ?? {})];
+    const [innermost] = [...Mounts.map(({ Destination }) => Destination), ...tmpfs].filter((mount) =>
+      !/^\.\.(\/|$)/.test(posix.relative(mount, path))
+    ).sort((a, b) => b.length - a.length);
+    if (!tmpfs.includes(innermost)) return;
+    throw new DriverError(
+      "rejected",
+      `Docker cannot copy files in the tmpfs "${innermost}": use scp, or exec with tar`,
+    );
+  }
   const isAbove = ({ Destination }: { Destination: string }) => !/^(\.\.|$)/.test(posix.relative(path, Destination));
   if (State.Running || !Mounts.some(isAbove)) return;
   throw new DriverError(

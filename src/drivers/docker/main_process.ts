@@ -8,6 +8,8 @@ const INIT =
 /** Default commands of base images, which exit immediately without a terminal. */
 const INTERACTIVE =
   /^((ba|da|a|z|k|c|tc|fi|pw)?sh|(python|pypy|perl|lua)[\d.]*|node|irb|php|jshell|groovysh|ghci|iex|erl|julia|R|true)$/;
+/** Default commands of tool images, which print their usage or build the current directory and then exit. */
+const ONE_SHOT = /^(mvn|gradle|sbt|lein|clj|composer|bun|deno|dotnet|go|cargo|make|echo .*|.* --(help|version))$/;
 const IDLE_COMMAND = ["/bin/sh", "-c", "trap 'exit 0' TERM INT; while :; do sleep 3600 & wait $!; done"];
 
 /** How a container's main process is run. */
@@ -27,9 +29,11 @@ export function planMainProcess(
   const entrypoint = job.entrypoint ?? image.entrypoint;
   // As in Docker, overriding the entrypoint discards the image's command.
   const command = job.command.length > 0 || job.entrypoint !== undefined ? job.command : image.command;
-  const isInteractive = INTERACTIVE.test(posix.basename(command[0] ?? "")) &&
-    command.slice(1).every((word) => word.startsWith("-"));
-  const idles = job.command.length === 0 && (isInteractive || entrypoint.length + command.length === 0);
+  const [program = "", ...args] = command;
+  const isInteractive = INTERACTIVE.test(posix.basename(program)) && args.every((word) => word.startsWith("-"));
+  // A leading option is an argument of the entrypoint, which would not run an idle command.
+  const isOneShot = !program.startsWith("-") && ONE_SHOT.test([posix.basename(program), ...args].join(" "));
+  const idles = job.command.length === 0 && (isInteractive || isOneShot || entrypoint.length + command.length === 0);
   return {
     command: idles ? IDLE_COMMAND : job.command,
     prefersInit: entrypoint.length === 0 && job.pid === undefined && !INIT.test(command.join(" ")),

@@ -1,7 +1,12 @@
+import { packTar } from "modern-tar";
 import { z } from "zod";
-import { type EngineClient, ignoreStatus } from "./client.ts";
-import { named } from "./containers.ts";
+import { type Call, type EngineClient, ignoreStatus } from "./client.ts";
 import type { Engine } from "./engine.ts";
+import { localName } from "./images.ts";
+
+/** Has one empty file as its program, so that no code can run with access to several users' networks. */
+const PLACEHOLDER_IMAGE = "localhost/knot-placeholder";
+const PLACEHOLDER_PROGRAM = "placeholder";
 
 const LISTED = z.array(z.object({
   Id: z.string(),
@@ -10,12 +15,16 @@ const LISTED = z.array(z.object({
 }));
 
 const LIBPOD_LISTED = z.array(
-  z.object({ id: z.string(), name: z.string(), subnets: z.array(z.object({ subnet: z.string() })).nullish() }),
+  z.object({
+    id: z.string(),
+    name: z.string(),
+    subnets: z.array(z.object({ subnet: z.string(), gateway: z.string().optional() })).nullish(),
+  }),
 );
 
 type NetworkCalls = Pick<
   Engine,
-  "networks" | "createNetwork" | "touchNetwork" | "removeNetwork" | "connectNetwork" | "disconnectNetwork"
+  "networks" | "createNetwork" | "holdNetwork" | "removeNetwork" | "connectNetwork" | "disconnectNetwork"
 >;
 
 /** Implements the engine's network endpoints. */
@@ -29,6 +38,7 @@ export function networkCalls(client: EngineClient): NetworkCalls {
           id,
           name,
           subnets: subnets?.map(({ subnet }) => subnet) ?? [],
+          gateway: subnets?.[0]?.gateway,
         }));
       }
       const listed = await client.json(LISTED, { operation: "list networks", path: "/networks" });
@@ -53,32 +63,13 @@ export function networkCalls(client: EngineClient): NetworkCalls {
       await client.done({ operation: `create network "${name}"`, method: "POST", path: "/networks/create", body });
     },
 
-    async touchNetwork(name, image) {
-      const operation = `refresh the firewall rules of network "${name}"`;
-      const HostConfig = { NetworkMode: name, CapDrop: ["ALL"] };
-      const body = {
-        Image: image,
-        Entrypoint: ["true"],
-        StopSignal: "SIGKILL",
-        Healthcheck: { Test: ["NONE"] },
-        HostConfig,
-      };
-      const { Id } = await client.json(z.object({ Id: z.string() }), {
-        operation,
-        method: "POST",
-        path: "/containers/create",
-        body,
-      });
-      try {
-        await client.done({ operation, method: "POST", path: `/containers/${Id}/start` });
-      } finally {
-        await client.done({
-          operation,
-          method: "DELETE",
-          path: `/containers/${Id}`,
-          query: { force: "true", v: "true" },
-        });
-      }
+    async holdNetwork(network, name) {
+      const call = { operation: "isolate the users' networks", method: "POST" } as const;
+      const init = () =>
+        ignoreStatus([304], client.done({ ...call, path: `/libpod/containers/${name}/init` })).then(() => true);
+      if (await ignoreStatus([404], init())) return;
+      await createPlaceholder(client, call, { name, network });
+      await init();
     },
 
     async removeNetwork(name) {
@@ -89,13 +80,13 @@ export function networkCalls(client: EngineClient): NetworkCalls {
     },
 
     async connectNetwork(id, network, aliases) {
-      const operation = `connect container ${named(id)} to network "${network}"`;
+      const operation = `connect the container to network "${network}"`;
       const body = { Container: id, EndpointConfig: { Aliases: aliases } };
       await client.done({ operation, method: "POST", path: `/networks/${network}/connect`, body });
     },
 
     async disconnectNetwork(id, network) {
-      const operation = `disconnect container ${named(id)} from network "${network}"`;
+      const operation = `disconnect the container from network "${network}"`;
       await client.done({
         operation,
         method: "POST",
@@ -104,4 +95,19 @@ export function networkCalls(client: EngineClient): NetworkCalls {
       });
     },
   };
+}
+
+async function createPlaceholder(
+  client: EngineClient,
+  call: Omit<Call, "path">,
+  { name, network }: { name: string; network: string },
+): Promise<void> {
+  if (await localName(client, PLACEHOLDER_IMAGE) === undefined) {
+    const archive = await packTar([{ header: { name: PLACEHOLDER_PROGRAM, mode: 0o755, size: 0 } }]);
+    const query = { fromSrc: "-", repo: PLACEHOLDER_IMAGE };
+    await client.done({ ...call, path: "/images/create", query, body: ReadableStream.from([archive]) });
+  }
+  const HostConfig = { NetworkMode: network, CapDrop: ["ALL"], Sysctls: { "net.ipv4.ip_forward": "0" } };
+  const body = { Image: PLACEHOLDER_IMAGE, Cmd: [`/${PLACEHOLDER_PROGRAM}`], StopSignal: "SIGKILL", HostConfig };
+  await client.done({ ...call, path: "/containers/create", query: { name }, body });
 }

@@ -3,7 +3,6 @@ import { Mutex, pause, systemClock } from "../../base/mod.ts";
 import { DriverError } from "../driver.ts";
 import type { OutputChunk, Process, TerminalSize } from "../process.ts";
 import { type Call, type EngineClient, ignoreStatus } from "./client.ts";
-import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 import { readAheadOnExit } from "./read_ahead.ts";
 import { frames } from "./stream.ts";
@@ -22,7 +21,7 @@ const INSPECTED = z.object({ Running: z.boolean(), ExitCode: z.number().nullish(
 export function commandCalls(client: EngineClient): Pick<Engine, "run"> {
   return {
     async run(id, { command, terminal, environment = [], user = "", workdir = "" }) {
-      const operation = `run "${command[0]}" in container ${named(id)}`;
+      const operation = "run a command";
       const isTerminal = terminal !== undefined;
       const created = await client.json(CREATED, {
         operation,

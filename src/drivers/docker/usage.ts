@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { pause, systemClock } from "../../base/mod.ts";
 import type { EngineClient } from "./client.ts";
-import { named } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 
 /** Time between the two samples of a Podman container. Docker uses the same. */
@@ -27,7 +26,7 @@ const LIMITS = z.object({ HostConfig: z.object({ Memory: z.number() }) });
 export function usageCalls(client: EngineClient): Pick<Engine, "usage"> {
   return {
     async usage(id) {
-      const operation = `measure container ${named(id)}`;
+      const operation = "measure the container";
       const sample = () =>
         client.json(STATS, { operation, path: `/containers/${id}/stats`, query: { stream: "false" } });
       const [stats, { HostConfig }] = await Promise.all([

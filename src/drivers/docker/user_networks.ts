@@ -39,7 +39,7 @@ export class UserNetworks {
 
   /** Returns a user's network, creating it if necessary. */
   async acquire(userId: string): Promise<NetworkLease> {
-    const lease = { userId }, name = NAME_PREFIX + userId;
+    const lease = { userId }, name = userNetworkName(userId);
     const find = async () => (await this.#engine.networks()).find((network) => network.name === name);
     this.#leases.add(lease);
     try {
@@ -118,6 +118,11 @@ export class UserNetworks {
         "Add a range to server.local_containers.network_ranges",
     );
   }
+}
+
+/** Returns the name of a user's private network. */
+export function userNetworkName(userId: string): string {
+  return NAME_PREFIX + userId;
 }
 
 /** Checks whether a network is the private network of a user. */

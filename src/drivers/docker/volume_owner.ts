@@ -1,7 +1,9 @@
 /**
  * Gives empty, root-owned volumes to a container's non-root user, who could not write to them otherwise. Volumes with
- * files are never changed. Best effort: a read-only mount, for example, is skipped.
+ * files are never changed. The user also gets the parents that the engine creates for a mount point, such as `~/.cache`
+ * for `~/.cache/pip`. Best effort: a read-only mount, for example, is skipped.
  */
+import { posix } from "node:path";
 import { createTarDecoder, packTar, type TarHeader } from "modern-tar";
 import { TOOLS_VOLUME } from "../driver.ts";
 import { collectStdout } from "../process.ts";
@@ -9,42 +11,70 @@ import type { ContainerDetails, Engine } from "./engine.ts";
 
 const ACCOUNT_FILE_BYTES_MAX = 1024 * 1024;
 
+/** Arguments: the owner, then directories. One with a trailing slash need not be empty. */
 const CHOWN_SCRIPT = `owner=$1; shift
-for dir; do [ -O "$dir" ] && [ -z "$(ls -A "$dir")" ] && chown "$owner" "$dir"; done`;
+for dir; do
+  [ -O "$dir" ] && { [ "$dir" != "\${dir%/}" ] || [ -z "$(ls -A "$dir")" ]; } && chown -h "$owner" "\${dir%/}"
+done`;
+
+/** A container's non-root user. */
+export interface ContainerUser {
+  readonly uid: number;
+  readonly gid: number;
+  readonly home: string | undefined;
+}
 
 /** Changes the owner through the archive API, which needs no program or capability in the container. For Docker. */
 export async function chownBeforeStart(engine: Engine, container: ContainerDetails): Promise<void> {
-  const owner = await resolveUser(engine, container);
-  if (owner === undefined) return;
-  const targets = targetsOf(container);
-  for (const target of targets) {
-    const root = await rootIfEmpty(engine, container.id, { target, targets }).catch(() => undefined);
-    if (root?.uid !== 0) continue;
+  const { id } = container, targets = targetsOf(container);
+  const user = targets.length > 0 ? await resolveUser(engine, container) : undefined;
+  if (user === undefined) return;
+  const chown = async (path: string, header: TarHeader | undefined) => {
+    if (header?.type !== "directory" || header.uid !== 0) return;
     // Docker skips an entry named ".", but applies "/" to the destination itself.
-    const archive = await packTar([{ header: { name: "/", type: "directory", size: 0, mode: root.mode, ...owner } }]);
-    await engine.writeFiles(container.id, target, ReadableStream.from([archive])).catch(() => {});
+    const entry = { name: "/", type: header.type, size: 0, mode: header.mode, uid: user.uid, gid: user.gid };
+    await engine.writeFiles(id, path, ReadableStream.from([await packTar([{ header: entry }])]));
+  };
+  for (const target of targets) {
+    await rootIfEmpty(engine, id, { target, targets }).then((root) => chown(target, root)).catch(() => {});
+  }
+  for (const parent of mountParents(container, user)) {
+    await headerOf(engine, id, parent).then((header) => chown(parent, header)).catch(() => {});
   }
 }
 
 /** Changes the owner from inside. For Podman, which copies the owner of the image's directory during the first start. */
 export async function chownAfterStart(engine: Engine, container: ContainerDetails): Promise<void> {
-  const owner = await resolveUser(engine, container);
-  if (owner === undefined) return;
-  const command = ["sh", "-c", CHOWN_SCRIPT, "knot-helper", `${owner.uid}:${owner.gid}`, ...targetsOf(container)];
+  const targets = targetsOf(container);
+  const user = targets.length > 0 ? await resolveUser(engine, container) : undefined;
+  if (user === undefined) return;
+  const parents = mountParents(container, user).map((parent) => `${parent}/`);
+  const command = ["sh", "-c", CHOWN_SCRIPT, "knot-helper", `${user.uid}:${user.gid}`, ...targets, ...parents];
   await engine.run(container.id, { command, user: "0" }).then(collectStdout).catch(() => {});
+}
+
+/** Lists the directories between the user's home or a volume and a mount point below it, except those of the host. */
+function mountParents(container: ContainerDetails, { home = "/" }: ContainerUser): string[] {
+  const { bindTargets } = container, volumes = targetsOf(container), parents = new Set<string>();
+  const isBelow = (path: string, roots: readonly string[]) => roots.some((root) => path.startsWith(`${root}/`));
+  const roots = [home, ...volumes].filter((root) => root.length > 1);
+  for (const target of [...volumes, ...bindTargets]) {
+    for (let path = posix.dirname(target); isBelow(path, roots); path = posix.dirname(path)) parents.add(path);
+  }
+  return [...parents].filter((path) => !volumes.includes(path) && !isBelow(`${path}/`, bindTargets));
 }
 
 function targetsOf({ volumes }: ContainerDetails): string[] {
   return volumes.filter(({ name }) => name !== TOOLS_VOLUME).map(({ target }) => target);
 }
 
-/** Resolves `USER[:GROUP]` as runtimes do. Returns undefined if there is nothing to change. */
-async function resolveUser(
+/** Resolves `USER[:GROUP]` as runtimes do. Returns undefined for root and for an unknown name. */
+export async function resolveUser(
   engine: Engine,
   container: ContainerDetails,
-): Promise<{ uid: number; gid: number } | undefined> {
+): Promise<ContainerUser | undefined> {
   const [user, group] = container.user.split(":");
-  if (["", "0", "root"].includes(user) || targetsOf(container).length === 0) return undefined;
+  if (["", "0", "root"].includes(user)) return undefined;
   const lookUp = async (path: string, key: string) => {
     const lines = (await readText(engine, container.id, path).catch(() => "")).split("\n");
     return lines.map((line) => line.split(":")).find(([name, , id]) => name === key || id === key);
@@ -52,7 +82,11 @@ async function resolveUser(
   const account = await lookUp("/etc/passwd", user);
   const uid = Number(account?.[2] ?? user);
   const gid = Number(group ? (await lookUp("/etc/group", group))?.[2] ?? group : account?.[3] ?? 0);
-  return uid > 0 && gid >= 0 ? { uid, gid } : undefined;
+  return uid > 0 && gid >= 0 ? { uid, gid, home: account?.[5] } : undefined;
+}
+
+async function headerOf(engine: Engine, id: string, path: string): Promise<TarHeader | undefined> {
+  for await (const { header } of (await engine.readFiles(id, path)).pipeThrough(createTarDecoder())) return header;
 }
 
 async function readText(engine: Engine, id: string, path: string): Promise<string> {

@@ -27,7 +27,13 @@ export async function pullImage(
   { signal, onProgress }: PrepareOptions,
 ): Promise<void> {
   const { container: { image }, pull, login } = job;
-  if (pull === "always" || (pull === "missing" && !await engine.hasImage(image))) {
+  if (pull === "always" || !await engine.hasImage(image)) {
+    if (pull === "never") {
+      throw new DriverError(
+        "rejected",
+        `The host does not have image "${image}", and the job's pull policy is "never"`,
+      );
+    }
     onProgress({ doneBytes: 0, totalBytes: 0 }); // A registry can take long to respond at all.
     await engine.pull(image, { login, onProgress, signal });
   }

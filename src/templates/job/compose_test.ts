@@ -43,6 +43,11 @@ Deno.test("Compose keys and spellings set the corresponding fields and no others
       securityOpt: ["seccomp=unconfined", "no-new-privileges"],
     }],
     ["devices: [/dev/kvm:r]", { devices: [{ host: "/dev/kvm", container: "/dev/kvm", permissions: "r" }] }],
+    ["devices: [{source: /dev/a, target: /dev/b}]", { devices: [{ host: "/dev/a", container: "/dev/b" }] }],
+    ["cpu_quota: 25000\ncpu_period: 50000", { cpus: 0.5 }],
+    ["cpu_count: 2", { cpus: 2 }],
+    ["cpus: 0\nenvironment: [TERM]", {}],
+    ["extra_hosts: {a: [10.0.0.7, '::1']}", { extraHosts: ["a:10.0.0.7", "a:::1"] }],
     ["gpus: all", { gpus: [{ count: -1, deviceIds: [], capabilities: ["gpu"] }] }],
     ["deploy: {resources: {reservations: {devices: [{driver: nvidia, device_ids: ['1'], capabilities: [gpu]}]}}}", {
       gpus: [{ driver: "nvidia", count: 0, deviceIds: ["1"], capabilities: ["gpu"] }],
@@ -140,6 +145,21 @@ Deno.test("a variable cannot leave its directory, and a custom field cannot borr
   ) {
     const { kind } = await renderJob({ job: `image: a\nvolumes:\n- ${source}:/y`, volumes: "" }, values, yaml);
     assert.equal(kind, "broken", source);
+  }
+});
+
+Deno.test("settings that have no effect are named", () => {
+  for (
+    const [line, level, message] of [
+      ["environment: [TERM]", "warnings", /TERM is ignored/],
+      ["command: sh -c 'echo $$HOME'", "warnings", /not an escape/],
+      ["develop: {}", "warnings", /develop is ignored/],
+      ["domainname: example.com", "warnings", /ignored by Podman/],
+      ["gpus: all", "errors", /podman driver does not support gpus/],
+      ["runtime: runsc", "errors", /podman driver does not support runtime/],
+    ] as const
+  ) {
+    assert.match(validateText(`image: a\n${line}`, { format: "job", platform: "podman" })[level][0].message, message);
   }
 });
 

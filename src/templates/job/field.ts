@@ -164,13 +164,16 @@ export class Field {
   }
 
   /** Returns the entries of a mapping, or of a list of strings that the two groups of `pattern` split. */
-  pairs(pattern = /^([^=]*)=(.*)$/s, example = "KEY=value"): Array<[key: Field, value: Field]> {
+  pairs(pattern?: RegExp, example?: string): Array<[key: Field, value: Field]> {
     if (this.kind === "map") return this.entries();
-    return this.list().flatMap((entry): Array<[Field, Field]> => {
-      const [, key, value] = pattern.exec(entry.raw) ?? [];
-      if (key === undefined) return entry.expected(`a mapping or a list of ${example}`) ?? [];
-      return [[entry.part(key, `a key of ${this.path}`), entry.part(value)]];
-    });
+    return this.list().map((entry) => entry.pair(pattern, example)).filter((pair) => pair !== undefined);
+  }
+
+  /** Splits a string into the two groups of `pattern`. */
+  pair(pattern = /^([^=]*)=(.*)$/s, example = "KEY=value"): [key: Field, value: Field] | undefined {
+    const [, key, value] = pattern.exec(this.raw) ?? [];
+    if (key === undefined) return this.expected(`a mapping or a list of ${example}`);
+    return [this.part(key, `a key of ${this.path}`), this.part(value)];
   }
 
   /** Parses a mapping with fixed keys. Every key that `read` does not ask for is an error. */

@@ -46,7 +46,10 @@ export class MountParser {
       entry.warn(`the mount mode ${mode} is ignored: ${CONSISTENCY_NOTE}`);
       return [];
     });
-    if (modes.includes("ro") && modes.includes("rw")) entry.error("a mount cannot be both ro and rw");
+    for (const exclusive of [["ro", "rw"], ["z", "Z"], PROPAGATION]) {
+      const [first, second] = exclusive.filter((mode) => modes.includes(mode));
+      if (second !== undefined) entry.error(`a mount cannot be both ${first} and ${second}`);
+    }
     const from = source === undefined ? undefined : entry.part(source, "the source in volumes");
     this.#addMount(from, entry.part(target, "the target in volumes"), modes);
   }
@@ -83,7 +86,9 @@ export class MountParser {
   #addMount(from: Field | undefined, to: Field, modes: readonly string[]): void {
     const source = from === undefined ? this.#anonymousVolume(to) : this.#parseSource(from);
     const target = this.#parseTarget(to);
-    if (source !== undefined && target !== undefined) this.mounts.push({ source, target, modes });
+    if (source === undefined || target === undefined) return;
+    if (source.startsWith("/") && modes.includes("nocopy")) to.error("the mode nocopy only applies to named volumes");
+    this.mounts.push({ source, target, modes });
   }
 
   #parseTarget(field: Field): string | undefined {
@@ -92,6 +97,7 @@ export class MountParser {
     if (target === undefined) return undefined;
     const normalized = posix.normalize(`${target}/`);
     if (normalized === "/") return field.expected("a path below the root directory");
+    if (normalized.startsWith("/.knot/")) return field.error("/.knot is reserved for knot's tools");
     if (this.#targets.has(normalized)) return field.error(`"${field.shown}" is mounted twice`, { isConditional: true });
     this.#targets.add(normalized);
     return target;

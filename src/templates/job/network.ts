@@ -14,8 +14,8 @@ const HOST_ADDRESS: Format<string> = {
 export function parseNetworking(job: Mapping): Partial<JobContainer> {
   const field = either(job.get("network", "network_mode"), onlyNetwork(job.get("networks")));
   const network = field.optional(NAME);
-  // A value may name a network, but must not give the container the host's.
-  if (network === "host") field.read(LITERAL);
+  // A value may name a network, but must not give the container the host's or another user's.
+  if (network === "host" || network?.startsWith("knot-user-")) field.read(LITERAL);
   if (network?.startsWith("service:")) field.expected("bridge, host, none, container:NAME or the name of a network");
   if (network === "host" || network === "none") job.ignore({ ports: `nothing is published with network "${network}"` });
   if (network?.startsWith("container:")) job.ignore({ hostname: "the other container's hostname applies" });
@@ -29,7 +29,11 @@ export function parseNetworking(job: Mapping): Partial<JobContainer> {
     dnsSearch: job.get("dns_search").each(NAME, { allowScalar: true }),
     dnsOptions: job.get("dns_opt").each(NAME),
     extraHosts: job.get("add_host", "extra_hosts").pairs(/^([^:=]*)[:=](.*)$/s, "NAME:IP")
-      .map(([name, address]) => `${name.read(NAME)}:${address.read(HOST_ADDRESS)}`),
+      .flatMap(([name, value]) =>
+        (value.kind === "list" ? value.list() : [value]).map((address) =>
+          `${name.read(NAME)}:${address.read(HOST_ADDRESS)}`
+        )
+      ),
   };
 }
 

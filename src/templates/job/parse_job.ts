@@ -40,6 +40,7 @@ const PULL_POLICY = oneOf(["missing", "always", "never", "if_not_present"], ANY_
 const LABEL_NAME = matching(/^(?!knot\.)\S/, 'a label name that does not start with "knot."', WORD_VALUES);
 
 const STAYS_UP = "a space stays up without it, and each terminal gets its own";
+const COMPOSE_ONLY = "it only affects the docker compose command";
 const IGNORED = {
   restart: "knot restarts spaces itself",
   healthcheck: "use the template's health check",
@@ -47,12 +48,21 @@ const IGNORED = {
   platform: "the host's platform is used",
   profiles: "a space has exactly one container",
   shell: "each space has its own shell setting",
+  scale: "a space has exactly one container",
+  attach: COMPOSE_ONLY,
+  develop: COMPOSE_ONLY,
+  annotations: 'use "labels"',
   tty: STAYS_UP,
   stdin_open: STAYS_UP,
 };
 const USE_SPACES = "run each service as a space; a user's spaces reach each other by name";
 const USE_VARIABLES = 'use "environment" with template variables';
+/** Valid Compose keys, which must not be reported as misspellings. */
+const UNIMPLEMENTED = `blkio_config cgroup_parent device_cgroup_rules mac_address mem_swappiness oom_kill_disable
+  oom_score_adj pre_stop storage_opt uts`.split(/\s+/);
 const UNSUPPORTED = {
+  ...Object.fromEntries(UNIMPLEMENTED.map((key) => [key, "remove it"])),
+  post_start: "use the template's on_start_script",
   build: 'build the image first and name it in "image"',
   depends_on: USE_SPACES,
   links: USE_SPACES,

@@ -17,12 +17,24 @@ const SHELL_TOKEN = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)/gsy;
 export function parseProcess(job: Mapping): Partial<JobContainer> {
   return {
     command: parseCommand(job.get("command")),
-    environment: job.get("environment").pairs().map(parseVariable),
+    environment: parseEnvironment(job.get("environment")),
     workingDir: job.get("working_dir").optional({ ...CONTAINER_PATH, values: ANY_VALUE }),
     init: job.get("init").optional(BOOLEAN),
     stopSignal: job.get("stop_signal").optional(SIGNAL)?.toUpperCase(),
     stopGracePeriodMs: job.get("stop_grace_period").optional(DURATION),
   };
+}
+
+function parseEnvironment(field: Field): string[] {
+  if (field.kind === "map") return field.entries().map(parseVariable);
+  return field.list().flatMap((entry) => {
+    if (/^\w+$/.test(entry.source)) {
+      entry.warn(`${entry.shown} is ignored: the server's environment is not passed on, so give it a value`);
+      return [];
+    }
+    const pair = entry.pair();
+    return pair === undefined ? [] : parseVariable(pair);
+  });
 }
 
 function parseVariable([name, value]: [Field, Field]): string {
@@ -39,6 +51,9 @@ export function parseEntrypoint(field: Field): Pick<JobContainer, "entrypoint"> 
 
 /** Parses a list of arguments, or a string that is split like shell words. A value stays within its word. */
 function parseCommand(field: Field): string[] {
+  if ((field.kind === "list" ? field.list() : [field]).some(({ raw }) => /\$\$[A-Za-z_({]/.test(raw))) {
+    field.warn(`"$$" in ${field.path} is not an escape as in Compose: write a single "$"`);
+  }
   if (field.kind !== "text" || field.isEmpty) return field.each(STRING, { keepEmpty: true });
   const words: string[] = [];
   let consumed = 0, isInWord = false;

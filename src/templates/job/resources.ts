@@ -4,6 +4,8 @@ import { ANY_VALUE, type Format, INTEGER, LITERAL, matching, NO_VALUES, oneOf, S
 
 /** Docker rejects lower limits. */
 const MEMORY_BYTES_MIN = 6 * 2 ** 20, CPUS_MIN = 0.01;
+/** The kernel's default for `cpu_period`. */
+const CPU_PERIOD_US = 100_000;
 
 const MEMORY: Format<number> = {
   ...SIZE,
@@ -17,7 +19,8 @@ const SWAP: Format<number> = { ...SIZE, parse: (text) => text === "-1" ? -1 : SI
 const CPUS: Format<number> = {
   expected: `a number of at least ${CPUS_MIN}, such as 1.5`,
   values: ANY_VALUE,
-  parse: (text) => Number.isFinite(Number(text)) && Number(text) >= CPUS_MIN ? Number(text) : undefined,
+  parse: (text) =>
+    Number.isFinite(Number(text)) && (Number(text) === 0 || Number(text) >= CPUS_MIN) ? Number(text) : undefined,
 };
 const CPU_SET = matching(/^\d+(?:[-,]\d+)*$/, "a list of CPUs such as 0-3 or 0,2", ANY_VALUE);
 const GPU_COUNT: Format<number> = {
@@ -43,7 +46,7 @@ export function parseResources(job: Mapping): Partial<JobContainer> {
     memoryBytes,
     memoryReservationBytes,
     memorySwapBytes,
-    cpus: either(job.get("cpus"), deploy.cpus).optional(CPUS),
+    cpus: parseCpuLimit(job, deploy.cpus),
     cpuShares: job.get("cpu_shares").optional(INTEGER),
     cpuset: job.get("cpuset").optional(CPU_SET),
     pidsLimit: either(job.get("pids_limit"), deploy.pids).optional(INTEGER),
@@ -54,9 +57,20 @@ export function parseResources(job: Mapping): Partial<JobContainer> {
   };
 }
 
+/** Parses the CPU limit in any of its spellings. As in Compose, 0 is unlimited. */
+function parseCpuLimit(job: Mapping, fromDeploy: Field): number | undefined {
+  const quota = job.get("cpu_quota"), periodUs = job.get("cpu_period").optional(INTEGER) || CPU_PERIOD_US;
+  const field = either(job.get("cpus", "cpu_count"), fromDeploy, quota);
+  if (field !== quota) return field.optional(CPUS);
+  const quotaUs = quota.read(INTEGER) ?? 0;
+  return quotaUs > 0 ? Math.max(CPUS_MIN, quotaUs / periodUs) : undefined;
+}
+
 function parseDeploy(deploy: Mapping) {
   const single = "a space has exactly one container";
   deploy.ignore({ replicas: single, mode: single, restart_policy: "knot restarts spaces itself" });
+  const swarm = "it applies only to Docker Swarm";
+  deploy.ignore({ labels: swarm, placement: swarm, update_config: swarm, rollback_config: swarm });
   return deploy.get("resources").mapping((resources) => ({
     ...resources.get("limits").mapping((limits) => (
       { memory: limits.get("memory"), cpus: limits.get("cpus"), pids: limits.get("pids") }

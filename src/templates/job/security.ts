@@ -56,7 +56,7 @@ export function parseSecurity(job: Mapping): Partial<JobContainer> {
     privileged,
     capAdd: mentionsAudit ? capAdd : [...capAdd, AUDIT_WRITE],
     capDrop,
-    devices: job.get("devices").each(DEVICE),
+    devices: job.get("devices").list().flatMap((entry) => parseDevice(entry) ?? []),
     user: job.get("user").optional(NAME),
     groupAdd: job.get("group_add").each(LITERAL),
     readOnly: job.get("read_only").optional(BOOLEAN) || undefined,
@@ -68,6 +68,18 @@ export function parseSecurity(job: Mapping): Partial<JobContainer> {
     usernsMode: job.get("userns_mode").optional(LITERAL),
     runtime: job.get("runtime").optional(LITERAL),
   };
+}
+
+function parseDevice(entry: Field): Device | undefined {
+  if (entry.kind !== "map") return entry.read(DEVICE);
+  const parts = entry.mapping((
+    device,
+  ) => [
+    device.get("source").required(LITERAL),
+    device.get("target").optional(LITERAL),
+    device.get("permissions").optional(LITERAL),
+  ]);
+  return parts[0] === undefined ? undefined : entry.part(parts.filter(Boolean).join(":")).read(DEVICE);
 }
 
 function parseSysctls(field: Field): Record<string, string> {

@@ -47,7 +47,14 @@ export class VolumeSet {
     for (const [name, options] of field.entries()) {
       options.mapping((volume) => {
         volume.get("driver").optional(oneOf(["local"]));
-        volume.ignore({ external: "an existing volume is reused, and a missing one is created" });
+        volume.ignore({
+          external: "an existing volume is reused, and a missing one is created",
+          labels: "knot sets the labels of volumes",
+        });
+        volume.reject({
+          name: "write the name as the volume's key and in its mounts",
+          driver_opts: "create the volume in the engine first",
+        });
         const size = volume.get("size");
         if (!size.isEmpty) size.warn(`${size.path} is ignored by Docker, Podman and Nomad`);
         this.parseName(name, size.optional(SIZE));
