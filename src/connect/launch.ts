@@ -52,6 +52,12 @@ esac 2>/dev/null || {
 }
 shift 2`;
 
+/** The shell's own messages would cite a line of this script. */
+const RUN_PROGRAM = `knot_fail() { printf 'knot: cannot run "%s": %s\\n' "$1" "$2" >&2; exit $3; }
+case $1 in */*) [ -e "$1" ] ;; *) command -v -- "$1" >/dev/null ;; esac || knot_fail "$1" "command not found" 127
+case $1 in */*) [ -f "$1" ] && [ -x "$1" ] || knot_fail "$1" "permission denied" 126; esac
+exec "$@"`;
+
 /**
  * Debian's and Alpine's /etc/profile overwrite PATH. If the image extends PATH, a login shell reads the profile, restores
  * the image's entries and starts the interactive shell.
@@ -115,7 +121,7 @@ export async function launch(exec: Exec, request: ExecRequest, defaults: LaunchD
   const steps = typeof command === "string"
     ? [CHANGE_DIRECTORY, 'exec "$SHELL" -c "$1"']
     : command.length > 0
-    ? [CHANGE_DIRECTORY, 'exec "$@"']
+    ? [CHANGE_DIRECTORY, RUN_PROGRAM]
     : [PREFER_IMAGE_WORKDIR, CHANGE_DIRECTORY, LOGIN_SHELL];
   const script = [PREAMBLE, ...terminal ? [PREPARE_TERMINAL] : [], ...steps];
   const shells = [...new Set([defaults.shell || SHELLS[0], ...SHELLS])].join(" ");

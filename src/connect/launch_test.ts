@@ -3,7 +3,7 @@ import { EchoShell } from "../../tests/fakes/echo_shell.ts";
 import type { Command, TerminalSize } from "../drivers/mod.ts";
 import { launch } from "./launch.ts";
 
-async function launchRecorded(script: string) {
+async function launchRecorded(script: string | string[]) {
   const commands: Array<readonly string[]> = [];
   const exec = ({ command }: Command) => {
     commands.push(command);
@@ -40,4 +40,20 @@ Deno.test("resizes during a pending one are merged, and the last size wins", asy
   engine.resolve();
   await Promise.all(resizes);
   assert.deepEqual(applied, [81, 84]);
+});
+
+Deno.test("a program that cannot run is reported by name, with the shell's exit code", async () => {
+  const cases = [["no-such-program", 127, "command not found"], ["./no/such", 127, "command not found"], [
+    "/",
+    126,
+    "permission denied",
+  ]] as const;
+  for (const [program, exitCode, cause] of cases) {
+    const { commands: [[shell, ...args]] } = await launchRecorded([program]);
+    const { code, stderr } = await new Deno.Command(shell, { args }).output();
+    assert.deepEqual([code, new TextDecoder().decode(stderr).split("\x07")[1]], [
+      exitCode,
+      `knot: cannot run "${program}": ${cause}\n`,
+    ]);
+  }
 });
