@@ -95,7 +95,7 @@ export class AuditView {
     { scope, timeoutMs = DEFAULT_TIMEOUT_MS }: AuditSearch,
   ): Promise<AuditResult<AsyncIterable<AuditEntry>> & Disposable> {
     const { nodeId, members } = this.#deps.node.status();
-    const self = { id: nodeId, label: members.find(({ self }) => self)?.label ?? nodeId, self: true };
+    const self = { id: nodeId, metadata: members.find(({ self }) => self)?.metadata, self: true };
     const servers = [self, ...scope === "cluster" ? members.filter(({ self, isForeign }) => !self && !isForeign) : []];
     const timeout = new AbortController();
     const cancelTimeout = this.#deps.clock.after(timeoutMs, () => timeout.abort("The request timed out"));
@@ -119,7 +119,7 @@ export class AuditView {
   }
 
   async #query(
-    server: Pick<MemberStatus, "id" | "label" | "self">,
+    server: Pick<MemberStatus, "id" | "metadata" | "self">,
     request: FindRequest,
     signal: AbortSignal,
   ): Promise<Source> {
@@ -155,8 +155,8 @@ async function findLocally(
   return found;
 }
 
-function originOf({ id, label }: Pick<MemberStatus, "id" | "label">): Source["origin"] {
-  return { node_id: id, server: label };
+function originOf({ id, metadata }: Pick<MemberStatus, "id" | "metadata">): Source["origin"] {
+  return { node_id: id, server: metadata?.hostname || id };
 }
 
 /** Merges sorted sources, holding one entry of each. Ties go by server ID, so every server pages identically. */

@@ -73,7 +73,7 @@ async function fillRows(page: Page, server: UiServer): Promise<void> {
   await page.keyboard.type("API");
   await page.keyboard.press("Tab");
   await page.keyboard.type("9000");
-  await press(page, "SSH 22");
+  await press(page, "Vite 5173");
   await press(page, "Remove port 1");
   await page.locator("summary").filter({ hasText: "Schedule" }).click();
   await fill(page, { schedule_1_from: "08:00", schedule_1_to: "17:30" });
@@ -91,7 +91,7 @@ async function fillRows(page: Page, server: UiServer): Promise<void> {
   await press(page, "Create template");
   await page.getByText("Created template “rows”").waitFor();
   const { ports, schedule } = server.resources.templates.get(OPERATOR, "rows")!;
-  assert.deepEqual(ports.map(({ name, port }) => `${name} ${port}`), ["API 9000", "SSH 22"]);
+  assert.deepEqual(ports.map(({ name, port }) => `${name} ${port}`), ["API 9000", "Vite 5173"]);
   assert.deepEqual(schedule, Array(7).fill({ enabled: true, from: "8:00am", to: "5:30pm" }));
 }
 

@@ -107,6 +107,21 @@ Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalle
     scene.node.setStatus({ members });
   });
 
+  await test.step("menus open inside a phone's screen", async () => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.goto(`${scene.url}/spaces/web-shop`);
+    for (const title of ["More", "Change visibility"]) {
+      await page.getByTitle(title).first().click();
+      const { x, width } = (await page.locator("[open] > .menu-list").boundingBox())!;
+      assert.ok(x >= 0 && x + width <= 390, `The menu "${title}" starts at ${x}`);
+      await page.keyboard.press("Escape");
+    }
+  });
+
+  await test.step("the activity names the servers that did not respond", async () => {
+    await page.getByText("Activity may be incomplete: no response from nyc1, lon2, lon3.").waitFor();
+  });
+
   await test.step("no page has accessibility violations or scrolls horizontally", async () => {
     for (const path of PATHS) {
       await page.goto(scene.url + path);

@@ -32,7 +32,7 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
         <section class="sheet" aria-labelledby="zones">
           <div class="card-head">
             <h2 id="zones" class="grow">Zones</h2>
-            <span class="quiet">round-trip times</span>
+            <span class="quiet wide">round-trip times</span>
           </div>
           <div class="body" id="picture">
             <ClusterZones

@@ -99,13 +99,6 @@ async function formPage(
           value={textOf(values.description)}
           errors={errors}
         />
-        <input type="hidden" name="asked_for" value={template_id} />
-        <Templates site={site} space={space} templates={templates} value={template_id} errors={errors} />
-        <CustomFields
-          template={templateOf(site, template_id)}
-          fieldValues={Object.fromEntries(fieldValues)}
-          errors={errors}
-        />
         <SelectField
           name="shell"
           label="Shell"
@@ -125,6 +118,13 @@ async function formPage(
         />
         <RepositoryFields repo={textOf(values.repo)} branch={textOf(values.branch)} errors={errors} />
         <TextArea name="note" label="Note" value={textOf(values.note)} errors={errors} />
+        <input type="hidden" name="asked_for" value={template_id} />
+        <Templates site={site} space={space} templates={templates} value={template_id} errors={errors} />
+        <CustomFields
+          template={templateOf(site, template_id)}
+          fieldValues={Object.fromEntries(fieldValues)}
+          errors={errors}
+        />
         <div class="row">
           <button class="button primary" type="submit">Save</button>
           <a class="button" href={path}>Cancel</a>

@@ -15,7 +15,7 @@ type Item = Readonly<Record<string, unknown>>;
 const SPARE_ROWS = 3;
 
 /** Port presets: name, port and protocol. */
-const USUAL_PORTS = ["Web 8080 http", "SSH 22 tcp", "JupyterLab 8888 http", "PostgreSQL 5432 tcp"] as const;
+const USUAL_PORTS = ["Web 8080 http", "Vite 5173 http", "JupyterLab 8888 http", "PostgreSQL 5432 tcp"] as const;
 
 const DAYS = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"] as const;
 

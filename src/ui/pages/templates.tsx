@@ -90,7 +90,7 @@ function columnsOf(site: Site, principal: Principal): Column<Template>[] {
       key: "groups",
       label: "Groups",
       value: (template) => groupsOf(template).join(" "),
-      cell: (template) => <Tags words={groupsOf(template)} none="everybody" />,
+      cell: (template) => <Tags words={groupsOf(template)} none="all users" />,
     },
     {
       key: "updated",

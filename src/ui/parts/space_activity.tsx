@@ -38,6 +38,7 @@ export async function activityCard({ site, principal, view: { space, owner } }: 
   const search = { scope: "cluster", start: 0, itemsMax: ENTRIES_READ, timeoutMs: SEARCH_TIMEOUT_MS } as const;
   const { items, missing_servers } = await new AuditView(site).find({ text: space.space_id }, search);
   const entries = [...Map.groupBy(items.filter(({ properties }) => properties?.id === space.space_id), describe)];
+  const missing = missing_servers.map(({ server }) => server);
   const more = readsAuditLog ? <a href={`/audit-log?q=${space.space_id}`}>Audit Log</a> : undefined;
   return (
     <Card id="activity" title="Activity" more={more}>
@@ -50,10 +51,10 @@ export async function activityCard({ site, principal, view: { space, owner } }: 
             </span>
           </li>
         ))}
-        {missing_servers.length > 0
+        {missing.length > 0
           ? (
             <li class="quiet">
-              {`Activity from ${missing_servers.map(({ server }) => server).join(", ")} is missing.`}
+              {`Activity may be incomplete: no response from ${missing.join(", ")}.`}
             </li>
           )
           : entries.length === 0 && <li class="quiet">No recent activity.</li>}

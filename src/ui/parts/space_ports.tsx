@@ -1,6 +1,7 @@
 import type { Child, FC } from "hono/jsx";
 import { listPorts, type SpacePort } from "../../proxy/mod.ts";
 import type { PortVisibility } from "../../spaces/mod.ts";
+import { asSentence } from "../form_errors.ts";
 import { isConnectable, type SpaceProps } from "../space_view.ts";
 import { Card } from "./card.tsx";
 
@@ -31,7 +32,7 @@ export async function portsCard(props: SpaceProps): Promise<Child> {
       <ul class="list">
         {ports.map((port) => <PortRow {...props} port={port} isClosed={listening !== undefined && !port.listening} />)}
         {error !== undefined
-          ? <li class="quiet">{`Cannot detect listening ports. ${error}`}</li>
+          ? <li class="quiet">{`Cannot detect listening ports. ${asSentence(error)}`}</li>
           : ports.length === 0 && <li class="quiet">{empty}</li>}
         {site.webProxy === undefined && ports.length > 0 && (
           <li class="quiet">Links to ports require an administrator to set server.wildcard_domain.</li>

@@ -56,7 +56,7 @@ export function ListTable<Row>({ path, label, columns, listing, empty }: {
             <div class="card empty">
               <h2>No results</h2>
               <p>
-                No results for “{query.search}”. <a href={path}>Show all</a>
+                Nothing matches “{query.search}”. <a href={path}>Show all</a>
               </p>
             </div>
           )

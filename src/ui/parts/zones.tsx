@@ -3,7 +3,7 @@ import { Tags } from "./table.tsx";
 
 /** Where a template or variable applies. */
 export const ZoneTags: FC<{ zones: readonly string[] }> = ({ zones }) => (
-  <Tags words={inOrder(zones)} none="everywhere" />
+  <Tags words={inOrder(zones)} none="all zones" />
 );
 
 /** Sorts included zones before exclusions. */
