@@ -1,4 +1,5 @@
 import type { Principal } from "../accounts/mod.ts";
+import type { Clock } from "../base/mod.ts";
 import type { LogLine, LogOptions, PullProgress } from "../drivers/mod.ts";
 import { type ConnectAction, rejectWhileMoving, type Space } from "../spaces/mod.ts";
 import type { AccessGuard } from "./access_guard.ts";
@@ -26,7 +27,7 @@ export interface ConnectorDeps {
   readonly guard: AccessGuard;
   readonly localSpaces: LocalSpaces;
   readonly terminals: TerminalSessions;
-
+  readonly clock: Clock;
   readonly idle: ActivitySink;
   readonly pullProgress: (spaceId: string) => PullProgress | undefined;
   /** Absent on a server without a cluster. */
@@ -75,8 +76,9 @@ export class SpaceConnector implements Connector {
 
   #connectLocally(request: ConnectRequest): SpaceConnection {
     const lifetime = this.#watch(request);
-    const touch = () => this.#deps.idle.touch(request.spaceId);
-    const operations = withActivity(this.#localOperations(request, lifetime.signal), touch);
+    const { clock, idle } = this.#deps;
+    const activity = { action: request.action, clock, touch: () => idle.touch(request.spaceId) };
+    const operations = withActivity(this.#localOperations(request, lifetime.signal), activity);
     return new GuardedConnection(operations, request.action, lifetime);
   }
 
