@@ -11,6 +11,8 @@ const FLAGS_MAX = LAST | SYNC | ACK;
 
 /** Queueing delay that bulk data may cause. It can overshoot to twice that, still well within a probe's deadline. */
 const TARGET_DELAY_MS = 80;
+/** The most that is attributed to jitter and other traffic. */
+const NOISE_MS_MAX = 500;
 const WINDOW_BYTES_MIN = 8 * 1024;
 const WINDOW_BYTES_INITIAL = 32 * 1024;
 const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
@@ -22,6 +24,14 @@ const UNPACED_BYTES_MAX = 16 * 1024;
 const QUEUED_BYTES_MAX = 64 * 1024 * 1024;
 /** The link is measured again after this much idle time. */
 const IDLE_RESET_MS = 10_000;
+
+interface SentFragment {
+  readonly bytes: number;
+  readonly sentMs: number;
+  readonly flags: number;
+  /** Bytes in flight once it was sent, including its own. */
+  readonly inFlightBytes: number;
+}
 
 /** Dependencies of a {@link BulkFlow}. */
 export interface BulkFlowDeps {
@@ -41,11 +51,13 @@ export interface BulkFlowDeps {
  */
 export class BulkFlow {
   readonly #queue: Array<{ rest: Uint8Array; readonly flags: number }> = [];
-  readonly #inFlight: Array<{ readonly bytes: number; readonly sentMs: number; readonly flags: number }> = [];
+  readonly #inFlight: SentFragment[] = [];
   #queuedBytes = 0;
   #inFlightBytes = 0;
   #windowBytes = WINDOW_BYTES_INITIAL;
   #baseDelayMs = Infinity;
+  /** Extra delay seen even with a minimal window. Backing off would not reduce it. */
+  #noiseMs = 0;
   #lastAckMs = -Infinity;
   #fragments: Uint8Array[] = [];
   #fragmentBytes = 0;
@@ -62,6 +74,7 @@ export class BulkFlow {
     if (this.#inFlight.length === 0 && this.deps.now() - this.#lastAckMs > IDLE_RESET_MS) {
       this.#windowBytes = WINDOW_BYTES_INITIAL;
       this.#baseDelayMs = Infinity;
+      this.#noiseMs = 0;
     }
     this.#queue.push({ rest: message, flags: bulkClass === "sync" ? SYNC : 0 });
     this.#queuedBytes += message.length;
@@ -98,8 +111,12 @@ export class BulkFlow {
     this.#lastAckMs = this.deps.now();
     const delayMs = this.#lastAckMs - fragment.sentMs;
     this.#baseDelayMs = Math.min(this.#baseDelayMs, delayMs);
+    const extraMs = delayMs - this.#baseDelayMs;
+    if (fragment.inFlightBytes <= WINDOW_BYTES_MIN) {
+      this.#noiseMs = Math.min(NOISE_MS_MAX, Math.max(this.#noiseMs, extraMs));
+    }
     // Halves or doubles the window per round trip. It only grows while it limits the sender.
-    if (delayMs - this.#baseDelayMs > TARGET_DELAY_MS) {
+    if (extraMs > TARGET_DELAY_MS + this.#noiseMs) {
       this.#windowBytes = Math.max(WINDOW_BYTES_MIN, this.#windowBytes - fragment.bytes / 2);
     } else if (this.#queue.length > 0) {
       this.#windowBytes = Math.min(WINDOW_BYTES_MAX, this.#windowBytes + fragment.bytes);
@@ -118,7 +135,12 @@ export class BulkFlow {
       if (flags & LAST) this.#queue.shift();
       this.#queuedBytes -= fragment.length;
       this.#inFlightBytes += fragment.length;
-      this.#inFlight.push({ bytes: fragment.length, sentMs: this.deps.now(), flags });
+      this.#inFlight.push({
+        bytes: fragment.length,
+        sentMs: this.deps.now(),
+        flags,
+        inFlightBytes: this.#inFlightBytes,
+      });
       this.deps.write(concatBytes(Uint8Array.of(flags), fragment));
     }
   }

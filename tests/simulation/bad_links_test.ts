@@ -60,6 +60,22 @@ for (const { missed, count, bytes, isUpdate } of CATCH_UPS) {
   });
 }
 
+Deno.test("jitter on a fast link is not mistaken for congestion", async () => {
+  const options = { seed: 71, count: 2, websocket: true, delayMs: 50 };
+  const { simulation, servers: [writer, returning] } = await settledCluster(options);
+  const ids = Array.from({ length: 500 }, () => simulation.id());
+  await simulation.stop(returning);
+  await writeGroups(simulation, writer, { ids, bytes: 6_000 });
+  const { network, random } = simulation;
+  const { fate } = network;
+  network.fate = (...route) => ({ delaysMs: fate(...route).delaysMs.map((delayMs) => delayMs + random.below(200)) });
+  await simulation.start(returning);
+  // The minimal window would need about 100 virtual seconds.
+  const hasAll = () => ids.every((id) => returning.node!.get("group", id) !== undefined);
+  await simulation.until("the server catches up", hasAll, 20_000, { lookMs: 200 });
+  await simulation.end();
+});
+
 for (const delayMs of [10, 120]) {
   Deno.test(`servers behind NAT never suspect each other while a third reaches them (${delayMs} ms delay)`, async () => {
     const simulation = new Simulation({ seed: 91, delayMs });
