@@ -148,6 +148,11 @@ Deno.test("restored spaces find their files", async (t) => {
       await act(ann, "web-shop", "start", "running");
       const bob = await server.api.signIn("bob@example.com", "bob invented password");
       assert.equal(await run(bob, space.space_id, "cat /home/note; echo $BRANCH"), "old\nmain\n");
+
+      // Upstream started this space for the first time after the backup.
+      const { space_id } = await bob.get("/api/spaces/scratch");
+      await engine("run", "-d", "--name", "late", "-v", `${space_id}-home:/home`, TEST_IMAGE, "sleep", "3600");
+      assert.match((await act(bob, "scratch", "start", "failed")).reason, /stop container "late"/);
     },
   );
 });

@@ -38,7 +38,10 @@ export async function startWebCluster(
 }
 
 /** Creates a space, waits until it is running, and returns its ID. */
-export async function startSpace(api: ApiClient, fields: { name: string; template_id: string }): Promise<string> {
+export async function startSpace(
+  api: ApiClient,
+  fields: { name: string; template_id: string; repo?: string },
+): Promise<string> {
   const { space_id } = await until("the space is placed", TIMEOUT_MS, () => api.create("/api/spaces", fields));
   await api.request("POST", `/api/spaces/${space_id}/start`);
   await until("the space is running", TIMEOUT_MS, async () => {

@@ -20,8 +20,6 @@ const Variable = z.object({ zones: strings, value: text, protected: flag, restri
 
 const UNSUPPORTED_PLATFORMS = ["manual", "apple"];
 
-const VARIABLE_NAME = /(?<=\W\.var\.)\w+/g;
-
 /** Base64 of at least a nonce, one byte and a tag. */
 const MAY_BE_CIPHERTEXT = /^(?=.{40})[A-Za-z0-9+/]+={0,2}$/;
 
@@ -98,9 +96,9 @@ export async function validateTemplates(importer: Importer): Promise<void> {
     if (UNSUPPORTED_PLATFORMS.includes(specification.platform)) {
       warn(`the platform "${specification.platform}" is not supported`);
     }
-    const { errors } = await validateSpecification(specification, { yaml, userId: "" });
+    const { errors, references } = await validateSpecification(specification, { yaml, userId: "" });
     for (const error of errors) warn(describeIssue(error));
-    const used = new Set(`${specification.job}\n${specification.volumes}`.match(VARIABLE_NAME));
+    const used = new Set(references.flatMap(({ name }) => name.startsWith(".var.") ? name.split(".")[2] : []));
     for (const name of used.difference(variables)) {
       importer.note(
         "warning",

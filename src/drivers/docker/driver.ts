@@ -202,11 +202,12 @@ export class DockerDriver implements Driver {
   }
 
   /** Two containers must not write to the volumes of a migrated space concurrently. */
-  async #rejectRunningPredecessor({ predecessor }: SpaceIdentity): Promise<void> {
+  async #rejectRunningPredecessor({ spaceId, predecessor }: SpaceIdentity): Promise<void> {
     if (predecessor === undefined) return;
     const running = (await this.#engine.containers({})).find(({ id, state, labels, volumes }) =>
       state === "running" && labels[LABELS.space] === undefined &&
-      (id === predecessor.containerId || volumes.some(({ name }) => predecessor.volumes.includes(name)))
+      (id === predecessor.containerId ||
+        volumes.some(({ name }) => predecessor.volumes.includes(name) || name.includes(spaceId)))
     );
     if (running === undefined) return;
     throw new DriverError(
