@@ -7,7 +7,7 @@ import { SCHEDULER_BENCHMARKS } from "./schedulers/mod.ts";
 const SPACES = 500;
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
-/** Of one core. */
+/** CPU share of one core. */
 const PERCENT_MAX = 1;
 const ALL_DAY = { enabled: true, from: "12:00am", to: "11:59pm" };
 
@@ -25,7 +25,7 @@ export async function benchSpaces(names: readonly string[]): Promise<number> {
 
 async function benchIdleContainers(): Promise<boolean> {
   const server = new SingleHost();
-  // Schedules are looked up at each look.
+  // Schedules are evaluated at each resync.
   await server.begin({
     schedule_enabled: true,
     schedule: Array(7).fill(ALL_DAY),

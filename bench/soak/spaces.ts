@@ -5,7 +5,7 @@ import { stopRequest } from "../stop_request.ts";
 
 const ROUNDS_MAX = 100_000;
 
-/** Exit code: 0 when the trial is passed, 1 when not, undefined when the arguments make no sense. */
+/** Runs the soak test. Returns the exit code, or undefined for invalid arguments. */
 export async function soakSpaces(args: readonly string[]): Promise<number | undefined> {
   const options = readOptions(args);
   if (options === undefined) return undefined;
@@ -14,8 +14,8 @@ export async function soakSpaces(args: readonly string[]): Promise<number | unde
   const report = (line: string) => console.log(`  ${Math.round((performance.now() - started) / 1_000)} s: ${line}`);
   try {
     await runSpaceFaults({ ...options, report, signal: stop.signal });
-    if (stop.signal.aborted) throw new Error("stopped on request, without a verdict");
-    console.log(`passed: ${options.rounds} rounds on ${options.engine}, and what should run ran once after each`);
+    if (stop.signal.aborted) throw new Error("interrupted before completion");
+    console.log(`passed: ${options.rounds} rounds on ${options.engine}, each of which converged`);
     return 0;
   } catch (error) {
     console.error(`failed: ${error instanceof Error ? error.message : error}`);
@@ -32,6 +32,6 @@ function readOptions(args: readonly string[]) {
     if (!Number.isInteger(count) || count < 1 || count > ROUNDS_MAX || !Number.isInteger(first)) return undefined;
     return engine === "docker" || engine === "podman" ? { rounds: count, seed: first, engine } as const : undefined;
   } catch {
-    return undefined; // An option that does not exist.
+    return undefined; // Unknown option.
   }
 }

@@ -9,20 +9,20 @@ import { DriverRegistry } from "./registry.ts";
 Deno.test("an unusable runtime is logged once, as a warning unless it is just not installed", async () => {
   const clock = new VirtualClock();
   const log = silentLog();
-  const asked = Array.from({ length: 4 }, () => Promise.withResolvers<void>());
-  const engineThat = (name: "docker" | "podman", reason: string) => {
+  const probes = Array.from({ length: 4 }, () => Promise.withResolvers<void>());
+  const failingEngine = (name: "docker" | "podman", reason: string) => {
     const engine = new SimulatedEngine({ clock, name });
     let count = name === "docker" ? 0 : 2;
     engine.fault = () => {
-      asked[count++]?.resolve();
+      probes[count++]?.resolve();
       return new DriverError("unavailable", `Unreachable: ${reason}`);
     };
     return engine;
   };
   const registry = new DriverRegistry({
     drivers: dockerDrivers([
-      engineThat("docker", "Permission denied (os error 13)"),
-      engineThat("podman", "No such file or directory (os error 2)"),
+      failingEngine("docker", "Permission denied (os error 13)"),
+      failingEngine("podman", "No such file or directory (os error 2)"),
     ], { serverId: "here", isMember: () => true }),
     clock,
     log,
@@ -31,10 +31,10 @@ Deno.test("an unusable runtime is logged once, as a warning unless it is just no
     onInstanceChange() {},
   });
   registry.start();
-  const later = Promise.all(asked.map(({ promise }) => promise));
-  let isPrompted = false;
-  void later.then(() => isPrompted = true);
-  while (!isPrompted) {
+  const later = Promise.all(probes.map(({ promise }) => promise));
+  let isProbed = false;
+  void later.then(() => isProbed = true);
+  while (!isProbed) {
     clock.advance(1_000);
     await new Promise((resolve) => setTimeout(resolve));
   }
@@ -47,9 +47,9 @@ Deno.test("an unusable runtime is logged once, as a warning unless it is just no
 
 Deno.test("a space keeps its driver even if that is no longer configured", async () => {
   const clock = new VirtualClock();
-  const answers = Promise.withResolvers<void>();
+  const available = Promise.withResolvers<void>();
   const podman = new SimulatedEngine({ clock, name: "podman" });
-  const onAvailabilityChange = () => answers.resolve();
+  const onAvailabilityChange = () => available.resolve();
   const registry = new DriverRegistry({
     drivers: dockerDrivers([podman], { serverId: "here", isMember: () => true }),
     clock,
@@ -59,7 +59,7 @@ Deno.test("a space keeps its driver even if that is no longer configured", async
     onInstanceChange() {},
   });
   registry.start();
-  await answers.promise;
+  await available.promise;
   assert.equal(registry.forPlatform("container").name, "podman");
   assert.equal(registry.forPlatform("podman", "docker").name, "podman"); // Its template wants another one now.
   assert.throws(() => registry.forPlatform("container", "docker"), /Docker is unreachable/);
@@ -71,17 +71,17 @@ Deno.test("a failing driver does not block the others", async () => {
   const clock = new VirtualClock();
   const [docker, podman] = (["docker", "podman"] as const).map((name) => new SimulatedEngine({ clock, name }));
   podman.fault = ({ method }) => method === "containers" ? new DriverError("transient", "overloaded") : undefined;
-  const answer = Promise.withResolvers<void>();
+  const available = Promise.withResolvers<void>();
   const registry = new DriverRegistry({
     drivers: dockerDrivers([docker, podman], { serverId: "here", isMember: () => true }),
     clock,
     log: silentLog(),
-    onAvailabilityChange: ({ length }) => length === 2 && answer.resolve(),
+    onAvailabilityChange: ({ length }) => length === 2 && available.resolve(),
     onConnect() {},
     onInstanceChange() {},
   });
   registry.start();
-  await answer.promise;
+  await available.promise;
   assert.deepEqual([await registry.instances(undefined), await registry.instances(undefined, "docker")], [[], []]);
   await assert.rejects(registry.instances(undefined, "podman"), /overloaded/);
   registry.close();

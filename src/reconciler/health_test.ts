@@ -27,7 +27,7 @@ const CASES: ReadonlyArray<readonly [type: string, config: string, output: strin
   ];
 
 for (const [type, config, output, code, kind] of CASES) {
-  Deno.test(`a ${type} check of "${config}" that ends with ${code} is ${kind}`, () => {
+  Deno.test(`a ${type} check of "${config}" that exits with ${code} is ${kind}`, () => {
     const template = {
       health_check_type: type,
       health_check_config: config,
@@ -38,20 +38,22 @@ for (const [type, config, output, code, kind] of CASES) {
 }
 
 Deno.test("a port is found behind thousands of connections", async () => {
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
     const [head, , connection, , listener] = TABLE.split("\n");
     const tables = { tcp: [head, ...Array(5_000).fill(connection)], tcp6: [head, listener] };
-    for (const [name, lines] of Object.entries(tables)) await Deno.writeTextFile(`${folder}/${name}`, lines.join("\n"));
+    for (const [name, lines] of Object.entries(tables)) {
+      await Deno.writeTextFile(`${directory}/${name}`, lines.join("\n"));
+    }
     const check = { health_check_type: "tcp", health_check_config: "22", health_check_skip_ssl_verify: false };
     const { command: [program, ...args], read } = healthCommand(check, { timeoutSeconds: 5 })!;
     const { stdout } = await new Deno.Command(program, {
-      args: args.map((text) => text.replace("/proc/net", folder)),
+      args: args.map((text) => text.replace("/proc/net", directory)),
     }).output();
     const seen = new TextDecoder().decode(stdout).slice(0, OUTPUT_CHARACTERS_MAX);
     assert.equal(read(seen, 0).kind, "passed");
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

@@ -52,7 +52,7 @@ function snapshotWith(
 }
 
 const CONVERGED = { kind: "converged", untilMs: Infinity };
-const UNHEALTHY = { kind: "unhealthy", reason: "no answer" } as const;
+const UNHEALTHY = { kind: "unhealthy", reason: "no response" } as const;
 const RENEW = { run: true, request: "r2", restart: true, renew: true };
 const STOPPED = { phase: "stopped" } as const;
 
@@ -107,7 +107,7 @@ const CASES: ReadonlyArray<readonly [what: string, snapshot: Parameters<typeof s
     state: { phase: "starting" },
     instances: [{ ...ON, state: "pending", reason: "no capacity" }],
   }, { kind: "report", phase: "starting", reason: "no capacity" }],
-  ["does not replace an instance whose node is silent", { instances: [{ ...ON, state: "unknown" }] }, CONVERGED],
+  ["does not replace an instance whose node is unreachable", { instances: [{ ...ON, state: "unknown" }] }, CONVERGED],
   ["removes a stopped instance that cannot be restarted", {
     state: { phase: "starting" },
     instances: [OFF],
@@ -123,11 +123,11 @@ const CASES: ReadonlyArray<readonly [what: string, snapshot: Parameters<typeof s
     kind: "remove",
     instance: OFF,
   }],
-  ["reports an unhealthy space", { health: UNHEALTHY }, { kind: "report", phase: "running", reason: "no answer" }],
+  ["reports an unhealthy space", { health: UNHEALTHY }, { kind: "report", phase: "running", reason: "no response" }],
   [
     "restarts an unhealthy space if the template asks for it",
     { health: UNHEALTHY, restartsUnhealthy: true },
-    { kind: "report", phase: "restarting", reason: "no answer" },
+    { kind: "report", phase: "restarting", reason: "no response" },
   ],
   [
     "keeps the old container running while an update is prepared",

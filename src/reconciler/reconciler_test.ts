@@ -55,15 +55,15 @@ Deno.test("a failing start reports its error and backs off", async () => {
   await server.begin();
   const id = await server.ranOnce("web", "home");
   const [engine] = server.host.engines;
-  let tries = 0;
+  let attempts = 0;
   engine.fault = ({ method }) =>
-    method === "start" ? new DriverError("transient", `port 80 is already allocated (${++tries})`) : undefined;
+    method === "start" ? new DriverError("transient", `port 80 is already allocated (${++attempts})`) : undefined;
   void server.spaces.service.act(OPERATOR, id, "start");
   await server.clock.run(MINUTE_MS);
   const { phase, reason } = server.space(id)!.state!;
   assert.equal(phase, "starting");
   assert.match(reason, /^port 80 is already allocated/);
-  assert(tries < 10, `${tries} tries`);
+  assert(attempts < 10, `${attempts} attempts`);
 });
 
 Deno.test("image pulls do not block other spaces", async () => {
@@ -130,8 +130,8 @@ Deno.test("spaces stop when their owner is deactivated or deleted, and do not st
     await server.clock.run(2 * MINUTE_MS);
     const { phase, reason: shown } = server.space(id)!.state!;
     assert.deepEqual([phase, shown], ["stopped", reason]);
-    const refused = await server.during(server.spaces.service.act(OPERATOR, id, "start"));
-    assert.deepEqual(refused, { kind: "wrong_state", reason });
+    const rejected = await server.during(server.spaces.service.act(OPERATOR, id, "start"));
+    assert.deepEqual(rejected, { kind: "wrong_state", reason });
   }
 });
 
@@ -151,10 +151,10 @@ Deno.test("a space can be updated, stopped and started while the engine cannot r
   await server.run(id);
   const [engine] = server.host.engines;
   const works = engine.fault;
-  let tries = 0; // The first attempt leaves a dead container.
+  let attempts = 0; // The first attempt leaves a dead container.
   engine.fault = (call) => {
     if (call.method !== "remove") return works(call);
-    return tries++ === 0 ? "lose_response" : new DriverError("transient", "device or resource busy");
+    return attempts++ === 0 ? "lose_response" : new DriverError("transient", "device or resource busy");
   };
   for (let updates = 0; updates < 2; updates++) {
     await server.during(server.spaces.service.act(OPERATOR, id, "update"));

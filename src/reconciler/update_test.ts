@@ -26,20 +26,20 @@ async function running() {
 
 /** Ways for an update to fail: in the template, or in an engine call. */
 const FAILURES: ReadonlyArray<
-  readonly [what: string, plan: Partial<SimulatedTemplate>, refused: string, reason: RegExp]
+  readonly [what: string, plan: Partial<SimulatedTemplate>, rejected: string, reason: RegExp]
 > = [
   ["whose image is missing", { image: "box:2" }, "pull", /: cannot pull$/],
-  ["whose job is wrong", { isBroken: true }, "", /is invalid/],
-  ["that the engine refuses", {}, "create", /: cannot create$/],
+  ["whose job is invalid", { isBroken: true }, "", /is invalid/],
+  ["that the engine rejects", {}, "create", /: cannot create$/],
   ["that does not start", {}, "start", /: cannot start$/],
   ["that exits immediately", { command: "exit 3" }, "", /exited with code 3, 3 times/],
 ];
 
-for (const [what, plan, refused, reason] of FAILURES) {
+for (const [what, plan, rejected, reason] of FAILURES) {
   Deno.test(`an update to a container ${what} is rolled back`, async () => {
     const { server, engine, id, containers, update, before } = await running();
     engine.fault = ({ method, subject }) =>
-      method === refused && subject !== before.id ? new DriverError("rejected", `cannot ${method}`) : undefined;
+      method === rejected && subject !== before.id ? new DriverError("rejected", `cannot ${method}`) : undefined;
     await update(plan);
     const space = server.space(id)!;
     assert.equal(space.state?.phase, "running", space.state?.reason);

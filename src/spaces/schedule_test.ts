@@ -24,7 +24,14 @@ const CASES: ReadonlyArray<
   ["office hours, over a weekend", OFFICE_WEEK, "2026-01-10T12:00Z", false, -18.5, 45],
   ["a night that begins on Monday, before midnight", week({ 1: NIGHT }), "2026-01-05T23:00Z", true, -1, 7],
   ["a night that begins on Monday, after midnight", week({ 1: NIGHT }), "2026-01-06T05:00Z", true, -7, 1],
-  ["a night that begins on Saturday goes on into the next week", week({ 6: NIGHT }), "2026-01-11T05:00Z", true, -7, 1],
+  [
+    "a night that begins on Saturday and continues into the next week",
+    week({ 6: NIGHT }),
+    "2026-01-11T05:00Z",
+    true,
+    -7,
+    1,
+  ],
   ["two whole days have no gap at midnight", week({ 1: ALL_DAY, 2: ALL_DAY }), "2026-01-05T12:00Z", true, -12, 36],
   ["a day from midnight to midnight", week({ 1: MIDNIGHT }), "2026-01-05T12:00Z", true, -12, 12],
   ["all days from midnight to midnight", Array<DaySchedule>(7).fill(MIDNIGHT), "2026-01-05T12:00Z", true],
@@ -33,7 +40,7 @@ const CASES: ReadonlyArray<
 ];
 
 for (const [what, days, at, isOpen, since, until] of CASES) {
-  Deno.test(`scheduleAt() knows ${what}`, () => {
+  Deno.test(`scheduleAt() evaluates ${what}`, () => {
     const nowMs = Date.parse(at);
     assert.deepEqual(scheduleAt(days, { nowMs, timezone: "UTC" }), {
       isOpen,

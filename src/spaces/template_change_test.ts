@@ -5,7 +5,7 @@ import { OPERATOR } from "../accounts/mod.ts";
 const MINUTE_MS = 60_000;
 
 /** A space `web` of template `home`, and its changes. */
-async function scene() {
+async function fixture() {
   const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");
@@ -19,14 +19,14 @@ async function scene() {
 }
 
 Deno.test("a template change takes effect at the next start and keeps the volumes", async () => {
-  const { server, id, change } = await scene();
+  const { server, id, change } = await fixture();
   const [engine] = server.host.engines;
   const mounted = async () => (await server.during(engine.containers({}))).map(({ labels }) => labels["knot.volumes"]);
   await server.run(id);
   const before = await mounted();
   assert.equal(await change({ template_id: "shared" }), "updated");
   await server.clock.run(5 * MINUTE_MS);
-  assert.deepEqual(await mounted(), before, "what runs is left alone");
+  assert.deepEqual(await mounted(), before, "the running container is unchanged");
   await server.during(server.spaces.service.act(OPERATOR, id, "stop"));
   await server.run(id);
   await server.clock.run(5 * MINUTE_MS);
@@ -35,7 +35,7 @@ Deno.test("a template change takes effect at the next start and keeps the volume
 });
 
 Deno.test("a template change is subject to the same checks as a new space", async () => {
-  const { server, change, set } = await scene();
+  const { server, change, set } = await fixture();
   assert.match(await change({ template_id: "none" }), /not a template that you may use/);
   await set("template", "shared", { active: false });
   assert.match(await change({ template_id: "shared" }), /not active/);
@@ -55,19 +55,19 @@ Deno.test("a template change is subject to the same checks as a new space", asyn
 });
 
 Deno.test("a custom field that the template dropped does not block other changes", async () => {
-  const { server, id } = await scene();
-  const answer = async (...names: string[]) => {
+  const { server, id } = await fixture();
+  const setValues = async (...names: string[]) => {
     const custom_fields = names.map((name) => ({ name, value: "x" }));
     return (await server.during(server.spaces.service.update(OPERATOR, id, { custom_fields }))).kind;
   };
-  const ask = async (...names: string[]) => {
+  const declareFields = async (...names: string[]) => {
     const custom_fields = names.map((name) => ({ name, description: "" }));
     await server.during(server.host.disk.write([
       { op: "update", kind: "template", id: "home", fields: { custom_fields } },
     ]));
   };
-  await ask("branch", "size");
-  assert.equal(await answer("branch", "size"), "updated");
-  await ask("size");
-  assert.deepEqual([await answer("branch", "size"), await answer("size", "other")], ["updated", "invalid"]);
+  await declareFields("branch", "size");
+  assert.equal(await setValues("branch", "size"), "updated");
+  await declareFields("size");
+  assert.deepEqual([await setValues("branch", "size"), await setValues("size", "other")], ["updated", "invalid"]);
 });

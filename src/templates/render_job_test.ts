@@ -19,7 +19,7 @@ function render(job: string, { volumes = "", custom = {}, values = {} }: Texts =
   return renderJob({ job, volumes }, { ...JOB_VALUES, ...values, custom: { ...JOB_VALUES.custom, ...custom } }, yaml);
 }
 
-/** The container of a job that is fine. */
+/** Renders a valid job and returns its container. */
 async function container(job: string, texts?: Texts) {
   const rendered = await render(job, texts);
   assert.ok(rendered.kind === "ready", JSON.stringify(rendered));
@@ -138,7 +138,7 @@ Deno.test("omitted keys get defaults, and names come from the space", async () =
   assert.deepEqual((await container("image: a\ncap_drop: [ALL]")).capAdd, []);
 });
 
-Deno.test("a value that is all of a field may be a number, a size or left empty", async () => {
+Deno.test("a value that fills a whole field can be a number, a size or empty", async () => {
   const job =
     "image: a\nmemory: ${{ .custom.memory }}\ncpus: ${{ .custom.cpus }}\nports:\n  - ${{ .custom.port }}:80\n";
   const { memoryBytes, cpus, ports } = await container(job, { custom: { memory: "512M", cpus: "2", port: "8080" } });
@@ -151,7 +151,7 @@ Deno.test("a value that is all of a field may be a number, a size or left empty"
   ]);
 });
 
-Deno.test("conditions and loops write lines, with values that stay values", async () => {
+Deno.test("conditions and loops generate lines, and their values stay data", async () => {
   const job = `image: \${{ if eq .custom.gpu "yes" }}gpu\${{ else }}cpu\${{ end }}
 \${{ if eq .custom.gpu "yes" }}
 devices: ["/dev/dri:/dev/dri"]
@@ -166,7 +166,7 @@ environment:
   assert.deepEqual(made.environment, ["BRANCH=main", "GPU=yes", "TEAM=a\n  - B=c"]);
 });
 
-Deno.test("quote and json escape a value just as often as its place needs", async () => {
+Deno.test("quote and json escape a value according to its position", async () => {
   const title = 'a "b" \\ c\nd';
   const job = `image: a
 environment:
@@ -212,7 +212,7 @@ Deno.test("errors refer to lines of the template", async () => {
   }
 });
 
-Deno.test("a long job, and values that are too long", async () => {
+Deno.test("a long job renders, and oversized values are rejected", async () => {
   const long = `image: a\ncommand: [a]\n${"# remark\n".repeat(4_000)}hostname: \${{ .space.name }}\n`;
   assert.equal((await container(long)).hostname, "web");
   assert.deepEqual(await problems("image: a\ncommand: ['${{ .custom.x }}']", { custom: { x: "x".repeat(300_000) } }), [
@@ -220,7 +220,7 @@ Deno.test("a long job, and values that are too long", async () => {
   ]);
 });
 
-Deno.test("no job of the longest length takes long to render", async () => {
+Deno.test("pathological jobs of the maximum length render in bounded time", async () => {
   const many = (start: string, line: (at: number) => string) =>
     start + Array.from({ length: 12_000 }, (_, at) => line(at)).join("");
   const volumes = many("volumes:\n", (at) => `  v${at}:\n`);
@@ -254,7 +254,7 @@ Deno.test("a custom field cannot name another space's volume", async () => {
   }
 });
 
-/** Each place in which values are usual, and where they would do harm. */
+/** Uses a value in every common position, including the dangerous ones. */
 const JOB = `image: registry.example.com/dev/web:\${{ .custom.tag }}
 hostname: \${{ .custom.host }}
 volumes:
@@ -268,7 +268,7 @@ command: ["run", "\${{ .custom.title }}", \${{ .custom.title }}]
 ports: ["0:80"]
 `;
 
-/** What the engine may be given, whatever the values are. */
+/** The constraints on the container, regardless of the values. */
 function assertUntouched(rendered: RenderedJob, title: string, folder: string): void {
   assert.ok(rendered.kind === "ready", JSON.stringify(rendered));
   const { environment, command, mounts, ports, ...rest } = rendered.container;
@@ -346,7 +346,7 @@ const HOSTILE = [
   "\ue000\uf000",
 ];
 
-Deno.test("hostile names, emails and custom fields leave the container as the template has it", async () => {
+Deno.test("hostile names, emails and custom fields cannot change the container's structure", async () => {
   for (const text of HOSTILE) assertUntouched(await renderTyped(text), text, "shop");
 });
 

@@ -7,7 +7,7 @@ import { validateSpecification } from "./specification.ts";
 import { STARTER_TEMPLATES } from "./starters.ts";
 import { YamlReader } from "./yaml_reader.ts";
 
-Deno.test("starter templates can be saved, and give containers with a home of their own", async () => {
+Deno.test("starter templates are valid and have a private home volume", async () => {
   await using fixture = await accountsFixture();
   const yaml = new YamlReader(fixture.clock);
   for (const template of STARTER_TEMPLATES) {

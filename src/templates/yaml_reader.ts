@@ -38,7 +38,7 @@ export class YamlReader {
   readonly #waiting = new Map<string, Task[]>();
   #waitingCount = 0;
   #isWorking = false;
-  #thread: Worker | undefined;
+  #worker: Worker | undefined;
   #cancelIdle = () => {};
 
   constructor(clock: Clock) {
@@ -70,29 +70,29 @@ export class YamlReader {
     this.#cancelIdle();
     for (let task = this.#next(); task !== undefined; task = this.#next()) {
       try {
-        this.#thread ??= new Worker(new URL("./yaml_worker.ts", import.meta.url), { type: "module" });
-        const read = await readIn(this.#thread, task, this.#clock);
-        if (read === undefined) this.#endThread();
-        task.done.resolve(read ?? TOOK_TOO_LONG);
+        this.#worker ??= new Worker(new URL("./yaml_worker.ts", import.meta.url), { type: "module" });
+        const read = await readIn(this.#worker, task, this.#clock);
+        if (read === undefined) this.#terminateWorker();
+        task.done.resolve(read ?? TIMED_OUT);
       } catch (error) {
-        this.#endThread();
+        this.#terminateWorker();
         task.done.reject(error);
       }
     }
     this.#isWorking = false;
-    this.#cancelIdle = this.#clock.after(IDLE_TIMEOUT_MS, () => this.#endThread());
+    this.#cancelIdle = this.#clock.after(IDLE_TIMEOUT_MS, () => this.#terminateWorker());
   }
 
-  #endThread(): void {
-    this.#thread?.terminate();
-    this.#thread = undefined;
+  #terminateWorker(): void {
+    this.#worker?.terminate();
+    this.#worker = undefined;
   }
 
   /** Takes a task from the first user, who then moves to the back. */
   #next(): Task | undefined {
-    const [turn] = this.#waiting;
-    if (turn === undefined) return undefined;
-    const [userId, [task, ...others]] = turn;
+    const [first] = this.#waiting;
+    if (first === undefined) return undefined;
+    const [userId, [task, ...others]] = first;
     this.#waiting.delete(userId);
     if (others.length > 0) this.#waiting.set(userId, others);
     this.#waitingCount--;
@@ -100,20 +100,20 @@ export class YamlReader {
   }
 }
 
-const TOOK_TOO_LONG: ReadResult = {
+const TIMED_OUT: ReadResult = {
   kind: "broken",
   reason: `parsing timed out after ${PARSE_TIMEOUT_MS / 1_000} s`,
   line: 0,
 };
 
 /** Runs a task in the worker. Returns undefined on timeout. @throws {Error} if the worker fails */
-async function readIn(thread: Worker, { text, options }: Task, clock: Clock): Promise<ReadResult | undefined> {
+async function readIn(worker: Worker, { text, options }: Task, clock: Clock): Promise<ReadResult | undefined> {
   const { promise, resolve, reject } = Promise.withResolvers<ReadResult>();
-  thread.onmessage = ({ data }: MessageEvent<ReadResult>) => resolve(data);
-  thread.onerror = (event) => {
+  worker.onmessage = ({ data }: MessageEvent<ReadResult>) => resolve(data);
+  worker.onerror = (event) => {
     event.preventDefault(); // An unhandled worker error would crash the server.
     reject(new Error(`The YAML worker failed: ${event.message}`));
   };
-  thread.postMessage({ text, options } satisfies YamlRequest);
+  worker.postMessage({ text, options } satisfies YamlRequest);
   return await withTimeout(clock, PARSE_TIMEOUT_MS, promise);
 }

@@ -3,10 +3,10 @@ import { VirtualClock } from "../../tests/fakes/virtual_clock.ts";
 import { YamlReader } from "./yaml_reader.ts";
 
 const KIB = 1_024;
-/** Too long to be read at once. */
+/** Too long to be parsed inline. */
 const long = (text: string) => `${text}\n# ${"x".repeat(20 * KIB)}`;
 
-Deno.test("long texts are read in a thread, with the same outcome as short ones", async () => {
+Deno.test("long texts are parsed in a worker, with the same outcome as short ones", async () => {
   const reader = new YamlReader(new VirtualClock());
   for (const lengthen of [(text: string) => text, long]) {
     const read = (text: string, valuesMax?: number) => reader.read("ann", lengthen(text), { valuesMax });

@@ -16,7 +16,7 @@ Deno.test("zoneAllowed() applies names, exclusions, both, and none", () => {
   for (const [zones, zone, allowed] of cases) assert.equal(zoneAllowed(zones, zone), allowed, `${zones} in ${zone}`);
 });
 
-Deno.test("zoneAllowed() knows a zone however its letters were typed", () => {
+Deno.test("zoneAllowed() matches equivalent Unicode spellings", () => {
   assert.equal(zoneAllowed(["Zu\u0308rich"], "Z\u00fcrich"), true);
   assert.equal(zoneAllowed(["!Zu\u0308rich"], "Z\u00fcrich\u200b"), false);
 });

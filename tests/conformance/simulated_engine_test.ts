@@ -29,11 +29,11 @@ testDriver(
   { isSimulated: true },
 );
 
-Deno.test("a simulated engine fails as it is told: before, after, or without an answer", async () => {
+Deno.test("a simulated engine injects errors, lost responses and timeouts", async () => {
   const clock = new VirtualClock();
   const engine = new SimulatedEngine({ clock, images: ["box:1"] });
-  engine.fault = () => new DriverError("transient", "no space left");
-  await assert.rejects(engine.create(SPEC), { kind: "transient", message: "no space left" });
+  engine.fault = () => new DriverError("transient", "no space aborted");
+  await assert.rejects(engine.create(SPEC), { kind: "transient", message: "no space aborted" });
   engine.fault = () => "lose_response";
   await assert.rejects(engine.create(SPEC), { kind: "unavailable" });
   engine.fault = () => "hang";
@@ -47,13 +47,13 @@ Deno.test("a simulated engine fails as it is told: before, after, or without an 
   ]]);
 });
 
-Deno.test("a simulated engine takes as long as it is told, and can be left", async () => {
+Deno.test("a simulated engine delays calls, which can be aborted", async () => {
   const clock = new VirtualClock();
   const engine = new SimulatedEngine({ clock, delayMs: ({ method }) => method === "pull" ? 5_000 : 0 });
-  const leaving = new AbortController();
-  const left = assert.rejects(engine.pull("box:1", { signal: leaving.signal }), { kind: "transient" });
-  leaving.abort();
-  await left;
+  const abort = new AbortController();
+  const aborted = assert.rejects(engine.pull("box:1", { signal: abort.signal }), { kind: "transient" });
+  abort.abort();
+  await aborted;
   const pulled = engine.pull("box:1", {});
   assert.equal(await engine.hasImage("box:1"), false);
   clock.advance(5_000);
@@ -62,7 +62,7 @@ Deno.test("a simulated engine takes as long as it is told, and can be left", asy
   assert.equal(clock.timers, 0);
 });
 
-Deno.test("a simulated engine restarts, loses a container, and forgets everything", async () => {
+Deno.test("a simulated engine can be restarted, lose a container and be wiped", async () => {
   for (const name of ["docker", "podman"] as const) {
     const engine = new SimulatedEngine({ clock: new VirtualClock(), name, images: ["box:1"] });
     const events = Array.fromAsync(engine.events({}, new AbortController().signal));
@@ -81,7 +81,7 @@ Deno.test("a simulated engine restarts, loses a container, and forgets everythin
   }
 });
 
-Deno.test("a simulated engine gives a port of the server to one container at a time", async () => {
+Deno.test("a simulated engine rejects a host port that is in use", async () => {
   const engine = new SimulatedEngine({ clock: new VirtualClock(), images: ["box:1"] });
   const [first, second] = [await engine.create(SPEC), await engine.create({ ...SPEC, name: "other" })];
   await engine.start(first);

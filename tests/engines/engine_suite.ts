@@ -2,43 +2,44 @@
 import assert from "node:assert/strict";
 import { type ContainerSpec, DriverError, type Engine, type OutputChunk, type Process } from "../../src/drivers/mod.ts";
 import { until } from "../e2e/deadline.ts";
+import { containerSpec } from "../fakes/container_spec.ts";
 
-const WITHIN_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
-/** An engine for a whole file of tests. */
+/** An engine that all tests of a file share. */
 export interface EngineFixture extends AsyncDisposable {
   readonly engine: Engine;
-  /** There, with a shell. */
+  /** A local image with a shell. */
   readonly image: string;
-  /** Of a registry that cannot be reached. */
+  /** An image whose registry is unreachable. */
   readonly unreachableImage: string;
 }
 
-/** What a test works with. */
-interface Place extends EngineFixture {
-  /** On everything that the test makes; it is removed after the test. */
+/** The fixture of a single test. */
+interface TestContext extends EngineFixture {
+  /** Labels for the objects that the test creates, which are removed afterwards. */
   readonly labels: Readonly<Record<string, string>>;
   /** A name that no other test has. */
   readonly name: string;
-  /** A container that sleeps unless told otherwise. */
+  /** Builds the spec of a container, which sleeps by default. */
   spec(changes?: Partial<ContainerSpec>): ContainerSpec;
-  /** The id of one that runs. */
+  /** Starts a container and returns its ID. */
   started(changes?: Partial<ContainerSpec>): Promise<string>;
 }
 
-/** Declares one more test. What carries the test's labels is removed behind it. */
-export type EngineTest = (behaviour: string, use: (place: Place) => Promise<void>) => void;
+/** Declares a test that uses the shared engine. */
+export type EngineTest = (behavior: string, use: (context: TestContext) => Promise<void>) => void;
 
-/** Declares the tests of one engine, which is opened once for all tests of a file. Gives a way to declare more. */
+/** Declares the contract tests for an engine. Returns a function that declares further tests. */
 export function testEngine(title: string, open: () => Promise<EngineFixture>): EngineTest {
-  let world: EngineFixture;
+  let fixture: EngineFixture;
   Deno.test.beforeAll(async () => {
-    world = await open();
+    fixture = await open();
   });
   Deno.test.afterAll(async () => {
-    await world[Symbol.asyncDispose]();
+    await fixture[Symbol.asyncDispose]();
   });
-  const test = engineTest(title, () => world);
+  const test = engineTest(title, () => fixture);
 
   test("reports its version and resources", async ({ engine }) => {
     const { version, cpus, memoryBytes } = await engine.info();
@@ -58,13 +59,13 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
     await engine.stop(id, { graceSeconds: 0 });
   });
 
-  test("removes a container that runs", async ({ engine, started }) => {
+  test("removes a running container", async ({ engine, started }) => {
     const id = await started();
     await engine.remove(id);
     assert.equal(await engine.container(id), undefined);
   });
 
-  test("finds a container by its id and its name, never by a part of them", async ({ engine, spec, name }) => {
+  test("finds a container by its ID or name, but not by a prefix", async ({ engine, spec, name }) => {
     const id = await engine.create(spec());
     assert.equal((await engine.container(name))?.id, id);
     assert.equal(await engine.container(id.slice(0, 12)), undefined);
@@ -82,14 +83,14 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
     await assertDriverError(engine.rename(running, name), "transient", /in use/i);
   });
 
-  test("lists the containers with all of the labels, and how they ended", async ({ engine, spec, labels, name }) => {
+  test("lists the containers with all of the labels, with their exit codes", async ({ engine, spec, labels, name }) => {
     const own = { ...labels, part: "a=b, c" };
     const ended = await engine.create(spec({ labels: own, command: ["sh", "-c", "exit 7"] }));
     await engine.create(spec({ name: `${name}-other` }));
     assert.equal((await engine.containers(labels)).length, 2);
     assert.deepEqual(await engine.containers({ ...own, more: "x" }), []);
     await engine.start(ended);
-    const listed = await until("the container ends", WITHIN_MS, async () => {
+    const listed = await until("the container exits", TIMEOUT_MS, async () => {
       const [container] = await engine.containers(own);
       return container.state === "stopped" && container;
     });
@@ -178,7 +179,7 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
     await cat.exitCode();
   });
 
-  test("runs no command in a container that has stopped", async ({ engine, spec }) => {
+  test("rejects exec in a stopped container", async ({ engine, spec }) => {
     await assertDriverError(
       engine.run(await engine.create(spec()), { command: ["sh"] }),
       "transient",
@@ -186,9 +187,9 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
     );
   });
 
-  test("has the log of a container, by line", async ({ engine, started }) => {
+  test("returns a container's log by line", async ({ engine, started }) => {
     const id = await started({ command: ["sh", "-c", "echo one; echo two >&2; echo three four; sleep 1000"] });
-    const lines = await until("all is written", WITHIN_MS, async () => {
+    const lines = await until("the log is complete", TIMEOUT_MS, async () => {
       const lines = await Array.fromAsync(engine.logs(id));
       return lines.length === 3 && lines;
     });
@@ -202,13 +203,13 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
     assert.equal((await Array.fromAsync(engine.logs(id, { tail: 1 }))).length, 1);
   });
 
-  test("follows a log until it is told to stop, or the container ends", async ({ engine, started }) => {
+  test("follows a log until it is aborted or the container exits", async ({ engine, started }) => {
     const id = await started({ command: ["sh", "-c", "echo one; sleep 1000"] });
-    const leaving = new AbortController();
+    const abort = new AbortController();
     const seen: string[] = [];
-    for await (const { text } of engine.logs(id, { follow: true, signal: leaving.signal })) {
+    for await (const { text } of engine.logs(id, { follow: true, signal: abort.signal })) {
       seen.push(text);
-      leaving.abort();
+      abort.abort();
     }
     assert.deepEqual(seen, ["one"]);
     const whole = Array.fromAsync(engine.logs(id, { follow: true }));
@@ -216,13 +217,13 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
     assert.equal((await whole).length, 1);
   });
 
-  test("measures a container", async ({ engine, started }) => {
+  test("reports a container's resource usage", async ({ engine, started }) => {
     const usage = await engine.usage(await started({ memoryBytes: 64 * 1024 ** 2 }));
     assert.equal(usage.memoryLimitBytes, 64 * 1024 ** 2);
     assert.ok(usage.cpuPercent >= 0 && usage.memoryBytes > 0, JSON.stringify(usage));
   });
 
-  test("moves files into and out of a container", async ({ engine, spec }) => {
+  test("copies files into and out of a container", async ({ engine, spec }) => {
     const id = await engine.create(spec());
     await engine.writeFiles(id, "/tmp", await tarOf("greeting.txt", "hello from outside"));
     const archive = await new Response(await engine.readFiles(id, "/tmp/greeting.txt")).text();
@@ -232,49 +233,49 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
   });
 
   test("emits start, exit and removal events", async ({ engine, spec, labels }) => {
-    const leaving = new AbortController();
-    const events = engine.events(labels, leaving.signal)[Symbol.asyncIterator]();
-    let hasHeard = false;
-    const first = events.next().finally(() => hasHeard = true);
+    const abort = new AbortController();
+    const events = engine.events(labels, abort.signal)[Symbol.asyncIterator]();
+    let hasEvent = false;
+    const first = events.next().finally(() => hasEvent = true);
     const id = await engine.create(spec());
     // The stream may open after the first start.
-    await until("the engine tells of a start", WITHIN_MS, async () => {
+    await until("the engine emits a start event", TIMEOUT_MS, async () => {
       await engine.start(id);
       await engine.stop(id, { graceSeconds: 0 });
-      return hasHeard;
+      return hasEvent;
     });
     const { value } = await first;
     assert.equal(value.containerId, id);
     for (const [label, text] of Object.entries(labels)) assert.equal(value.labels[label], text);
     await engine.remove(id);
-    leaving.abort();
+    abort.abort();
     while (!(await events.next()).done);
   });
 
   test("emits an exit only once the list reflects it", async ({ engine, spec, labels }) => {
-    let hasHeard = false;
+    let hasEvent = false;
     const hasEnded = (async () => {
-      for await (const _ of engine.events(labels, AbortSignal.timeout(WITHIN_MS))) {
-        hasHeard = true;
+      for await (const _ of engine.events(labels, AbortSignal.timeout(TIMEOUT_MS))) {
+        hasEvent = true;
         if ((await engine.containers(labels))[0].state === "stopped") return true;
       }
       return false;
     })();
-    // With a network, engines have more to tidy up.
+    // Tearing down a network widens the race.
     const id = await engine.create(spec({ network: "", command: ["sh", "-c", "exit 3"] }));
-    await until("the engine tells of a start", WITHIN_MS, async () => {
+    await until("the engine emits a start event", TIMEOUT_MS, async () => {
       await engine.start(id);
-      return hasHeard;
+      return hasEvent;
     });
-    assert.ok(await hasEnded, "who looks at each event would not know");
+    assert.ok(await hasEnded, "no event arrived after the list showed the exit");
   });
   return test;
 }
 
-function engineTest(title: string, world: () => EngineFixture): EngineTest {
-  return (behaviour, use) =>
-    Deno.test(`${title} ${behaviour}`, async () => {
-      const { engine, image } = world();
+function engineTest(title: string, fixture: () => EngineFixture): EngineTest {
+  return (behavior, use) =>
+    Deno.test(`${title} ${behavior}`, async () => {
+      const { engine, image } = fixture();
       const name = `knot-test-${crypto.randomUUID().slice(0, 8)}`;
       const labels = { "knot.test": name };
       const spec = (changes: Partial<ContainerSpec> = {}) => ({ ...SLEEPER, image, name, labels, ...changes });
@@ -284,7 +285,7 @@ function engineTest(title: string, world: () => EngineFixture): EngineTest {
         return id;
       };
       try {
-        await use({ ...world(), name, labels, spec, started });
+        await use({ ...fixture(), name, labels, spec, started });
       } finally {
         for (const { id } of await engine.containers(labels)) await engine.remove(id);
         for (const volume of await engine.volumes(labels)) await engine.removeVolume(volume.name);
@@ -292,31 +293,12 @@ function engineTest(title: string, world: () => EngineFixture): EngineTest {
     });
 }
 
-const SLEEPER: ContainerSpec = {
-  name: "",
-  image: "",
-  hostname: "box",
-  labels: {},
-  command: ["sleep", "1000"],
-  environment: [],
-  mounts: [],
-  ports: [],
-  privileged: false,
-  network: "none",
-  capAdd: [],
-  capDrop: [],
-  devices: [],
-  dns: [],
-  dnsSearch: [],
-  extraHosts: [],
-  memoryBytes: 0,
-  cpus: 0,
-};
+const SLEEPER = containerSpec("box", { command: ["sleep", "1000"], network: "none" });
 
-/** All that a command writes, by stream. */
+/** Collects a command's output by stream. */
 export async function outputOf(process: Process): Promise<Record<OutputChunk["stream"], string>> {
   const seen = { stdout: "", stderr: "" };
-  for await (const piece of process.output) seen[piece.stream] += text(piece);
+  for await (const chunk of process.output) seen[chunk.stream] += text(chunk);
   return seen;
 }
 
@@ -342,9 +324,9 @@ export async function assertDriverError(
 }
 
 export async function tarOf(name: string, content: string): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
-  const folder = await Deno.makeTempDir();
-  await Deno.writeTextFile(`${folder}/${name}`, content);
-  const { stdout } = await new Deno.Command("tar", { args: ["-C", folder, "-c", name] }).output();
-  await Deno.remove(folder, { recursive: true });
+  const directory = await Deno.makeTempDir();
+  await Deno.writeTextFile(`${directory}/${name}`, content);
+  const { stdout } = await new Deno.Command("tar", { args: ["-C", directory, "-c", name] }).output();
+  await Deno.remove(directory, { recursive: true });
   return new Blob([stdout]).stream();
 }

@@ -3,41 +3,40 @@ import { type EngineName, openEngine } from "../../src/drivers/mod.ts";
 /** Docker is up in two seconds on an idle machine. */
 const START_MS_MAX = 60_000;
 const POLL_MS = 50;
-/** What tests run: busybox and nothing else. Podman gives what it imports this registry and this tag, whatever it is told. */
+/** A busybox image. Podman gives every imported image this registry and tag. */
 export const TEST_IMAGE = "localhost/knot-test:latest";
 
-/** A container engine of its own for tests. Disposing of it ends every process and mount that it made. */
+/** A temporary container engine. Disposing of it removes all its processes and mounts. */
 export interface RealEngine extends AsyncDisposable {
   readonly name: EngineName;
   /** For `server.docker.host` and `server.podman.host`. */
   readonly host: string;
-  /** As after a power cut: every process of the engine and its containers dies at once, and the engine starts again with its data. */
+  /** Simulates a power loss: kills the engine and its containers, then starts the engine on the same data. */
   restart(): Promise<void>;
 }
 
 /**
- * Starts Docker or Podman with data, processes, mounts and network of its own. Has {@link TEST_IMAGE}. Needs root and Debian's packages
- * `docker.io`, or `podman` and `runc`, and `busybox-static`.
+ * Starts Docker or Podman in its own namespaces, with {@link TEST_IMAGE}. Requires root and Debian's packages
+ * `busybox-static` and either `docker.io`, or `podman` and `runc`.
  */
 export async function startEngine(
   name: EngineName,
   { volumeDiskBytes }: { volumeDiskBytes?: number } = {},
 ): Promise<RealEngine> {
-  const folder = await Deno.makeTempDir({ prefix: `knot-${name}-` });
-  const socket = `${folder}/engine.sock`;
+  const directory = await Deno.makeTempDir({ prefix: `knot-${name}-` });
+  const socket = `${directory}/engine.sock`;
   const mountDisk = volumeDiskBytes
-    ? `mount --mkdir -t tmpfs -o size=${volumeDiskBytes} tmpfs ${folder}/data/volumes; `
+    ? `mount --mkdir -t tmpfs -o size=${volumeDiskBytes} tmpfs ${directory}/data/volumes; `
     : "";
-  const { command, files } = { docker, podman }[name](folder, socket);
-  for (const [file, text] of Object.entries(files)) await Deno.writeTextFile(`${folder}/${file}`, text);
-  // The inner shell is the first process of a world of its own. That world ends with the shell's input: with the test, or because it died. A line
-  // ends it, too, and then another one begins.
+  const { command, files } = { docker, podman }[name](directory, socket);
+  for (const [file, text] of Object.entries(files)) await Deno.writeTextFile(`${directory}/${file}`, text);
+  // The inner shell is PID 1 of the namespaces. EOF on its stdin ends them, even if the test crashes; a line restarts them.
   const inside =
-    `ip link set lo up; mount -t tmpfs tmpfs /run; ${mountDisk}${command} >>${folder}/log 2>&1 & read line`;
-  const world = `unshare --pid --fork --mount --mount-proc --net sh -c '${inside}'`;
+    `ip link set lo up; mount -t tmpfs tmpfs /run; ${mountDisk}${command} >>${directory}/log 2>&1 & read line`;
+  const sandbox = `unshare --pid --fork --mount --mount-proc --net sh -c '${inside}'`;
   const process = new Deno.Command("sh", {
-    args: ["-c", `trap : INT; while ${world}; do :; done; rm -rf ${folder}`],
-    env: { CONTAINERS_CONF: `${folder}/containers.conf`, CONTAINERS_STORAGE_CONF: `${folder}/storage.conf` },
+    args: ["-c", `trap : INT; while ${sandbox}; do :; done; rm -rf ${directory}`],
+    env: { CONTAINERS_CONF: `${directory}/containers.conf`, CONTAINERS_STORAGE_CONF: `${directory}/storage.conf` },
     stdin: "piped",
   }).spawn();
   const input = process.stdin.getWriter();
@@ -48,36 +47,36 @@ export async function startEngine(
     await process.status;
   };
   const restart = async () => {
-    await Deno.remove(socket); // Nobody reaches the old engine any more.
+    await Deno.remove(socket); // Prevents connections to the old engine.
     await input.write(new TextEncoder().encode("\n"));
-    await untilItAnswers(name, host);
+    await waitUntilReady(name, host);
   };
   try {
-    await untilItAnswers(name, host);
+    await waitUntilReady(name, host);
     await importImage(socket);
     return { name, host, restart, [Symbol.asyncDispose]: stop };
   } catch (cause) {
-    const log = await Deno.readTextFile(`${folder}/log`).catch(() => "");
+    const log = await Deno.readTextFile(`${directory}/log`).catch(() => "");
     await stop();
     throw new Error(`Cannot start ${name} for tests: ${log.slice(-2_000) || "is it installed?"}`, { cause });
   }
 }
 
-interface Recipe {
+interface LaunchConfig {
   readonly command: string;
-  /** Names and contents. */
+  /** File contents by name. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-function docker(folder: string, socket: string): Recipe {
-  const options = [`--data-root=${folder}/data`, "--exec-root=/run/docker", "--pidfile=/run/docker.pid"];
+function docker(directory: string, socket: string): LaunchConfig {
+  const options = [`--data-root=${directory}/data`, "--exec-root=/run/docker", "--pidfile=/run/docker.pid"];
   return {
     command: `dockerd --host=unix://${socket} ${options.join(" ")} --default-ulimit=nofile=1024:1024`,
     files: {},
   };
 }
 
-function podman(folder: string, socket: string): Recipe {
+function podman(directory: string, socket: string): LaunchConfig {
   return {
     command: `podman system service --time=0 unix://${socket}`,
     files: {
@@ -91,21 +90,21 @@ cgroup_manager = "cgroupfs"
 events_logger = "file"
 tmp_dir = "/run/libpod"
 [network]
-network_config_dir = "${folder}/networks"
+network_config_dir = "${directory}/networks"
 `,
-      "storage.conf": `[storage]\ndriver = "overlay"\ngraphroot = "${folder}/data"\nrunroot = "/run/containers"\n`,
+      "storage.conf": `[storage]\ndriver = "overlay"\ngraphroot = "${directory}/data"\nrunroot = "/run/containers"\n`,
     },
   };
 }
 
-/** Else their control groups would stay. */
+/** Removes all containers, whose cgroups would otherwise leak. */
 async function removeContainers(name: EngineName, host: string): Promise<void> {
   using engine = openEngine({ name, host });
   const left = await engine.containers({}).catch(() => []); // It may never have started.
   await Promise.allSettled(left.map(({ id }) => engine.remove(id)));
 }
 
-async function untilItAnswers(name: EngineName, host: string): Promise<void> {
+async function waitUntilReady(name: EngineName, host: string): Promise<void> {
   using engine = openEngine({ name, host });
   const end = performance.now() + START_MS_MAX;
   while (true) {
@@ -119,11 +118,11 @@ async function untilItAnswers(name: EngineName, host: string): Promise<void> {
   }
 }
 
-/** No registry is asked: the image is a folder with busybox and a link for each of its commands. */
+/** Builds the test image from the local busybox, without a registry. */
 async function importImage(socket: string): Promise<void> {
   const root = await Deno.makeTempDir();
   try {
-    for (const folder of ["bin", "tmp", "etc", "root"]) await Deno.mkdir(`${root}/${folder}`);
+    for (const directory of ["bin", "tmp", "etc", "root"]) await Deno.mkdir(`${root}/${directory}`);
     await Deno.copyFile("/bin/busybox", `${root}/bin/busybox`);
     const listed = await new Deno.Command("/bin/busybox", { args: ["--list"] }).output();
     const commands = new TextDecoder().decode(listed.stdout).trim().split("\n");
@@ -132,9 +131,9 @@ async function importImage(socket: string): Promise<void> {
     using client = Deno.createHttpClient({ proxy: { transport: "unix", path: socket } });
     const url = `http://localhost/v1.41/images/create?fromSrc=-&repo=${encodeURIComponent(TEST_IMAGE)}`;
     const response = await fetch(url, { client, method: "POST", body: tar.stdout });
-    const answer = await response.text();
+    const output = await response.text();
     await tar.status;
-    if (!response.ok || answer.includes('"error"')) throw new Error(`Cannot import ${TEST_IMAGE}: ${answer}`);
+    if (!response.ok || output.includes('"error"')) throw new Error(`Cannot import ${TEST_IMAGE}: ${output}`);
   } finally {
     await Deno.remove(root, { recursive: true });
   }

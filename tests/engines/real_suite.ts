@@ -1,4 +1,4 @@
-/** What only a real engine can show: what a container is like from inside. */
+/** Tests that need a real engine, because they inspect a container from inside. */
 import assert from "node:assert/strict";
 import { DriverError, type EngineName, openEngine } from "../../src/drivers/mod.ts";
 import { type DriverTarget, testDriver } from "../conformance/driver_suite.ts";
@@ -7,7 +7,7 @@ import { dockerDriver } from "../fakes/docker_driver.ts";
 import { assertDriverError, bytes, type EngineTest, outputOf, tarOf, testEngine } from "./engine_suite.ts";
 import { startEngine, TEST_IMAGE } from "./real_engine.ts";
 
-/** More than any pipe between a command and us holds. */
+/** Exceeds the buffers between a command and the client. */
 const OUTPUT_BYTES = 50_000_000;
 
 /** Declares all tests for a private engine, which is started for them. */
@@ -37,21 +37,22 @@ export function testRealEngine(name: EngineName): EngineTest {
       capAdd: ["CAP_SYS_TIME", "CAP_AUDIT_WRITE"],
       capDrop: ["CAP_MKNOD"],
     });
-    const said = async (script: string, options = {}) =>
+    const run = async (script: string, options = {}) =>
       (await outputOf(await engine.run(id, { command: ["sh", "-c", script], ...options }))).stdout.trim();
     assert.equal(
-      await said("hostname; echo $A$B; pwd", { environment: ["B=2"], workdir: "/tmp" }),
+      await run("hostname; echo $A$B; pwd", { environment: ["B=2"], workdir: "/tmp" }),
       "ana-web\n12\n/tmp",
     );
-    assert.equal(await said("id -u", { user: "1000" }), "1000");
-    const capabilities = BigInt(`0x${await said("grep CapBnd /proc/1/status | cut -f2")}`);
+    assert.equal(await run("id -u", { user: "1000" }), "1000");
+    const capabilities = BigInt(`0x${await run("grep CapBnd /proc/1/status | cut -f2")}`);
     const has = (bit: number) => (capabilities >> BigInt(bit) & 1n) === 1n;
     assert.deepEqual({ time: has(25), mknod: has(27), audit: has(29) }, { time: true, mknod: false, audit: true });
   });
 
   test("never replaces a directory with a file or the reverse", async ({ engine, spec }) => {
     const id = await engine.create(spec());
-    const write = async (folder: string, name: string) => await engine.writeFiles(id, folder, await tarOf(name, "new"));
+    const write = async (directory: string, name: string) =>
+      await engine.writeFiles(id, directory, await tarOf(name, "new"));
     await write("/tmp", "file");
     const paths = ["/tmp", "/tmp/", "/tmp/file", "/nowhere"];
     assert.deepEqual(await Promise.all(paths.map((path) => engine.isDirectory(id, path))), [true, true, false, false]);
@@ -60,7 +61,7 @@ export function testRealEngine(name: EngineName): EngineTest {
     assert.equal(await engine.isDirectory(id, "/tmp"), true);
   });
 
-  test("ends a program that does not exist with a reason", async ({ engine, started }) => {
+  test("reports a missing program with exit code 126 or 127", async ({ engine, started }) => {
     const missing = await engine.run(await started(), { command: ["no-such-program"] });
     const { stdout, stderr } = await outputOf(missing);
     assert.match(stdout + stderr, /no-such-program.* not found/);
@@ -77,11 +78,11 @@ export function testRealEngine(name: EngineName): EngineTest {
   test("publishes a port", async ({ engine, started, name }) => {
     const ports = [{ hostPort: 8099, containerPort: 80, protocol: "tcp" as const }];
     await started({ network: "", ports, command: ["sh", "-c", "echo hello >/tmp/index.html; httpd -f -h /tmp"] });
-    // In the network of the server itself.
-    const beside = await started({ name: `${name}-beside`, network: "host" });
-    await until("the port answers", 10_000, async () => {
+    // Connects from the host's network.
+    const client = await started({ name: `${name}-client`, network: "host" });
+    await until("the port responds", 10_000, async () => {
       const command = ["timeout", "2", "wget", "-q", "-O", "-", "http://127.0.0.1:8099/"];
-      const page = await engine.run(beside, { command });
+      const page = await engine.run(client, { command });
       return (await outputOf(page)).stdout === "hello\n";
     });
   });
@@ -126,10 +127,10 @@ export function testRealEngine(name: EngineName): EngineTest {
     assert.deepEqual([container?.state, container?.exitCode], ["stopped", 137]);
   });
 
-  test("says why a container does not start", async ({ engine, spec }) => {
+  test("reports why a container does not start", async ({ engine, spec }) => {
     const id = await engine.create(spec({ command: ["no-such-program"] }));
-    const why = { kind: "rejected", message: /cannot start the container: exec: "no-such-program": [^:]+$/ };
-    await assert.rejects(engine.start(id), why);
+    const expected = { kind: "rejected", message: /cannot start the container: exec: "no-such-program": [^:]+$/ };
+    await assert.rejects(engine.start(id), expected);
   });
   test("adds the default init process only if the program exists", async ({ engine, spec, name }) => {
     const id = await engine.create(spec({ command: ["sleep", "600"] }), { prefersInit: true });

@@ -30,6 +30,43 @@ async function type(host: SpaceHost, space: HostedSpace, line: string, expected:
 }
 
 const CASES: Readonly<Record<string, (host: SpaceHost) => Promise<void>>> = {
+  async "a deleted space's volume is listed as unused until an undelete restores its files"(host) {
+    const space = await host.start(await host.template([BUSYBOX, IDLE], ["${{ .space.id }}-home:/home"]), {
+      name: "old",
+    });
+    await space.run("echo kept >/home/note");
+    await space.act("stop");
+    await host.api.remove(space.path);
+    const { count, volumes: [volume] } = await until("the volume is listed with its size", DEADLINE_MS, async () => {
+      const unused = await host.api.get("/api/volumes/unused");
+      return unused.volumes[0]?.size_bytes > 0 && unused;
+    });
+    assert.deepEqual([count, volume.name, volume.space_name], [1, `${space.id}-home`, "old"]);
+    const restored = host.space((await host.api.create(`${space.path}/undelete`, {})).space_id);
+    await restored.act("start");
+    assert.equal(await restored.run("cat /home/note"), "kept");
+    assert.equal((await host.api.get("/api/volumes/unused")).count, 0);
+  },
+
+  async "an update that cannot start, or crashes, rolls back to the previous container"(host) {
+    const template = await host.template([BUSYBOX, IDLE]), space = await host.start(template);
+    const update = async (line: string) => {
+      await host.put(`/api/templates/${template}`, { job: `${BUSYBOX}\n${line}` });
+      return (await space.act("update")).update_failed;
+    };
+    await space.run("echo installed >/program");
+    assert.match(await update("command: [no-such-program]"), /no-such-program/);
+    assert.match(await update(`${IDLE}\nruntime: missing`), /runtime/);
+    await update("command: [sh, -c, exit 3]");
+    await until("the update is rolled back", DEADLINE_MS, async () => {
+      const { state, update_failed } = await host.api.get(space.path);
+      return state === "running" && /code 3, 3 times/.test(update_failed);
+    });
+    assert.equal(await space.run("cat /program"), "installed");
+    assert.equal(await update(IDLE), "");
+    assert.match(await space.run("cat /program"), /No such file/);
+  },
+
   async "a volume that the image declares survives an update and an undelete, and is exported"(host) {
     const image = await loadImage(host.real, "database", { Volumes: { "/data/": {} } });
     const template = await host.template([`image: ${image}`, IDLE]), space = await host.start(template);

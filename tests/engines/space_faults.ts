@@ -3,12 +3,12 @@ import { type EngineName, openEngine } from "../../src/drivers/mod.ts";
 import { ADMIN, type ApiClient, type Server, until, withServer } from "../e2e/mod.ts";
 import { startEngine, TEST_IMAGE } from "./real_engine.ts";
 
-/** Clicked in each round. */
+/** Spaces that get a request in each round. */
 const SPACES = 3;
-/** From the clicks to what goes wrong: in the middle of what they set off. */
+/** Maximum delay between the requests and the fault, so that it interrupts them. */
 const FAULT_AFTER_MS_MAX = 1_500;
 /** A retry may wait for a minute. */
-const SETTLED_MS_MAX = 150_000;
+const CONVERGE_TIMEOUT_MS = 150_000;
 
 const JOB = `image: ${TEST_IMAGE}
 command: ["sh", "-c", "trap 'exit 0' TERM; while :; do sleep 1; done"]
@@ -23,14 +23,14 @@ const ACTIONS = {
   other: ["start", "start", "start", "delete"],
 } as const;
 
-/** What a space must be, as far as its last click tells. */
+/** The state that a space must reach after its last request. */
 interface Expected {
   readonly id: string;
   state: "running" | "stopped" | "deleted" | "any";
 }
 
-/** Which trial, and who hears of it. */
-export interface SpaceTrial {
+/** Options of {@link runSpaceFaults}. */
+export interface SpaceFaultOptions {
   readonly engine: EngineName;
   readonly rounds: number;
   readonly seed: number;
@@ -39,12 +39,11 @@ export interface SpaceTrial {
 }
 
 /**
- * Clicks on the spaces of a real server, and kills the server, the engine or a container in the middle. After each round what should run must
- * run once, and nothing else.
+ * Sends lifecycle requests to a real server, and kills the server, the engine or a container meanwhile.
  *
- * @throws {Error} at the first thing that is not as it should be
+ * @throws {Error} unless after each round every running space has exactly one running container, and no other runs
  */
-export async function runSpaceFaults({ engine: name, rounds, seed, report, signal }: SpaceTrial): Promise<void> {
+export async function runSpaceFaults({ engine: name, rounds, seed, report, signal }: SpaceFaultOptions): Promise<void> {
   await using real = await startEngine(name);
   using engine = openEngine(real);
   const random = seededRandom(seed);
@@ -55,8 +54,10 @@ export async function runSpaceFaults({ engine: name, rounds, seed, report, signa
     const { template_id } = await api.create("/api/templates", template);
     const spaces: Expected[] = [];
     for (let round = 1; round <= rounds && !signal?.aborted; round++) {
-      while (spaces.length < SPACES) spaces.push(await made(api, { name: `s${round}-${spaces.length}`, template_id }));
-      const clicks = spaces.map((space) => click(api, space, random));
+      while (spaces.length < SPACES) {
+        spaces.push(await createSpace(api, { name: `s${round}-${spaces.length}`, template_id }));
+      }
+      const requests = spaces.map((space) => requestAction(api, space, random));
       await new Promise((resolve) => setTimeout(resolve, random.below(FAULT_AFTER_MS_MAX)));
       const fault = FAULTS[random.below(FAULTS.length)];
       if (fault === "server") await restart(server);
@@ -65,25 +66,27 @@ export async function runSpaceFaults({ engine: name, rounds, seed, report, signa
         const containers = await engine.containers({}).catch(() => []);
         if (containers.length > 0) await engine.remove(containers[random.below(containers.length)].id).catch(() => {});
       }
-      const done = await Promise.all(clicks);
+      const done = await Promise.all(requests);
       const startedMs = performance.now();
-      const what = `round ${round}: ${done.join(", ")}; fault: ${fault}`;
+      const summary = `round ${round}: ${done.join(", ")}; fault: ${fault}`;
       const containersMax = round === rounds ? 1 : 2; // An update keeps the old one until the new one has run for a minute.
-      const look = { spaces, engine, containersMax };
-      await until(`${what}: all is as it should be`, SETTLED_MS_MAX, () => settled(api, look));
-      report(`${what}: settled after ${Math.round(performance.now() - startedMs)} ms`);
-      for (const gone of spaces.filter(({ state }) => state === "deleted")) spaces.splice(spaces.indexOf(gone), 1);
+      const expected = { spaces, engine, containersMax };
+      await until(`${summary}: the spaces converge`, CONVERGE_TIMEOUT_MS, () => assertConverged(api, expected));
+      report(`${summary}: converged after ${Math.round(performance.now() - startedMs)} ms`);
+      for (const deleted of spaces.filter(({ state }) => state === "deleted")) {
+        spaces.splice(spaces.indexOf(deleted), 1);
+      }
     }
   }, { args });
 }
 
-async function made(api: ApiClient, input: { name: string; template_id: string }): Promise<Expected> {
+async function createSpace(api: ApiClient, input: { name: string; template_id: string }): Promise<Expected> {
   const { space_id } = await until("the server has found its engine", 60_000, () => api.create("/api/spaces", input));
   return { id: space_id, state: "stopped" };
 }
 
-/** One click, which the server may refuse, or not live to answer. */
-async function click(api: ApiClient, space: Expected, random: Random): Promise<string> {
+/** Sends a random request. The server may reject it, or be killed before it responds. */
+async function requestAction(api: ApiClient, space: Expected, random: Random): Promise<string> {
   const actions = space.state === "running" ? ACTIONS.running : ACTIONS.other;
   const action = actions[random.below(actions.length)];
   const [method, path] = action === "delete" ? ["DELETE", ""] : ["POST", `/${action}`];
@@ -99,13 +102,13 @@ async function restart(server: Server): Promise<void> {
   await server.ready();
 }
 
-/** @throws {Error} that says what is not as it should be */
-async function settled(
+/** @throws {Error} naming the first difference from the expected state */
+async function assertConverged(
   api: ApiClient,
   { spaces, engine, containersMax }: {
     readonly spaces: readonly Expected[];
     readonly engine: ReturnType<typeof openEngine>;
-    /** Of a space that is not deleted. */
+    /** Limit per existing space. */
     readonly containersMax: number;
   },
 ): Promise<true> {
@@ -122,7 +125,9 @@ async function settled(
     if (!isRight) {
       throw new Error(`${space.id} is ${state}, not ${space.state}; ${own.length} containers, ${running} run`);
     }
-    if (own.length > 0 && !volumes.includes(`${space.id}-home`)) throw new Error(`the volume of ${space.id} is gone`);
+    if (own.length > 0 && !volumes.includes(`${space.id}-home`)) {
+      throw new Error(`the volume of ${space.id} is missing`);
+    }
     if (space.state === "any") space.state = state;
   }
   const known = spaces.map(({ id }) => id);

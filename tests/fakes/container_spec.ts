@@ -1,7 +1,7 @@
 import type { ContainerSpec } from "../../src/drivers/mod.ts";
 
-/** A container of the image `box:1` that asks for nothing, but for what `more` says. */
-export function containerSpec(name: string, more: Partial<ContainerSpec> = {}): ContainerSpec {
+/** Builds a minimal spec with the image `box:1`. */
+export function containerSpec(name: string, overrides: Partial<ContainerSpec> = {}): ContainerSpec {
   return {
     name,
     image: "box:1",
@@ -21,6 +21,6 @@ export function containerSpec(name: string, more: Partial<ContainerSpec> = {}): 
     extraHosts: [],
     memoryBytes: 0,
     cpus: 0,
-    ...more,
+    ...overrides,
   };
 }

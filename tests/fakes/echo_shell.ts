@@ -1,17 +1,17 @@
 import { DriverError } from "../../src/drivers/driver.ts";
 import type { OutputChunk, Process } from "../../src/drivers/process.ts";
 
-/** What waits for a reader; a kernel's pipe holds some more. */
-const WAITING_PIECES_MAX = 64;
+/** Unread chunks before backpressure applies. */
+const BUFFERED_CHUNKS_MAX = 64;
 
-/** What a command does, as far as a simulation understands it. */
+/** The simulated effect of a command. */
 export interface Script {
   readonly output: readonly OutputChunk[];
-  /** Undefined where it goes on. */
+  /** Undefined if the command keeps running. */
   readonly exitCode: number | undefined;
 }
 
-/** Understands `echo TEXT`, `echo TEXT >&2` and `exit N` between semicolons. Anything else goes on until it is ended. */
+/** Interprets `echo TEXT`, `echo TEXT >&2` and `exit N` between semicolons. Anything else runs until it is killed. */
 export function scriptOf(command: readonly string[]): Script {
   const output: OutputChunk[] = [];
   if (command[3] === "knot-helper") return { output, exitCode: 0 };
@@ -25,7 +25,7 @@ export function scriptOf(command: readonly string[]): Script {
   return { output, exitCode: 0 };
 }
 
-/** Writes back what it gets. A line `exit N` ends it with N. */
+/** A process that echoes its input, and exits on the line `exit N`. */
 export class EchoShell implements Process {
   readonly output: AsyncIterable<OutputChunk>;
   readonly #writer: WritableStreamDefaultWriter<OutputChunk>;
@@ -33,17 +33,17 @@ export class EchoShell implements Process {
   #exitCode: number | undefined;
 
   constructor(command: readonly string[], { isTerminal = false } = {}) {
-    const pipe = new TransformStream<OutputChunk, OutputChunk>({}, undefined, { highWaterMark: WAITING_PIECES_MAX });
+    const pipe = new TransformStream<OutputChunk, OutputChunk>({}, undefined, { highWaterMark: BUFFERED_CHUNKS_MAX });
     this.output = pipe.readable;
     this.#writer = pipe.writable.getWriter();
-    this.#writer.closed.catch(() => {}); // The reader went away.
+    this.#writer.closed.catch(() => {}); // The reader has cancelled.
     const { output, exitCode } = scriptOf(command);
     // Imitates the banner of `src/connect/launch.ts`.
     const banner = {
       stream: isTerminal ? "stdout" : "stderr",
       bytes: new TextEncoder().encode("\x1b]knot;42;sh\x07"),
     } as const;
-    for (const piece of command[3] === "knot" ? [banner, ...output] : output) this.#writer.write(piece).catch(() => {});
+    for (const chunk of command[3] === "knot" ? [banner, ...output] : output) this.#writer.write(chunk).catch(() => {});
     if (exitCode !== undefined) this.end(exitCode);
   }
 
@@ -73,7 +73,7 @@ export class EchoShell implements Process {
     this.end(129); // SIGHUP.
   }
 
-  /** The first end counts. */
+  /** Exits with a code. Later calls have no effect. */
   end(exitCode: number): void {
     if (this.#exitCode !== undefined) return;
     this.#exitCode = exitCode;

@@ -1,29 +1,29 @@
 import type { ContainerEvent } from "../../src/drivers/docker/engine.ts";
 
-/** Hands events to everybody who listens, in memory. */
+/** Broadcasts container events in memory. */
 export class EventFeed {
   readonly #listeners = new Map<(event: ContainerEvent) => void, () => void>();
 
-  tell(event: ContainerEvent): void {
+  emit(event: ContainerEvent): void {
     for (const listener of this.#listeners.keys()) listener(event);
   }
 
-  /** All lines break: whoever listened hears nothing more. */
-  break(): void {
+  /** Ends all streams, like a dropped connection. */
+  disconnect(): void {
     for (const end of [...this.#listeners.values()]) end();
   }
 
-  /** What happens from now on, until `signal` or {@link break}. */
+  /** Streams future events until `signal` aborts or {@link disconnect} is called. */
   listen(signal?: AbortSignal): ReadableStream<ContainerEvent> {
-    let leave = () => {};
+    let unsubscribe = () => {};
     return new ReadableStream({
       start: (controller) => {
         const listener = (event: ContainerEvent) => controller.enqueue(event);
         const end = () => {
-          leave();
+          unsubscribe();
           controller.close();
         };
-        leave = () => {
+        unsubscribe = () => {
           this.#listeners.delete(listener);
           signal?.removeEventListener("abort", end);
         };
@@ -31,7 +31,7 @@ export class EventFeed {
         if (signal?.aborted) end();
         else signal?.addEventListener("abort", end);
       },
-      cancel: () => leave(),
+      cancel: () => unsubscribe(),
     });
   }
 }

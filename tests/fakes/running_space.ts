@@ -8,12 +8,12 @@ import { SimulatedEngine } from "./simulated_engine.ts";
 
 const IMAGE = "box:1";
 
-/** An engine that has the image of {@link runningSpace}. */
+/** Creates an engine that has the image of {@link runningSpace}. */
 export function simulatedEngine(clock: Clock): SimulatedEngine {
   return new SimulatedEngine({ clock, images: [IMAGE] });
 }
 
-/** A space whose container runs on a simulated engine, without a keeper. Answers with its id. */
+/** Creates a running space on a simulated engine, bypassing the reconciler. Returns its ID. */
 export async function runningSpace(
   { node, resources, spaces, engine }: { node: Node; resources: Resources; spaces: Spaces; engine: SimulatedEngine },
   { userId, name = "web-shop" }: { userId: string; name?: string },
@@ -26,7 +26,7 @@ export async function runningSpace(
   });
   if (template.kind !== "created") throw new Error(JSON.stringify(template));
   spaces.drivers.start();
-  while (spaces.drivers.available.length === 0) await engine.info(); // It takes some turns.
+  while (spaces.drivers.available.length === 0) await engine.info(); // Yields until the first probe has finished.
   const container = await engine.create(containerSpec(name));
   await engine.start(container);
   const id = `space-${name}`;

@@ -25,20 +25,20 @@ import type {
   VolumeTransfer,
 } from "../../src/drivers/docker/engine.ts";
 
-/** As long as a real engine's client waits for an answer. */
-const ANSWER_MS_MAX = 60_000;
-const FIRST_OF_PODMAN = 0x1000_0000;
+/** The real client's request timeout. */
+const TIMEOUT_MS = 60_000;
+const PODMAN_ID_OFFSET = 0x1000_0000;
 const EMPTY_ARCHIVE = new Uint8Array(1024);
 const IMAGE_BYTES = 100 * 1024 * 1024;
 
 /** A call as it reaches the engine. */
 export interface SimulatedCall {
   readonly method: Exclude<keyof Engine, "name">;
-  /** The id, name or image that it is about; "" where it is about none. */
+  /** The ID, name or image that the call concerns, or "". */
   readonly subject: string;
 }
 
-/** `hang`: no answer comes. `lose_response`: it is done, a removal by half, and nobody hears of it. An error: it is not done. */
+/** `hang` times out without effect. `lose_response` fails after taking effect, a removal only partly. An error is thrown. */
 export type Fault = "hang" | "lose_response" | DriverError;
 
 interface SimulatedContainer {
@@ -64,7 +64,7 @@ interface SimulatedContainer {
  */
 export class SimulatedEngine implements Engine {
   readonly name: EngineName;
-  /** Asked at each call. May also change the engine: {@link restart}, {@link removeExternally}, {@link wipe}. */
+  /** Chooses the fault of each call. May also change the engine's state. */
   fault: (call: SimulatedCall) => Fault | undefined = () => undefined;
   /** The contents of volumes as tar archives, by name. A volume without an entry is empty. */
   readonly volumeContents = new Map<string, Uint8Array>();
@@ -81,7 +81,7 @@ export class SimulatedEngine implements Engine {
   constructor({ clock, name = "docker", images = [], delayMs = () => 0 }: {
     clock: Clock;
     name?: EngineName;
-    /** Already there. */
+    /** Images that need no pull. */
     images?: readonly string[];
     /** How long a call takes. */
     delayMs?: (call: SimulatedCall) => number;
@@ -90,27 +90,27 @@ export class SimulatedEngine implements Engine {
     this.#clock = clock;
     this.delayMs = delayMs;
     this.#images = new Set(images);
-    this.#created = name === "docker" ? 0 : FIRST_OF_PODMAN; // No two engines give the same id.
+    this.#created = name === "docker" ? 0 : PODMAN_ID_OFFSET; // Keeps IDs unique across engines.
   }
 
-  /** The engine goes down and comes back: open lines break. Docker's containers stop with it, Podman's run on. */
+  /** Restarts the engine, which drops its connections. Docker's containers stop; Podman's keep running. */
   restart(): void {
-    this.#events.break();
+    this.#events.disconnect();
     for (const { shells } of this.#containers.values()) for (const shell of shells) shell.close();
     if (this.name === "podman") return;
     for (const container of this.#containers.values()) this.#end(container, 137);
   }
 
-  /** Somebody removes a container by hand. */
+  /** Removes a container, as an operator would outside knot. */
   removeExternally(id: string): void {
     const container = this.#find(id);
     if (container === undefined) return;
     this.#end(container, 137);
     this.#containers.delete(container.id);
-    this.#events.tell(event(container));
+    this.#events.emit(event(container));
   }
 
-  /** Somebody replaces the engine's disk: containers, volumes and images are gone. */
+  /** Deletes all containers, volumes and images. */
   wipe(): void {
     for (const id of [...this.#containers.keys()]) this.removeExternally(id);
     this.#volumes.clear();
@@ -118,7 +118,7 @@ export class SimulatedEngine implements Engine {
     this.#images.clear();
   }
 
-  /** A container ends by itself. */
+  /** Makes a container's main process exit. */
   exit(id: string, exitCode: number): void {
     const container = this.#find(id);
     if (container !== undefined) this.#end(container, exitCode);
@@ -141,7 +141,7 @@ export class SimulatedEngine implements Engine {
     return this.#call(
       "containers",
       "",
-      () => [...this.#containers.values()].filter(({ spec }) => carries(spec.labels, labels)).map(shown),
+      () => [...this.#containers.values()].filter(({ spec }) => hasLabels(spec.labels, labels)).map(toContainer),
     );
   }
 
@@ -149,7 +149,7 @@ export class SimulatedEngine implements Engine {
     return this.#call("container", id, () => {
       const container = this.#find(id);
       return container && {
-        ...shown(container),
+        ...toContainer(container),
         user: "",
         bindTargets: [],
         imageId: container.spec.image,
@@ -187,11 +187,11 @@ export class SimulatedEngine implements Engine {
   }
 
   connectNetwork(id: string, network: string, aliases: readonly string[]): Promise<void> {
-    return this.#call("connectNetwork", id, () => void this.#found(id).networks.set(network, aliases));
+    return this.#call("connectNetwork", id, () => void this.#require(id).networks.set(network, aliases));
   }
 
   disconnectNetwork(id: string, network: string): Promise<void> {
-    return this.#call("disconnectNetwork", id, () => void this.#found(id).networks.delete(network));
+    return this.#call("disconnectNetwork", id, () => void this.#require(id).networks.delete(network));
   }
 
   hasImage(image: string): Promise<boolean> {
@@ -224,7 +224,7 @@ export class SimulatedEngine implements Engine {
 
   rename(id: string, name: string): Promise<void> {
     return this.#call("rename", id, () => {
-      const container = this.#found(id);
+      const container = this.#require(id);
       if ((this.#find(name) ?? container) !== container) {
         throw new DriverError("transient", `The name "${name}" is in use`);
       }
@@ -234,13 +234,13 @@ export class SimulatedEngine implements Engine {
 
   start(id: string): Promise<void> {
     return this.#call("start", id, () => {
-      const container = this.#found(id);
+      const container = this.#require(id);
       if (container.state === "running") return;
       if (container.state === "removing") throw new DriverError("transient", `Container ${id} is marked for removal`);
       const taken = this.#takenPort(container.spec);
       if (taken !== undefined) throw new DriverError("transient", `Port ${taken} is already allocated`);
       container.state = "running";
-      this.#events.tell(event(container));
+      this.#events.emit(event(container));
       const { output, exitCode } = scriptOf(container.spec.command);
       const time = new Date(this.#clock.wallMs()).toISOString();
       for (const { stream, bytes } of output) {
@@ -255,9 +255,9 @@ export class SimulatedEngine implements Engine {
   }
 
   remove(id: string): Promise<void> {
-    return this.#call("remove", id, ({ isCutOff }) => {
+    return this.#call("remove", id, ({ isInterrupted }) => {
       const container = this.#find(id);
-      if (isCutOff && container !== undefined) {
+      if (isInterrupted && container !== undefined) {
         this.#end(container, 137);
         container.state = "removing";
       } else this.removeExternally(id);
@@ -268,7 +268,7 @@ export class SimulatedEngine implements Engine {
     return this.#call(
       "volumes",
       "",
-      () => [...this.#volumes.values()].filter((volume) => carries(volume.labels, labels)),
+      () => [...this.#volumes.values()].filter((volume) => hasLabels(volume.labels, labels)),
     );
   }
 
@@ -294,7 +294,7 @@ export class SimulatedEngine implements Engine {
     }, signal);
   }
 
-  /** Each chunk is a call of its own, so that a fault can leave a partial copy. */
+  /** Each chunk is a call of its own, so that a fault can onAbort a partial copy. */
   async writeVolume({ name, signal }: VolumeTransfer, archive: ReadableStream<Uint8Array>): Promise<void> {
     let contents = new Uint8Array();
     for await (const chunk of archive) {
@@ -326,9 +326,9 @@ export class SimulatedEngine implements Engine {
   }
 
   async *logs(id: string, { tail, follow = false, signal }: LogOptions = {}): AsyncIterable<LogLine> {
-    const { log, state } = await this.#call("logs", id, () => this.#found(id));
+    const { log, state } = await this.#call("logs", id, () => this.#require(id));
     yield* tail === 0 ? [] : log.slice(-(tail ?? log.length));
-    // Nothing is written after the start: what is left is to wait for the end.
+    // Containers only log at their start, so following just waits for the exit.
     if (!follow || state !== "running") return;
     for await (const _ of this.#events.listen(signal)) if (this.#find(id)?.state !== "running") return;
   }
@@ -342,54 +342,54 @@ export class SimulatedEngine implements Engine {
 
   readFiles(id: string, path: string): Promise<ReadableStream<Uint8Array>> {
     return this.#call("readFiles", id, () => {
-      const { archives } = this.#found(id);
-      const found = [...archives].find(([folder]) => `${path}/`.startsWith(`${folder}/`));
-      if (found === undefined) throw new DriverError("rejected", `No such file or folder: ${path}`);
+      const { archives } = this.#require(id);
+      const found = [...archives].find(([directory]) => `${path}/`.startsWith(`${directory}/`));
+      if (found === undefined) throw new DriverError("rejected", `No such file or directory: ${path}`);
       return new Blob([found[1]]).stream();
     });
   }
 
   isDirectory(id: string, path: string): Promise<boolean> {
-    return this.#call("isDirectory", id, () => this.#found(id).archives.has(path));
+    return this.#call("isDirectory", id, () => this.#require(id).archives.has(path));
   }
 
-  async writeFiles(id: string, folder: string, archive: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<void> {
+  async writeFiles(id: string, directory: string, archive: ReadableStream<Uint8Array<ArrayBuffer>>): Promise<void> {
     const bytes = new Uint8Array(await new Response(archive).arrayBuffer());
     await this.#call("writeFiles", id, () => {
-      this.#found(id).archives.set(folder, bytes);
+      this.#require(id).archives.set(directory, bytes);
     });
   }
 
   async *events(labels: Readonly<Record<string, string>>, signal: AbortSignal): AsyncIterable<ContainerEvent> {
     const events = await this.#call("events", "", () => this.#events.listen(signal));
-    for await (const event of events) if (carries(event.labels, labels)) yield event;
+    for await (const event of events) if (hasLabels(event.labels, labels)) yield event;
   }
 
   async #call<T>(
     method: SimulatedCall["method"],
     subject: string,
-    task: (how: { isCutOff: boolean }) => T,
+    task: (how: { isInterrupted: boolean }) => T,
     signal?: AbortSignal,
   ): Promise<T> {
     const call = { method, subject };
     const fault = this.fault(call);
-    await this.#pass(fault === "hang" ? ANSWER_MS_MAX : this.delayMs(call), signal);
+    await this.#delay(fault === "hang" ? TIMEOUT_MS : this.delayMs(call), signal);
     if (fault instanceof DriverError) throw fault;
-    const result = fault === "hang" ? undefined : task({ isCutOff: fault !== undefined });
-    if (fault !== undefined) throw new DriverError("unavailable", `The engine is unreachable when asked to ${method}`);
+    const result = fault === "hang" ? undefined : task({ isInterrupted: fault !== undefined });
+    if (fault !== undefined) throw new DriverError("unavailable", `The engine is unreachable during ${method}`);
     return result as T;
   }
 
-  #pass(ms: number, signal?: AbortSignal): Promise<void> {
+  #delay(ms: number, signal?: AbortSignal): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    const leave = () => reject(new DriverError("transient", "The engine was told to leave it"));
+    const onAbort = () => reject(new DriverError("transient", "The request was cancelled"));
     const cancel = ms > 0 ? this.#clock.after(ms, resolve) : undefined;
-    if (signal?.aborted) leave();
+    if (signal?.aborted) onAbort();
     else if (cancel === undefined) resolve();
-    signal?.addEventListener("abort", leave);
+    signal?.addEventListener("abort", onAbort);
     return promise.finally(() => {
       cancel?.();
-      signal?.removeEventListener("abort", leave);
+      signal?.removeEventListener("abort", onAbort);
     });
   }
 
@@ -397,14 +397,14 @@ export class SimulatedEngine implements Engine {
     return this.#containers.get(id) ?? [...this.#containers.values()].find(({ spec }) => spec.name === id);
   }
 
-  #found(id: string): SimulatedContainer {
+  #require(id: string): SimulatedContainer {
     const container = this.#find(id);
     if (container === undefined) throw new DriverError("rejected", `No such container: ${id}`);
     return container;
   }
 
   #running(id: string): SimulatedContainer {
-    const container = this.#found(id);
+    const container = this.#require(id);
     if (container.state !== "running") throw new DriverError("transient", `Container ${id} is not running`);
     return container;
   }
@@ -415,7 +415,7 @@ export class SimulatedEngine implements Engine {
     container.exitCode = exitCode;
     for (const shell of container.shells) shell.end(137);
     container.shells.clear();
-    this.#events.tell(event(container));
+    this.#events.emit(event(container));
   }
 
   #addVolume(volume: Volume): void {
@@ -429,7 +429,7 @@ export class SimulatedEngine implements Engine {
   }
 }
 
-function carries(labels: Readonly<Record<string, string>>, wanted: Readonly<Record<string, string>>): boolean {
+function hasLabels(labels: Readonly<Record<string, string>>, wanted: Readonly<Record<string, string>>): boolean {
   return Object.entries(wanted).every(([name, value]) => labels[name] === value);
 }
 
@@ -437,7 +437,7 @@ function event({ id, spec }: SimulatedContainer): ContainerEvent {
   return { containerId: id, labels: spec.labels };
 }
 
-function shown({ id, spec, state, exitCode }: SimulatedContainer): Container {
+function toContainer({ id, spec, state, exitCode }: SimulatedContainer): Container {
   const volumes = spec.mounts.filter(isVolume).map(({ source, target }) => ({ name: source, target }));
   return {
     id,

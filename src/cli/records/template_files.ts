@@ -47,12 +47,12 @@ function importCommand(io: Io, { path }: Kind): Command {
     .action(async (file: string, { json }: { json?: true }) => {
       const tried = `Cannot import "${file}"`;
       const yaml = await readText(io, file, tried);
-      const { response, body: answer } = await remoteOf(io)
+      const { response, body: result } = await remoteOf(io)
         .readWhole({ method: "POST", path: `${path}/import`, yaml, tried });
-      printWarnings(io, file, answer.warnings);
-      if (json) return printJson(io, answer);
+      printWarnings(io, file, result.warnings);
+      if (json) return printJson(io, result);
       const done = response.status === 201 ? "Created" : "Updated";
-      io.stdout(`${done} template ${printable(String(answer.template_id))} from "${file}"\n`);
+      io.stdout(`${done} template ${printable(String(result.template_id))} from "${file}"\n`);
     });
 }
 
@@ -71,7 +71,7 @@ function validateCommand(io: Io, kind: Kind): Command {
         tried,
         source: "the file",
       });
-      const answer = await remoteOf(io).read<{ valid: boolean; errors: readonly Issue[]; warnings?: readonly Issue[] }>(
+      const result = await remoteOf(io).read<{ valid: boolean; errors: readonly Issue[]; warnings?: readonly Issue[] }>(
         {
           method: "POST",
           path: `${kind.path}/validate`,
@@ -79,9 +79,9 @@ function validateCommand(io: Io, kind: Kind): Command {
           tried,
         },
       );
-      if (json) printJson(io, answer);
-      printWarnings(io, file, answer.warnings);
-      if (!answer.valid) throw new CommandFailure(answer.errors.map((issue) => describe(file, issue)));
+      if (json) printJson(io, result);
+      printWarnings(io, file, result.warnings);
+      if (!result.valid) throw new CommandFailure(result.errors.map((issue) => describe(file, issue)));
       if (!json) io.stdout(`${file} is valid\n`);
     });
 }

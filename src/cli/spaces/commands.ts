@@ -167,7 +167,7 @@ function createCommand(io: Io): Command {
         template_id: await templateIdOf(remote, { name: template, tried }),
         ...given,
         zone: await chooseZone(io, template, given.zone),
-        custom_fields: set.map((text) => fieldIn(text)),
+        custom_fields: set.map((text) => parseCustomField(text)),
       };
       const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, tried });
       if (start) await startNewSpace(remote, io, { id: String(space_id), name });
@@ -233,7 +233,7 @@ function editCommand(io: Io): Command {
         const tried = `Cannot edit space "${name}"`;
         const space = await remote.read({ path: addressOf(name), tried });
         const before = new Map((space.custom_fields as ReadonlyArray<Fields>).map((field) => [field.name, field]));
-        for (const field of set.map((text) => fieldIn(text))) before.set(field.name, field);
+        for (const field of set.map((text) => parseCustomField(text))) before.set(field.name, field);
         const json = {
           ...given,
           ...(template !== undefined && { template_id: await templateIdOf(remote, { name: template, tried }) }),
@@ -265,12 +265,12 @@ function deleteCommand(io: Io): Command {
       const remote = remoteOf(io);
       const { has_ever_started: hasVolumes } = await remote.read({ path: addressOf(name), tried });
       await remote.call({ method: "DELETE", path: addressOf(name), tried });
-      const way = hasVolumes ? `. Restore it within 7 days with knot spaces undelete ${name}` : "";
-      io.stdout(`Deleted space "${name}"${way}\n`);
+      const hint = hasVolumes ? `. Restore it within 7 days with knot spaces undelete ${name}` : "";
+      io.stdout(`Deleted space "${name}"${hint}\n`);
     });
 }
 
-function fieldIn(text: string): { readonly name: string; readonly value: string } {
+function parseCustomField(text: string): { readonly name: string; readonly value: string } {
   const at = text.indexOf("=");
   if (at < 1) throw new CommandFailure(`Invalid --set "${text}": expected FIELD=VALUE`, "usage");
   return { name: text.slice(0, at), value: text.slice(at + 1) };

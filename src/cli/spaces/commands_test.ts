@@ -4,20 +4,20 @@ import { desk } from "../../../tests/fakes/cli_records_fixture.ts";
 
 const NEVER = "1970-01-01T00:00:00.000Z";
 
-/** Answers a click, and then each look at the space with the next of these; the last one stays. */
-function answering(...looks: readonly object[]) {
-  let asked = 0;
+/** Mocks `fetch`: accepts every write, and returns these bodies to successive reads, repeating the last. */
+function responding(...bodies: readonly object[]) {
+  let reads = 0;
   return (_url: string, { method = "GET" }: { method?: string }) =>
-    Promise.resolve(Response.json(method === "GET" ? looks[Math.min(asked++, looks.length - 1)] : {}));
+    Promise.resolve(Response.json(method === "GET" ? bodies[Math.min(reads++, bodies.length - 1)] : {}));
 }
 
-Deno.test("a start says what it waits for, and why it came to nothing", async () => {
+Deno.test("start prints its progress, and the reason for a failure", async () => {
   await using ann = await desk();
-  const start = async (...looks: object[]) =>
-    await ann.run(["spaces", "start", "web"], "", { fetch: answering(...looks), stdoutIsTerminal: true });
-  const troubled = { state: "starting", reason: "port 80 is already allocated" };
+  const start = async (...bodies: object[]) =>
+    await ann.run(["spaces", "start", "web"], "", { fetch: responding(...bodies), stdoutIsTerminal: true });
+  const failing = { state: "starting", reason: "port 80 is already allocated" };
   assert.equal(
-    (await start({ state: "starting", reason: "" }, troubled, troubled, { state: "running" })).stderr,
+    (await start({ state: "starting", reason: "" }, failing, failing, { state: "running" })).stderr,
     "starting …\nstarting: port 80 is already allocated …\n",
   );
   const closed = await start({ state: "starting" }, {
@@ -28,14 +28,14 @@ Deno.test("a start says what it waits for, and why it came to nothing", async ()
   assert.match(closed.stderr, /knot: Cannot start space "web": The template's schedule does not allow a start now\./);
 });
 
-Deno.test("a start is waited for through a lost line", async () => {
+Deno.test("start keeps waiting after a dropped connection", async () => {
   await using ann = await desk();
-  const looks = [{ state: "starting" }, undefined, { state: "running" }];
+  const bodies = [{ state: "starting" }, undefined, { state: "running" }];
   const fetch = (_url: string, { method = "GET" }: { method?: string }) => {
-    const look = method === "GET" ? looks.shift() : {};
-    return look === undefined
+    const body = method === "GET" ? bodies.shift() : {};
+    return body === undefined
       ? Promise.reject(new TypeError("connection reset"))
-      : Promise.resolve(Response.json(look));
+      : Promise.resolve(Response.json(body));
   };
   assert.deepEqual(await ann.run(["spaces", "start", "web"], "", { fetch }), {
     code: 0,
@@ -44,26 +44,26 @@ Deno.test("a start is waited for through a lost line", async () => {
   });
 });
 
-Deno.test("a space that does not run has no time of its start", async () => {
+Deno.test("show omits the start time of a stopped space", async () => {
   await using ann = await desk();
   const space = { name: "web", state: "stopped", started_at: NEVER };
-  const { stdout } = await ann.run(["spaces", "show", "web"], "", { fetch: answering(space) });
+  const { stdout } = await ann.run(["spaces", "show", "web"], "", { fetch: responding(space) });
   assert.match(stdout, /^started_at: *$/m);
 });
 
-Deno.test("what cannot be meant is refused with the way out", async () => {
+Deno.test("an invalid --tail and an empty archive are rejected", async () => {
   await using ann = await desk();
   const run = async (...args: string[]) => {
-    const { code, stderr } = await ann.run(["spaces", ...args], "", { fetch: answering({}) });
+    const { code, stderr } = await ann.run(["spaces", ...args], "", { fetch: responding({}) });
     return `${code} ${stderr}`;
   };
   assert.match(await run("logs", "web", "--tail", "x"), /^2 .*a number of lines/);
   const openFile = () => new Blob([]).stream();
-  const empty = await ann.run(["spaces", "import", "web", "home.tar"], "", { fetch: answering({}), openFile });
+  const empty = await ann.run(["spaces", "import", "web", "home.tar"], "", { fetch: responding({}), openFile });
   assert.match(empty.stderr, /Cannot import "home\.tar" into space "web": the file is empty/);
 });
 
-Deno.test("volumes go through a pipe, where - stands for the file", async () => {
+Deno.test("export and import use the standard streams for -", async () => {
   await using ann = await desk();
   const saved = await ann.run(["spaces", "export", "web", "-"], "", {
     fetch: () => Promise.resolve(new Response("an archive")),
@@ -80,14 +80,14 @@ Deno.test("volumes go through a pipe, where - stands for the file", async () => 
   assert.deepEqual([filled.code, sent], [0, "an archive"], filled.stderr);
 });
 
-Deno.test("a folder of a space goes into a folder here by its own name, whatever the archive calls it", async () => {
+Deno.test("cp names a downloaded directory after its source path", async () => {
   await using ann = await desk();
   const names: unknown[] = [];
   for (const path of ["/srv/data/", "/srv/data/.", "/"]) {
     await ann.run(["spaces", "cp", `web:${path}`, "."], "", {
-      fetch: answering({}),
+      fetch: responding({}),
       isFolder: () => true,
-      unpackFiles: (_archive, _folder, name) => {
+      unpackFiles: (_archive, _directory, name) => {
         names.push(name);
         return Promise.resolve([]);
       },
@@ -96,7 +96,7 @@ Deno.test("a folder of a space goes into a folder here by its own name, whatever
   assert.deepEqual(names, ["data", ".", "."]);
 });
 
-Deno.test("a command may have options without -- in front", async () => {
+Deno.test("exec passes options to the program without --", async () => {
   await using ann = await desk();
   let sent = "";
   const fetch = (_url: string, { body = "" }: { body?: unknown }) => {
@@ -116,15 +116,15 @@ Deno.test("logs accepts docker's durations and negative tail, and cp an owner wi
   assert.deepEqual(urls, ["web/logs?tail=all", "ann.lee--web/files?path=%2Fa"]);
 });
 
-Deno.test("a deletion says how to undo it, if the space ever had volumes", async () => {
+Deno.test("delete explains how to undo it, if the space ever had volumes", async () => {
   await using ann = await desk();
   const remove = async (has_ever_started: boolean) =>
-    (await ann.run(["spaces", "delete", "web"], "", { fetch: answering({ has_ever_started }) })).stdout;
+    (await ann.run(["spaces", "delete", "web"], "", { fetch: responding({ has_ever_started }) })).stdout;
   assert.equal(await remove(false), 'Deleted space "web"\n');
   assert.match(await remove(true), /^Deleted space "web"\. Restore it .* knot spaces undelete web\n$/);
 });
 
-Deno.test("a space is given another template by its name", async () => {
+Deno.test("edit switches the template by name", async () => {
   await using ann = await desk();
   const { node } = ann.bench;
   const user_id = node.findByName("user", "username", "ann")!.id;
@@ -135,8 +135,8 @@ Deno.test("a space is given another template by its name", async () => {
   ]);
   const unknown = await ann.run(["spaces", "edit", "web", "--template", "Bax"]);
   assert.match(unknown.stderr, /Cannot edit space "web": "Bax" not found; available: Box/);
-  const refused = await ann.run(["spaces", "edit", "web", "--template", "box"]);
-  assert.match(refused.stderr, /template_id cannot run now on the server of this space/);
+  const rejected = await ann.run(["spaces", "edit", "web", "--template", "box"]);
+  assert.match(rejected.stderr, /template_id cannot run now on the server of this space/);
   const self = memberStatus("au", { self: true });
   node.setStatus({ members: [{ ...self, id: nodeId, metadata: { ...self.metadata!, runtimes: ["docker"] } }] });
   const changed = await ann.run(["spaces", "edit", "web", "--template", "Box"]);
@@ -148,8 +148,8 @@ Deno.test("list qualifies the names of shared spaces, and show reports health an
   await using ann = await desk();
   const own = { name: "web", user_id: "1", update_available: true, health_known: true, healthy: false };
   const spaces = [own, { name: "web", user_id: "2", username: "ben" }];
-  const listed = await ann.run(["spaces", "list"], "", { fetch: answering({ user_id: "1" }, { spaces }) });
+  const listed = await ann.run(["spaces", "list"], "", { fetch: responding({ user_id: "1" }, { spaces }) });
   assert.match(listed.stdout, /^web .*\nben--web /m);
-  const shown = await ann.run(["spaces", "show", "web"], "", { fetch: answering(own) });
+  const shown = await ann.run(["spaces", "show", "web"], "", { fetch: responding(own) });
   assert.match(shown.stdout, /health: +unhealthy\nupdate: +available: run knot spaces update web/);
 });

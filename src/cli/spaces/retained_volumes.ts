@@ -32,7 +32,7 @@ export function undeleteCommand(io: Io): Command {
           ["NAME", "OWNER", "SERVER", "EXPIRES", "ID"],
           ...rows.map((row) => [
             ...[row.name, row.username, row.node_hostname].map(String),
-            leftText(row.seconds_left),
+            formatExpiry(row.seconds_left),
             String(row.space_id),
           ]),
         ]));
@@ -68,7 +68,7 @@ function listCommand(io: Io): Command {
         String(row.name),
         typeof row.size_bytes === "number" ? formatBytes(row.size_bytes) : "-",
         ...[row.space_name, row.username, row.node_hostname].map(String),
-        leftText(row.seconds_left),
+        formatExpiry(row.seconds_left),
       ]);
       io.stdout(tableOf([["NAME", "SIZE", "SPACE", "OWNER", "SERVER", "EXPIRES"], ...cells]));
     });
@@ -101,9 +101,9 @@ function deleteCommand(io: Io): Command {
 async function onAllServers(io: Io, call: { readonly path: string; readonly tried: string }): Promise<Found[]> {
   const connection = currentConnection(io);
   const home = remoteOf(io, connection);
-  const answer = await home.read(call);
-  const found = rowsOf(answer).map((row) => ({ row, remote: home }));
-  for (const { url } of answer.other_servers as ReadonlyArray<{ readonly url: string }>) {
+  const response = await home.read(call);
+  const found = rowsOf(response).map((row) => ({ row, remote: home }));
+  for (const { url } of response.other_servers as ReadonlyArray<{ readonly url: string }>) {
     if (!isAsSafe(url, connection.server)) continue;
     const remote = remoteOf(io, { ...connection, server: url.replace(/\/+$/, "") });
     try {
@@ -131,12 +131,14 @@ function only(
     keys.some((key) => row[key] === name) && (server ?? row.node_hostname) === row.node_hostname
   );
   if (matching.length === 1) return matching[0];
-  const problem = matching.length === 0 ? "not found" : `${matching.length} matches found. Select one with --server`;
+  const problem = matching.length === 0
+    ? "not found"
+    : `${matching.length} matches found. Select one ${keys.length > 1 ? "by its ID or " : ""}with --server`;
   throw new CommandFailure(`${tried}: ${problem}. See ${list}`);
 }
 
 /** Formats the time until expiry. */
-function leftText(seconds: unknown): string {
+function formatExpiry(seconds: unknown): string {
   if (typeof seconds !== "number") return "never";
   const hours = Math.ceil(seconds / 3_600);
   return hours <= 48 ? `in ${hours} h` : `in ${Math.round(hours / 24)} days`;

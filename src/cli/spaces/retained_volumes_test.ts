@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { memberStatus } from "../../../tests/fakes/ui_fixture.ts";
 import { desk } from "../../../tests/fakes/cli_records_fixture.ts";
 
-/** Another server, and what it has. */
+/** A second server and its unused volumes. */
 const FAR = "http://127.0.0.2:3000";
 const VOLUMES = [{
   name: "s1-home",
@@ -13,7 +13,7 @@ const VOLUMES = [{
   seconds_left: 6 * 86_400,
 }];
 
-Deno.test("a deleted space comes back by its name", async () => {
+Deno.test("undelete restores a space by name", async () => {
   await using ann = await desk();
   const user_id = ann.bench.node.findByName("user", "username", "ann")!.id;
   const space = { name: "web", user_id };
@@ -27,15 +27,15 @@ Deno.test("a deleted space comes back by its name", async () => {
   assert.equal(ann.bench.node.findByName("space", "name", "web", user_id)?.fields.name, "web");
 });
 
-Deno.test("unused volumes of all servers are listed, and deleted after a question", async () => {
+Deno.test("unused volumes of all servers are listed, and deleted after confirmation", async () => {
   await using ann = await desk();
   const far = memberStatus("gb", {});
   ann.bench.node.setStatus({
     members: [{ ...far, metadata: { ...far.metadata!, apiEndpoint: FAR, runtimes: ["docker"] } }],
   });
-  const asked: string[] = [];
+  const requests: string[] = [];
   const fetch = (url: string, { method = "GET" }: { method?: string }) => {
-    asked.push(`${method} ${url}`);
+    requests.push(`${method} ${url}`);
     const home = { count: 0, volumes: [], other_servers: [{ hostname: "knot-gb", url: `${FAR}/` }] };
     return Promise.resolve(Response.json(url.startsWith(FAR) ? { volumes: VOLUMES, other_servers: [] } : home));
   };
@@ -48,25 +48,25 @@ Deno.test("unused volumes of all servers are listed, and deleted after a questio
   assert.match((await run([])).stdout, /^NAME .*\ns1-home +4 kB +web +ann +knot-gb +in 6 days\n$/);
   assert.match((await run(["delete", "s1-home"])).stderr, /confirmation requires a terminal\. Add --yes/);
   assert.match((await run(["delete", "s1-home"], "n")).stderr, /of space "web" on knot-gb.*Nothing was deleted/s);
-  assert.ok(!asked.some((call) => call.startsWith("DELETE")));
+  assert.ok(!requests.some((call) => call.startsWith("DELETE")));
   assert.match((await run(["delete", "s1-home"], "y")).stdout, /^Deleted volume "s1-home"/);
-  assert.equal(asked.at(-1), `DELETE ${FAR}/api/volumes/unused/s1-home`);
+  assert.equal(requests.at(-1), `DELETE ${FAR}/api/volumes/unused/s1-home`);
 });
 
-Deno.test("of a space that has moved, each server has its own volumes: one of them is chosen", async () => {
+Deno.test("undelete requires --server if several servers have the space's volumes", async () => {
   await using ann = await desk();
-  const asked: string[] = [];
+  const requests: string[] = [];
   const fetch = (url: string, { method = "GET" }: { method?: string }) => {
-    asked.push(`${method} ${url}`);
+    requests.push(`${method} ${url}`);
     const isFar = url.startsWith(FAR);
     const row = { space_id: "s1", name: "web", username: "ann", node_hostname: isFar ? "knot-gb" : "knot-au" };
     return Promise.resolve(Response.json({ spaces: [row], other_servers: isFar ? [] : [{ url: FAR }] }));
   };
   const undelete = (...args: string[]) => ann.run(["spaces", "undelete", ...args], "", { fetch });
   for (const name of ["web", "s1"]) {
-    assert.match((await undelete(name)).stderr, /2 matches found\. Select one with --server/);
+    assert.match((await undelete(name)).stderr, /2 matches found\. Select one by its ID or with --server/);
   }
   assert.match((await undelete("web", "--server", "knot-fr")).stderr, /not found/);
   assert.match((await undelete("web", "--server", "knot-gb")).stdout, /^Restored space "web"/);
-  assert.equal(asked.at(-1), `POST ${FAR}/api/spaces/s1/undelete`);
+  assert.equal(requests.at(-1), `POST ${FAR}/api/spaces/s1/undelete`);
 });

@@ -25,7 +25,7 @@ export async function settled(
   { name, tried, state }: { name: string; tried: string; state: string },
 ): Promise<Fields> {
   const endMs = io.nowMs() + WAIT_MS_MAX, quietUntilMs = io.nowMs() + QUIET_MS;
-  let told = "", seenMs = io.nowMs();
+  let printed = "", seenMs = io.nowMs();
   while (io.nowMs() < endMs) {
     const space = await remote.read({ path: addressOf(name), tried }).catch((error: Error) => {
       const isLost = error.cause !== undefined && io.nowMs() - seenMs < LOST_MS_MAX;
@@ -41,11 +41,11 @@ export async function settled(
     if (space.state === "failed" || space.state === "stopped") { // A schedule, for example, can stop a starting space.
       throw new CommandFailure(printable(`${tried}: ${reason || "the space was stopped by another request"}`));
     }
-    const news = space.state === "waiting" ? describeWait(space) : `${space.state}${reason && `: ${reason}`}`;
+    const status = space.state === "waiting" ? describeWait(space) : `${space.state}${reason && `: ${reason}`}`;
     const isStalled = (reason !== "" || space.state === "waiting") && io.nowMs() >= quietUntilMs;
-    if (news !== told && (io.stdoutIsTerminal || isStalled)) {
-      io.stderr(`${printable(news)} …\n`);
-      told = news;
+    if (status !== printed && (io.stdoutIsTerminal || isStalled)) {
+      io.stderr(`${printable(status)} …\n`);
+      printed = status;
     }
     await io.pause(POLL_MS);
   }

@@ -28,8 +28,8 @@ export function exportCommand(io: Io): Command {
         if (error instanceof RemoteExit) throw error;
         throw new CommandFailure(`${tried} to "${file}": ${readable(error)}`);
       }
-      const tell = file === "-" ? io.stderr : io.stdout;
-      tell(`Exported the volumes of space "${name}": ${megabytes(total())}\n`);
+      const print = file === "-" ? io.stderr : io.stdout;
+      print(`Exported the volumes of space "${name}": ${megabytes(total())}\n`);
     });
 }
 

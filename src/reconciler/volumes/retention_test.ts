@@ -27,8 +27,8 @@ Deno.test("a deletion can be undone, and undone again, with the same volumes", a
 Deno.test("a deleted space's volumes expire after a week unless another space has them", async () => {
   const server = new SingleHost();
   await server.begin();
-  const [gone] = [await server.ranOnce("a1", "shared"), await server.ranOnce("a2", "shared")];
-  await server.delete(gone);
+  const [deleted] = [await server.ranOnce("a1", "shared"), await server.ranOnce("a2", "shared")];
+  await server.delete(deleted);
   await server.clock.run(6.9 * DAY_MS);
   assert.deepEqual(await server.volumes(), ["cache", "shared-a1-data", "shared-a2-data"]);
   await server.clock.run(0.3 * DAY_MS);

@@ -17,14 +17,14 @@ Deno.test("unused volumes are listed with their owner, and can be removed", asyn
   await server.during(engine.createVolume({ name: "somebody-elses", labels: {} }));
   const labels = { "knot.space": "their-space", "knot.server": "their-server" };
   await server.during(engine.createVolume({ name: "another-clusters", labels }));
-  const [gone, kept] = [await server.ranOnce("a1", "shared"), await server.ranOnce("a2", "shared")];
-  await server.delete(gone);
+  const [deleted, kept] = [await server.ranOnce("a1", "shared"), await server.ranOnce("a2", "shared")];
+  await server.delete(deleted);
   const { unusedVolumes } = server.spaces;
   assert.deepEqual(await server.during(unusedVolumes.list(OPERATOR)), [{
     name: "shared-a1-data",
     engine: "docker",
     size_bytes: 4096,
-    space_id: gone,
+    space_id: deleted,
     space_name: "a1",
     user_id: "ana",
     is_deleted: true,
@@ -50,7 +50,7 @@ Deno.test("users only see and delete their own unused volumes", async () => {
   assert.equal((await server.during(unusedVolumes.remove(developer("ana"), "home-web-home"))).kind, "removed");
 });
 
-Deno.test("a volume that the template names no longer is unused until it is named again", async () => {
+Deno.test("a volume that the template no longer names is unused until it is named again", async () => {
   const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home");

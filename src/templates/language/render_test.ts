@@ -71,7 +71,7 @@ Deno.test("an error has its line and a suggestion", () => {
   ) assert.deepEqual(render(template), [{ message, line }], template);
 });
 
-Deno.test("a line that was commented out may name what does not exist", () => {
+Deno.test("undefined names are allowed on comment lines", () => {
   assert.equal(render("a\n  # - B=${{ .no.b }}${{ .user.username }}\n"), "a\n  # - B=ana\n");
   assert.deepEqual(render("a # ${{ .no }}"), [{ message: ".no is undefined", line: 1 }]);
 });

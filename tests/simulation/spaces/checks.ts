@@ -1,11 +1,11 @@
 import type { Container } from "../../../src/drivers/mod.ts";
 import { scheduleAt } from "../../../src/spaces/schedule.ts";
 import { type Space, spaceOf } from "../../../src/spaces/space.ts";
-import { LASTING, TEMPLATES } from "./templates.ts";
+import { LONG_RUNNING, TEMPLATES } from "./templates.ts";
 import type { World } from "./world.ts";
 
-/** What must hold when nobody has done anything for a while, and everything works. One line for each that does not. */
-export async function findings(world: World): Promise<string[]> {
+/** Lists the violated invariants. Only meaningful once faults have ended and the spaces had time to converge. */
+export async function violations(world: World): Promise<string[]> {
   const placed: Array<Container & { readonly nodeId: string }> = [];
   for (const { engines, foreign, nodeId } of world.hosts) {
     for (const engine of engines) {
@@ -21,14 +21,14 @@ export async function findings(world: World): Promise<string[]> {
   }
   const [{ disk }, other] = world.hosts;
   const spaces = disk.list("space").map((record) => spaceOf(disk, record));
-  const problems = [...world.findings];
+  const problems = [...world.violations];
   if (other.disk.list("space").map(({ version }) => version).join() !== spaces.map(({ version }) => version).join()) {
     problems.push("the servers do not have the same spaces");
   }
   for (const space of spaces) {
     const own = placed.filter(({ labels }) => labels["knot.space"] === space.space_id);
     const host = world.hosts.find(({ nodeId }) => nodeId === space.node_id);
-    if (host === undefined && own.length === 0) continue; // The neighbour's.
+    if (host === undefined && own.length === 0) continue; // Hosted by the server that is not simulated.
     const nowMs = host?.wallMs ?? 0;
     problems.push(
       ...problemsOf(space, own, nowMs).map((problem) => `${space.template_id} ${space.space_id}: ${problem}`),
@@ -52,18 +52,18 @@ function problemsOf(
   const rules: Array<[holds: boolean, problem: string]> = [
     [containers.length <= 1, `has ${containers.length} containers`],
     [containers.every(({ nodeId }) => nodeId === node_id), "has a container on another server"],
-    [(state?.request ?? "") === wanted.request, "a click has no answer"],
-    [wanted.request === "" || state?.server === node_id, "another server speaks for it"],
-    [["running", "stopped", "failed"].includes(phase), `is ${phase} for ever`],
+    [(state?.request ?? "") === wanted.request, "its last request was not accepted"],
+    [wanted.request === "" || state?.server === node_id, "another server wrote its state"],
+    [["running", "stopped", "failed"].includes(phase), `is stuck in phase ${phase}`],
     [running.length === (phase === "running" ? 1 : 0), `is ${phase}, and ${running.length} run`],
     [wanted.run || phase === "stopped" || schedule !== undefined, `is ${phase}, and should not run`],
-    [isOpen || phase !== "running", "runs outside of its hours"],
+    [isOpen || phase !== "running", "runs outside its schedule"],
     [!wanted.run || phase === "running" || state?.reason !== "", `is ${phase} without a reason`],
   ];
   return rules.filter(([holds]) => !holds).map(([, problem]) => problem);
 }
 
-/** Those that are not stopped. */
+/** Describes the spaces that have not stopped. */
 export function running(world: World): string[] {
   const [{ disk }] = world.hosts;
   return disk.list("space").map((record) => spaceOf(disk, record))
@@ -72,13 +72,13 @@ export function running(world: World): string[] {
     .map(({ space_id, state }) => `${space_id} is ${state?.phase}`);
 }
 
-/** Those that should run and could, and do not. */
+/** Describes the spaces that could run but do not. */
 export function idle(world: World): string[] {
   const [{ disk }] = world.hosts;
-  const isKept = ({ node_id }: Space) => world.hosts.some(({ nodeId }) => nodeId === node_id);
-  return disk.list("space").map((record) => spaceOf(disk, record)).filter(isKept)
-    .filter(({ template_id, state }) => LASTING.includes(template_id) && state?.phase !== "running")
+  const isSimulated = ({ node_id }: Space) => world.hosts.some(({ nodeId }) => nodeId === node_id);
+  return disk.list("space").map((record) => spaceOf(disk, record)).filter(isSimulated)
+    .filter(({ template_id, state }) => LONG_RUNNING.includes(template_id) && state?.phase !== "running")
     .map(({ space_id, template_id, state }) =>
-      `${template_id} ${space_id}: is ${state?.phase} after a click on start: ${state?.reason}`
+      `${template_id} ${space_id}: is ${state?.phase} after a start request: ${state?.reason}`
     );
 }

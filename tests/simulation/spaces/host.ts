@@ -9,14 +9,14 @@ import { type Fault, type SimulatedCall, SimulatedEngine } from "../../fakes/sim
 import type { VirtualClock } from "../virtual_clock.ts";
 import { renderTemplate } from "./templates.ts";
 
-/** How long a commit, and a call to an engine, take at most when nothing is wrong. */
+/** Maximum latencies without faults. */
 const COMMIT_MS_MAX = 20, CALL_MS_MAX = 2_000, PULL_MS_MAX = 60_000;
-/** One call in so many goes wrong while there is weather. */
+/** While faults are enabled, one call in this many fails. */
 const FAULT_EVERY = 12;
 /** A reconciliation step passes through the ledger several times between two timers. */
 const PROMISE_CHAIN_MAX = 120;
 
-/** Nobody signs in. The folder does not exist; `deno task simulate` may write there alone. */
+/** The directory does not exist, and is the only one that `deno task simulate` may write to. */
 const ACCOUNTS = {
   dataDir: "/nowhere",
   url: "http://knot.test",
@@ -26,11 +26,8 @@ const ACCOUNTS = {
   totp: { enabled: false, window: 1, issuer: "" },
 };
 
-/** Where a host reports what must never happen. */
-export type Complain = (finding: string) => void;
-
-/** What hosts share. */
-export interface HostParts {
+/** Dependencies of {@link Host}. */
+export interface HostDeps {
   readonly nodeId: string;
   readonly engines: readonly EngineName[];
   /** Opens the scheduler drivers of a new process, given that process's clock. */
@@ -39,14 +36,14 @@ export interface HostParts {
   readonly random: Random;
   readonly log: Logger;
   readonly links?: SpacesDeps["links"];
-  readonly onViolation: Complain;
+  readonly onViolation: (violation: string) => void;
   readonly announce: (runtimes: readonly string[]) => void;
 }
 
 /** A machine with a disk and container engines, and the server process on it, which may die at any moment. */
 export class Host {
   readonly nodeId: string;
-  /** What is on its disk. */
+  /** The records that survive a crash. */
   readonly disk: MemoryNode;
   readonly engines: readonly SimulatedEngine[];
   /** Engine calls so far. */
@@ -56,22 +53,27 @@ export class Host {
   clockOffsetMs = 0;
   isDiskFull = false;
   /** The next stop of a container fails, once. */
-  hasHiccup = false;
+  failsNextStop = false;
   readonly unreachableEngines = new Set<EngineName>();
-  /** Containers that nobody here may touch: `ENGINE ID`. */
+  /** Containers that this server must not touch, as `ENGINE ID`. */
   readonly foreign = new Set<string>();
-  readonly #parts: HostParts;
+  readonly #deps: HostDeps;
   #process:
-    | { readonly spaces: Spaces; readonly accounts: Accounts; readonly resources: Resources; readonly life: Life }
+    | {
+      readonly spaces: Spaces;
+      readonly accounts: Accounts;
+      readonly resources: Resources;
+      readonly lifetime: Lifetime;
+    }
     | undefined;
 
-  constructor(parts: HostParts) {
-    this.#parts = parts;
-    this.nodeId = parts.nodeId;
-    const { clock, random } = parts;
+  constructor(deps: HostDeps) {
+    this.#deps = deps;
+    this.nodeId = deps.nodeId;
+    const { clock, random } = deps;
     clock.promiseChainMax = PROMISE_CHAIN_MAX;
-    this.disk = new MemoryNode(this.#wallClock(), { nodeId: parts.nodeId });
-    this.engines = parts.engines.map((name) => {
+    this.disk = new MemoryNode(this.#wallClock(), { nodeId: deps.nodeId });
+    this.engines = deps.engines.map((name) => {
       const delayMs = ({ method }: SimulatedCall) => 1 + random.below(method === "pull" ? PULL_MS_MAX : CALL_MS_MAX);
       const engine = new SimulatedEngine({ clock, name, delayMs });
       engine.fault = (call) => this.#faultOf(name, call);
@@ -90,42 +92,42 @@ export class Host {
 
   start(): void {
     if (this.#process !== undefined) return;
-    const { clock, random, log, announce } = this.#parts;
-    const life: Life = { isOver: false };
-    const node = this.#nodeFor(life);
+    const { clock, random, log, announce } = this.#deps;
+    const lifetime: Lifetime = { isOver: false };
+    const node = this.#nodeFor(lifetime);
     const entropy = (length: number) => Uint8Array.from({ length }, () => random.below(256));
     const accounts = createAccounts({ node, clock, entropy, log, config: ACCOUNTS });
     const resources = createResources({ node, clock, entropy, accounts, zone: "", timezone: "UTC", log });
     const spaces = createSpaces({
       node,
       nodeId: this.nodeId,
-      links: this.#parts.links,
+      links: this.#deps.links,
       resources: { ...resources, renderJob: renderTemplate },
       accounts: { ...accounts, audit: { find: () => Promise.resolve({ count: 0, items: [] }), record: () => {} } },
-      engines: this.engines.map((engine) => mortal(engine, life)),
-      schedulers: this.#parts.schedulers?.(mortal(this.#wallClock(), life)),
-      clock: mortal(this.#wallClock(), life),
+      engines: this.engines.map((engine) => boundTo(engine, lifetime)),
+      schedulers: this.#deps.schedulers?.(boundTo(this.#wallClock(), lifetime)),
+      clock: boundTo(this.#wallClock(), lifetime),
       entropy,
       log,
       server: { url: "http://knot.test", zone: "", timezone: "UTC" },
 
       announce,
     });
-    this.#process = { spaces, accounts, resources, life };
+    this.#process = { spaces, accounts, resources, lifetime };
     spaces.start();
   }
 
-  /** Like SIGKILL: what was asked of disk and engines may still be done. */
+  /** Simulates SIGKILL. Pending disk writes and engine calls may still take effect. */
   kill(): void {
-    void this.#process?.spaces.close(); // Lines that are open break off.
+    void this.#process?.spaces.close(); // Drops the open connections.
     this.#process?.resources.close();
     void this.#process?.accounts.close();
-    if (this.#process) this.#process.life.isOver = true;
+    if (this.#process) this.#process.lifetime.isOver = true;
     this.#process = undefined;
   }
 
   #wallClock(): Clock {
-    const { clock } = this.#parts;
+    const { clock } = this.#deps;
     return {
       wallMs: () => clock.wallMs() + this.clockOffsetMs,
       monotonicMs: () => clock.monotonicMs(),
@@ -133,31 +135,31 @@ export class Host {
     };
   }
 
-  /** The disk as a process sees it: commits take time, and it may be full. */
-  #nodeFor(life: Life): Node {
-    const { clock, random } = this.#parts;
+  /** Wraps the disk with commit latency and write failures. */
+  #nodeFor(lifetime: Lifetime): Node {
+    const { clock, random } = this.#deps;
     const write = async (writes: readonly Write[]): Promise<WriteOutcome> => {
       await clock.pause(random.below(COMMIT_MS_MAX));
-      if (life.isOver && random.below(2) === 0) return { kind: "unavailable", reason: "The server is dead" };
+      if (lifetime.isOver && random.below(2) === 0) return { kind: "unavailable", reason: "The server is dead" };
       if (this.isDiskFull) return { kind: "storage_failed", reason: "no space left on device" };
       return await this.disk.write(writes);
     };
-    const node = mortal(this.disk, life);
+    const node = boundTo(this.disk, lifetime);
     return new Proxy(node, {
-      get: (target, name) => name === "write" ? mortal({ write }, life).write : Reflect.get(target, name),
+      get: (target, name) => name === "write" ? boundTo({ write }, lifetime).write : Reflect.get(target, name),
     });
   }
 
   #faultOf(name: EngineName, { method, subject }: SimulatedCall): Fault | undefined {
-    const { random, onViolation } = this.#parts;
+    const { random, onViolation } = this.#deps;
     this.calls++;
     if (["start", "stop", "remove"].includes(method) && this.foreign.has(`${name} ${subject}`)) {
       onViolation(`${method} of a container that is not ours`);
     }
     if (method === "removeVolume") onViolation(`volume ${subject} was removed`);
-    if (this.unreachableEngines.has(name)) return new DriverError("unavailable", `${name} does not answer`);
-    if (this.hasHiccup && method === "stop") {
-      this.hasHiccup = false;
+    if (this.unreachableEngines.has(name)) return new DriverError("unavailable", `${name} is unreachable`);
+    if (this.failsNextStop && method === "stop") {
+      this.failsNextStop = false;
       return new DriverError("transient", "try again");
     }
     if (!this.hasFaults || random.below(FAULT_EVERY) > 0) return undefined;
@@ -167,29 +169,29 @@ export class Host {
       "lose_response",
       new DriverError("transient", "no space left on device"),
       new DriverError("unavailable", "connection reset"),
-      new DriverError("rejected", "something is wrong with it"),
+      new DriverError("rejected", "invalid argument"),
     ];
     return faults[random.below(faults.length)];
   }
 }
 
-/** Of one process. */
-interface Life {
+/** The lifetime of one server process. */
+interface Lifetime {
   isOver: boolean;
 }
 
-/** What a process reaches of the world: after its death it hears no answer any more. */
-function mortal<T extends object>(target: T, life: Life): T {
+/** Wraps a dependency so that its promises and timers never fire after the process has died. */
+function boundTo<T extends object>(target: T, lifetime: Lifetime): T {
   return new Proxy(target, {
     get(target, name) {
       const value = Reflect.get(target, name, target);
       if (typeof value !== "function") return value;
       return (...args: unknown[]) => {
-        if (name === "after") return value.apply(target, [args[0], () => life.isOver || (args[1] as () => void)()]);
-        const answer = value.apply(target, args);
-        if (!(answer instanceof Promise)) return answer;
+        if (name === "after") return value.apply(target, [args[0], () => lifetime.isOver || (args[1] as () => void)()]);
+        const result = value.apply(target, args);
+        if (!(result instanceof Promise)) return result;
         return new Promise((resolve, reject) => {
-          answer.then((value) => life.isOver || resolve(value), (error) => life.isOver || reject(error));
+          result.then((value) => lifetime.isOver || resolve(value), (error) => lifetime.isOver || reject(error));
         });
       };
     },

@@ -2,10 +2,10 @@ import { parseArgs } from "node:util";
 import { runSpacesSeed } from "./run_seed.ts";
 import { runSchedulerSeed } from "./scheduler_seed.ts";
 
-/** Seeds between two lines that say how far it is. */
+/** Seeds between two progress messages. */
 const PROGRESS_SEEDS = 100;
 
-/** Random runs of the keeper of spaces, until one fails. Exit code: 0 all passed, 1 one failed; undefined for arguments without sense. */
+/** Runs seeds until one fails. Returns the exit code, or undefined for invalid arguments. */
 export async function simulateSpaces(
   args: string[],
   scenarios: readonly ((seed: number) => Promise<unknown>)[] = [runSpacesSeed, runSchedulerSeed],

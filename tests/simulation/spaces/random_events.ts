@@ -6,30 +6,30 @@ import { TEMPLATES } from "./templates.ts";
 import { USERS, type World } from "./world.ts";
 
 const MINUTE_MS = 60_000;
-/** Spaces at the same time: few, so that each is clicked often. */
+/** Kept low, so that each space gets many requests. */
 const SPACES_MAX = 5;
 const ACTIONS: readonly LifecycleAction[] = ["start", "start", "start", "stop", "restart", "update"];
 
-/** What people do, and what befalls the servers, by how often. */
-export function somethingHappens(world: World): void {
+/** Applies one random user request or fault. */
+export function applyRandomEvent(world: World): void {
   const { random } = world;
   const host = pick(world.hosts);
   const chance = random.below(100);
-  if (chance < 45) click(pick(world.hosts));
+  if (chance < 45) requestAction(pick(world.hosts));
   else if (chance < 57) create(host);
   else if (chance < 61) edit(host);
   else if (chance < 65) remove(host);
   else if (chance < 67) undelete(host);
   else if (chance < 75) kill(host);
-  else if (chance < 82) touchByHand(host);
+  else if (chance < 82) changeExternally(host);
   else if (chance < 87) restartEngine(host);
   else if (chance < 91) {
     host.isDiskFull = true;
     world.clock.after(random.below(3 * MINUTE_MS), () => host.isDiskFull = false);
   } else if (chance < 95) host.clockOffsetMs = (random.below(3) - 1) * random.below(48 * 60) * MINUTE_MS;
   else {
-    world.isLineDown = true;
-    world.clock.after(random.below(4 * MINUTE_MS), () => world.isLineDown = false);
+    world.isPartitioned = true;
+    world.clock.after(random.below(4 * MINUTE_MS), () => world.isPartitioned = false);
   }
 
   function pick<T>(items: readonly T[]): T {
@@ -40,10 +40,10 @@ export function somethingHappens(world: World): void {
     return pick(disk.list("space"))?.id ?? "";
   }
 
-  function click(host: Host): void {
+  function requestAction(host: Host): void {
     const id = anySpace(host);
     void host.spaces?.service.act(OPERATOR, id, pick(ACTIONS));
-    // Somebody else clicks at the same moment, on another server.
+    // A concurrent request, possibly on another server.
     if (random.below(4) === 0) void pick(world.hosts).spaces?.service.act(OPERATOR, id, pick(ACTIONS));
   }
 
@@ -83,8 +83,8 @@ export function somethingHappens(world: World): void {
     world.clock.after(random.below(2 * MINUTE_MS), () => host.start());
   }
 
-  /** Somebody at the machine's own console. */
-  function touchByHand(host: Host): void {
+  /** Changes a container outside knot, as an operator might. */
+  function changeExternally(host: Host): void {
     const engine = pick(host.engines);
     const fault = engine.fault;
     engine.fault = () => undefined;
@@ -95,8 +95,8 @@ export function somethingHappens(world: World): void {
       if (own.length === 0) return;
       const { id, labels } = pick(own);
       const copy = () => engine.create(containerSpec(`copy-${random.below(1_000)}`, { labels }));
-      const ways = [() => engine.removeExternally(id), () => engine.exit(id, 137), () => engine.start(id), copy];
-      Promise.resolve(pick<() => unknown>(ways)()).catch(() => {});
+      const changes = [() => engine.removeExternally(id), () => engine.exit(id, 137), () => engine.start(id), copy];
+      Promise.resolve(pick<() => unknown>(changes)()).catch(() => {});
     });
   }
 

@@ -12,7 +12,7 @@ import { memberOf } from "./world.ts";
 
 const MINUTE_MS = 60_000;
 
-/** A server with Docker, on which nothing goes wrong. */
+/** A simulated server with Docker and no random faults. */
 export class SingleHost {
   readonly clock = new VirtualClock();
   readonly host: Host;
@@ -35,7 +35,7 @@ export class SingleHost {
     return this.host.spaces!;
   }
 
-  /** `template`: fields of all templates. */
+  /** Creates the user `ana` and three templates with these fields, and starts the server. */
   async begin(template: Readonly<Record<string, Value>> = {}): Promise<void> {
     const { disk } = this.host;
     await disk.write([{
@@ -52,7 +52,7 @@ export class SingleHost {
     await this.during(Promise.resolve());
   }
 
-  /** Lets time pass until the task is done, and a while longer. */
+  /** Advances the clock in whole minutes until the task has settled. */
   async during<T>(task: Promise<T>): Promise<T> {
     let isDone = false;
     void task.finally(() => isDone = true).catch(() => {});
@@ -60,7 +60,7 @@ export class SingleHost {
     return await task;
   }
 
-  /** A new space; gives its id. */
+  /** Creates a space and returns its ID. */
   async create(name: string, template_id: string): Promise<string> {
     const fields = { name, template_id, user_id: "ana", node_id: this.host.nodeId };
     const id = `${template_id}-${name}`;
@@ -68,7 +68,7 @@ export class SingleHost {
     return id;
   }
 
-  /** A space that has run, and does not any more. */
+  /** Creates, starts and stops a space. Returns its ID. */
   async ranOnce(name: string, template_id: string): Promise<string> {
     return await this.runOnce(await this.create(name, template_id));
   }
@@ -79,7 +79,7 @@ export class SingleHost {
     return id;
   }
 
-  /** As it is 5 minutes after the click. */
+  /** Requests a start and advances the clock by five minutes. */
   async start(id: string): Promise<void> {
     await this.during(this.spaces.service.act(OPERATOR, id, "start"));
     await this.clock.run(5 * MINUTE_MS);

@@ -3,42 +3,42 @@ import type { JobValues, JobVolume, RenderedJob } from "../../../src/templates/m
 import { containerSpec } from "../../fakes/container_spec.ts";
 
 /** Simulations begin on a Sunday at 15:06, and last for an hour. */
-export const SHIFT = Array.from({ length: 7 }, () => ({ enabled: true, from: "3:20pm", to: "3:45pm" }));
+export const SCHEDULE = Array.from({ length: 7 }, () => ({ enabled: true, from: "3:20pm", to: "3:45pm" }));
 
-/** What a template of the simulation makes; its job is this as JSON. */
+/** A simplified template, whose job is this object as JSON. */
 export interface SimulatedTemplate {
   readonly platform: "docker" | "container";
   /** `SPACE` stands for the space's ID, `NAME` for its name and `USER` for its owner's. */
   readonly volumes: readonly string[];
-  /** Every image can be fetched. */
+  /** Every image can be pulled. */
   readonly image?: string;
-  /** Runs until it is stopped where it is left out. */
+  /** By default the container runs until it is stopped. */
   readonly command?: string;
   /** The job is invalid. */
   readonly isBroken?: true;
   readonly uptimeMinutes?: number;
-  /** Starts by itself, too. */
-  readonly schedule?: typeof SHIFT;
-  /** A name that others want, too. */
+  /** Also enables automatic starts. */
+  readonly schedule?: typeof SCHEDULE;
+  /** A fixed name, which collides with other containers. */
   readonly containerName?: string;
 }
 
-/** By the template's id. The first ones run; the others end by themselves in one way or another. */
+/** The templates by ID. All but those in {@link LONG_RUNNING} stop or fail without a request. */
 export const TEMPLATES: Readonly<Record<string, SimulatedTemplate>> = {
   home: { platform: "docker", volumes: ["SPACE-home"] },
   shared: { platform: "container", volumes: ["SPACE-data", "cache"] },
   bare: { platform: "container", volumes: [] },
   short: { platform: "container", volumes: ["SPACE-home"], uptimeMinutes: 9 },
-  shift: { platform: "docker", volumes: ["SPACE-home"], schedule: SHIFT },
+  shift: { platform: "docker", volumes: ["SPACE-home"], schedule: SCHEDULE },
   crashing: { platform: "container", volumes: ["SPACE-home"], command: "echo no; exit 3" },
   named: { platform: "docker", volumes: ["SPACE-home"], containerName: "database" },
   broken: { platform: "docker", volumes: ["SPACE-home"], isBroken: true },
 };
 
-/** Templates whose spaces run for as long as somebody wants. */
-export const LASTING: readonly string[] = ["home", "shared", "bare"];
+/** Templates whose spaces run until a user stops them. */
+export const LONG_RUNNING: readonly string[] = ["home", "shared", "bare"];
 
-/** Stands in for the rendering of YAML, which takes a thread and real time. */
+/** Replaces YAML rendering, which needs a worker and real time. */
 export const renderTemplate: Resources["renderJob"] = ({ job }, { space, user }: JobValues): Promise<RenderedJob> => {
   const { volumes, image, command, isBroken, containerName }: SimulatedTemplate = JSON.parse(job);
   if (isBroken) {

@@ -9,16 +9,16 @@ import { containerSpec } from "../../fakes/container_spec.ts";
 import { Host } from "./host.ts";
 import { TEMPLATES } from "./templates.ts";
 
-/** How often servers that reach each other compare what they have. */
+/** Replication interval. */
 const SYNC_MS = 1_500;
-/** Alive, and not simulated: it shares an engine with the first host. */
-const NEIGHBOUR = "00000000-0000-7000-8000-00000000000a";
-/** Left the cluster for good; the first host stands in its place. */
+/** A live member that is not simulated, and shares an engine with the first host. */
+const NEIGHBOR = "00000000-0000-7000-8000-00000000000a";
+/** A removed member, whose engine the first host now uses. */
 const FORGOTTEN = "00000000-0000-7000-8000-00000000000b";
-/** Of a space that the forgotten server had. */
+/** The ID of the removed member's space. */
 export const INHERITED = "00000000-0000-7000-8000-00000000feed";
-/** Of a space that the neighbour has. */
-const THEIRS = "00000000-0000-7000-8000-00000000beef";
+/** The ID of the neighbor's space. */
+const NEIGHBOR_SPACE = "00000000-0000-7000-8000-00000000beef";
 export const USERS = ["ana", "ben"] as const;
 
 /** Two servers with engines of their own, on a virtual clock. */
@@ -27,8 +27,8 @@ export class World {
   readonly random: Random;
   readonly hosts: readonly Host[];
   readonly log = silentLog();
-  readonly findings: string[] = [];
-  isLineDown = false;
+  readonly violations: string[] = [];
+  isPartitioned = false;
   readonly #runtimes = new Map<string, readonly string[]>();
 
   constructor(seed: number) {
@@ -43,17 +43,17 @@ export class World {
         clock: this.clock,
         random: this.random,
         log: this.log,
-        onViolation: (finding) => this.findings.push(`${nodeId}: ${finding}`),
+        onViolation: (violation) => this.violations.push(`${nodeId}: ${violation}`),
         announce: (runtimes) => {
           this.#runtimes.set(nodeId, runtimes);
-          this.#introduce();
+          this.#updateMembership();
         },
       });
     });
-    this.#introduce();
+    this.#updateMembership();
   }
 
-  /** Records that everybody has, containers of strangers, and servers that run. */
+  /** Creates the initial records and foreign containers, and starts the servers. */
   async begin(): Promise<void> {
     const [{ disk, engines, foreign }] = this.hosts;
     for (const id of USERS) {
@@ -76,18 +76,18 @@ export class World {
     const state = { server: FORGOTTEN, request: "r0", phase: "running", since_ms: this.clock.wallMs() };
     const fields = { name: "old", user_id: "ana", template_id: "home", node_id: FORGOTTEN, wanted, state };
     await disk.write([{ op: "create", kind: "space", id: INHERITED, fields }]);
-    const theirs = { ...fields, name: "theirs", node_id: NEIGHBOUR, state: { ...state, server: NEIGHBOUR } };
-    await disk.write([{ op: "create", kind: "space", id: THEIRS, fields: theirs }]);
+    const theirs = { ...fields, name: "theirs", node_id: NEIGHBOR, state: { ...state, server: NEIGHBOR } };
+    await disk.write([{ op: "create", kind: "space", id: NEIGHBOR_SPACE, fields: theirs }]);
     const [docker] = engines;
-    const made = async (name: string, labels: Record<string, string>) => {
+    const startContainer = async (name: string, labels: Record<string, string>) => {
       const id = await this.#during(docker.create(containerSpec(name, { labels })));
       await this.#during(docker.start(id));
       return id;
     };
     await this.#during(docker.pull("box:1", {}));
-    foreign.add(`docker ${await made("database", {})}`);
-    foreign.add(`docker ${await made("theirs", { "knot.space": THEIRS, "knot.server": NEIGHBOUR })}`);
-    await made("ana-old", { "knot.space": INHERITED, "knot.server": FORGOTTEN });
+    foreign.add(`docker ${await startContainer("database", {})}`);
+    foreign.add(`docker ${await startContainer("theirs", { "knot.space": NEIGHBOR_SPACE, "knot.server": NEIGHBOR })}`);
+    await startContainer("ana-old", { "knot.space": INHERITED, "knot.server": FORGOTTEN });
     for (const host of this.hosts) host.start();
     this.#sync();
   }
@@ -96,9 +96,9 @@ export class World {
     await this.clock.run(ms);
   }
 
-  /** Everything works from now on. */
+  /** Ends all faults. */
   heal(): void {
-    this.isLineDown = false;
+    this.isPartitioned = false;
     for (const host of this.hosts) {
       host.hasFaults = host.isDiskFull = false;
       host.unreachableEngines.clear();
@@ -117,16 +117,16 @@ export class World {
     return result.value;
   }
 
-  /** What one has and the other lacks travels, while both run and reach each other. */
+  /** Replicates records while both servers are up and connected. */
   #sync(): void {
     this.clock.after(SYNC_MS, () => this.#sync());
     const [a, b] = this.hosts;
-    if (this.isLineDown || a.spaces === undefined || b.spaces === undefined) return;
+    if (this.isPartitioned || a.spaces === undefined || b.spaces === undefined) return;
     for (const [from, to] of [[a, b], [b, a]]) if (!to.isDiskFull) to.disk.accept(pendingRecords(from, to));
   }
 
-  #introduce(): void {
-    const ids = [...this.hosts?.map(({ nodeId }) => nodeId) ?? [], NEIGHBOUR];
+  #updateMembership(): void {
+    const ids = [...this.hosts?.map(({ nodeId }) => nodeId) ?? [], NEIGHBOR];
     for (const { disk, nodeId } of this.hosts ?? []) {
       disk.setStatus({
         members: ids.map((id) => memberOf(id, { self: id === nodeId, runtimes: this.#runtimes.get(id) })),
@@ -135,7 +135,7 @@ export class World {
   }
 }
 
-/** States that hold nothing new for the other one: comparing them takes long. */
+/** Caches the pairs of states whose merge changes nothing, because comparing is slow. */
 const compared = new WeakMap<RecordState, RecordState>();
 
 /** Lists the replicated records of `from` that would change those of `to`. */
