@@ -46,7 +46,7 @@ function run(api: ApiClient, name: string, script: string): Promise<string> {
 Deno.test("restored spaces find their files", async (t) => {
   await using docker = await startEngine("docker");
 
-  await t.step("after a rollback, spaces on two hosts keep their volumes", async () => {
+  await t.step("after a rollback, spaces on two hosts keep their volumes, and so does a moved one", async () => {
     await using podman = await startEngine("podman");
     await using cluster = await Cluster.prepare({ servers: 2, transport: "udp" });
     const [first, second] = cluster.servers;
@@ -68,6 +68,8 @@ Deno.test("restored spaces find their files", async (t) => {
     }
     await act(oldApi, "gb", "stop", "stopped");
     await oldApi.update("/api/users/admin", { username: "renamed" });
+    await oldApi.create("/api/spaces", { name: "moved", zone: "au", template_id });
+    await act(oldApi, "moved", "start", "running");
     const file = `${cluster.folder}/backup`;
     await cli(first, "admin", "backup", file);
     await oldApi.remove("/api/spaces/gb");
@@ -82,6 +84,9 @@ Deno.test("restored spaces find their files", async (t) => {
           "http://localhost/containers/json?all=1",
         ]) === "[]",
     );
+    const env = { KNOT_SERVER: oldApi.url, KNOT_TOKEN: oldApi.token! };
+    assert.equal((await knot(["spaces", "move", "moved", "--zone", "gb", "--yes"], { env })).code, 0);
+    await run(oldApi, "moved", "echo newer >/work/note");
 
     for (const server of cluster.servers) {
       await server.kill();
@@ -98,6 +103,11 @@ Deno.test("restored spaces find their files", async (t) => {
     assert.equal((await api.get("/api/cluster-info")).length, 2);
     await act(api, "gb", "start", "running");
     for (const zone of zones) assert.equal(await run(api, zone, "cat /work/note /home/note"), `${zone}\n${zone}\n`);
+
+    await act(api, "moved", "stop", "stopped");
+    await api.update("/api/spaces/moved", { selected_node_id: (await api.get("/api/spaces/gb")).node_id });
+    await act(api, "moved", "start", "running");
+    assert.equal(await run(api, "moved", "cat /work/note"), "newer\n");
   });
 
   await t.step(

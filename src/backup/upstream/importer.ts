@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import { check } from "../../base/mod.ts";
-import { applyWrite, normaliseName, type RecordState, type Value, viewRecord } from "../../records/mod.ts";
+import { applyWrite, type Author, normaliseName, type RecordState, type Value, viewRecord } from "../../records/mod.ts";
 import type { Field } from "../../resources/mod.ts";
 import type { RestoreNote, RestoreTarget } from "../restore_plan.ts";
 import type { UpstreamEntry } from "./file.ts";
@@ -31,11 +31,12 @@ export interface NameRules<T> {
 export class Importer {
   readonly notes: RestoreNote[] = [];
   readonly #records = new Map<string, RecordState>();
+  readonly #tombstones = new Map<string, RecordState>();
 
   constructor(readonly target: RestoreTarget, readonly nodeId: string) {}
 
   get records(): RecordState[] {
-    return [...this.#records.values()];
+    return [...this.#records.values(), ...this.#tombstones.values()];
   }
 
   has(kind: string, id: string): boolean {
@@ -50,7 +51,9 @@ export class Importer {
 
   /** Returns the fields of the imported records of one kind. */
   fieldsOf(kind: string): Readonly<Record<string, Value>>[] {
-    return this.records.filter((state) => state.kind === kind).map((state) => viewRecord(state, "").fields);
+    return [...this.#records.values()].filter((state) => state.kind === kind).map((state) =>
+      viewRecord(state, "").fields
+    );
   }
 
   note(kind: RestoreNote["kind"], label: string, detail: string): void {
@@ -136,10 +139,21 @@ export class Importer {
     fields: Readonly<Record<string, Value>>,
     sets?: Readonly<Record<string, readonly string[]>>,
   ): void {
-    const author = { nodeId: this.nodeId, wallMs: this.target.nowMs };
-    const result = applyWrite(undefined, { op: "create", kind, id, fields, sets }, author);
+    const result = applyWrite(undefined, { op: "create", kind, id, fields, sets }, this.#author);
     if (result.kind === "applied") this.#records.set(`${kind}/${id}`, result.state);
     else this.note("skipped", label, "reason" in result ? result.reason : result.kind);
+  }
+
+  /** Marks a record that is not imported as deleted, so that no server waits for it to be replicated. */
+  addTombstone(kind: string, id: string): void {
+    const created = applyWrite(undefined, { op: "create", kind, id, fields: { name: id } }, this.#author);
+    if (created.kind !== "applied") return;
+    const deleted = applyWrite(created.state, { op: "delete", kind, id }, this.#author);
+    if (deleted.kind === "applied") this.#tombstones.set(`${kind}/${id}`, deleted.state);
+  }
+
+  get #author(): Author {
+    return { nodeId: this.nodeId, wallMs: this.target.nowMs };
   }
 
   /** Includes the owner of a space or token, because many users choose the same names. */

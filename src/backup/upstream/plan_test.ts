@@ -24,9 +24,8 @@ async function importBackup(backup: object, encrypt = UPSTREAM_SERVER_KEY) {
     target,
   );
   const list = (kind: string) =>
-    rows.filter(({ key }) => key[0] === "record" && key[1] === kind).map(({ value }) =>
-      viewRecord(unpackStored(value).state, "")
-    );
+    rows.filter(({ key }) => key[0] === "record" && key[1] === kind).map(({ value }) => unpackStored(value).state)
+      .filter(({ deletedAt }) => deletedAt === undefined).map((state) => viewRecord(state, ""));
   return {
     rows,
     list,
@@ -201,4 +200,10 @@ Deno.test("undefined variables and health checks without a target are reported",
   const { find, report } = await importBackup(backup);
   assert.match(report, /"Database": refers to the undefined variable "db_password"/);
   assert.equal(find("template", "Database").fields.health_check_type, "none");
+});
+
+Deno.test("a space's missing template gets a tombstone, so that a start fails instead of waiting for it", async () => {
+  const { rows } = await importBackup({ Users: [ann] });
+  const { value } = rows.find(({ key }) => key[2] === ann.Spaces[0].template_id)!;
+  assert.ok(unpackStored(value).state.deletedAt);
 });

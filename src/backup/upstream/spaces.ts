@@ -55,6 +55,7 @@ export function importSpaces(importer: Importer, entries: readonly UpstreamEntry
     const nodeId = isLocal ? importer.nodeId : hasFiles ? data.node_id : "";
     if (!isLocal && hasFiles) reportUnknownHost(importer, space);
     reportCaveats(importer, space, { isLocal });
+    if (!importer.has("template", data.template_id)) importer.addTombstone("template", data.template_id);
     const sharedWith = [...data.shares, data.shared_with_user_id].filter((user) =>
       user !== "" && user !== data.user_id
     );
