@@ -5,6 +5,9 @@ const Flag = { Size: 1, Owner: 2, Mode: 4, Times: 8 } as const;
 const TYPE_LETTERS = "?pc?d?b?-?l?s???";
 const HALF_YEAR_MS = 182 * 24 * 60 * 60 * 1000;
 
+/** The attributes of a regular file without permissions. */
+export const UNREADABLE_FILE: readonly Field[] = [Flag.Mode, 0o100000];
+
 /** The file attributes that a request sets (draft-ietf-secsh-filexfer-02, section 5). Times are in seconds. */
 export interface Attributes {
   readonly size?: number;

@@ -1,4 +1,4 @@
-import { applyAttributes, attributeFields, longName, readAttributes } from "./attributes.ts";
+import { applyAttributes, attributeFields, longName, readAttributes, UNREADABLE_FILE } from "./attributes.ts";
 import { type Field, MAX_DATA_BYTES, type PacketReader, PacketType, type Reply, SftpError, Status } from "./packet.ts";
 import { accountName, type SftpSession } from "./session.ts";
 
@@ -117,6 +117,8 @@ async function readDirectory(request: PacketReader, session: SftpSession): Promi
     const { done, value: name } = await handle.names.next();
     if (done) break;
     const info = await Deno.lstat(`${handle.path}/${name}`).catch(() => undefined);
+    // The runtime cannot open a name that is not UTF-8. Listing it makes a recursive copy fail instead of omitting it.
+    if (!info && name.includes("\ufffd")) entries.push([name, name, ...UNREADABLE_FILE]);
     if (!info) continue; // Removed since it was listed.
     const user = accountName(session.users, info.uid) ?? String(info.uid);
     const group = accountName(session.groups, info.gid) ?? String(info.gid);

@@ -53,6 +53,14 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
     assert.equal(output, "750 1000000000");
   },
 
+  async "scp reports a file whose name is not UTF-8 instead of omitting it"(machine, host) {
+    const { code, stderr } = await machine.attempt(
+      String.raw`ssh ${host} 'mkdir latin; touch latin/$(printf "caf\351")'; scp -r ${host}:latin .`,
+    );
+    assert.equal(code, 1);
+    assert.match(stderr, /latin\/caf/);
+  },
+
   async "sftp supports OpenSSH's extensions"(machine, host) {
     const batch = [
       "mkdir d",
