@@ -1,6 +1,6 @@
 import type { Duplex } from "node:stream";
 import type { CancelTimer, Clock } from "../base/mod.ts";
-import { toDuplex } from "../channels/mod.ts";
+import { StreamError, toDuplex } from "../channels/mod.ts";
 import { ConnectError, type SocketAddress, type SpaceConnection } from "../connect/mod.ts";
 import { editorSocket } from "../editor/mod.ts";
 import { editorNotReady, OVERLOADED } from "./errors.ts";
@@ -15,6 +15,8 @@ const ACTIVE_MAX = 1_024;
 const WEBSOCKETS_MAX = 256;
 /** An unused backend closes after one to two of these intervals. Reconnecting is audited again. */
 const IDLE_CHECK_MS = 150_000;
+/** Safe methods that have no body to replay. */
+const RETRIED_METHODS = ["GET", "HEAD"];
 
 /** Options of a {@link Backend}. */
 export interface BackendOptions {
@@ -57,7 +59,21 @@ export class Backend {
    *
    * @throws {Error} if no response arrives
    */
-  async forward(request: Request, outgoing: Omit<OutgoingRequest, "onDone">): Promise<Response | StatusPage> {
+  forward(request: Request, outgoing: Omit<OutgoingRequest, "onDone">): Promise<Response | StatusPage> {
+    return this.#attempt(request, outgoing).catch((error) => {
+      // An application can close an idle connection while a request is on its way (RFC 9112 §9.3.1).
+      const wasDropped = error instanceof StreamError || error.code === "UND_ERR_SOCKET";
+      if (!wasDropped || !RETRIED_METHODS.includes(request.method) || this.#connection.closed.aborted) throw error;
+      return this.#attempt(request, outgoing);
+    });
+  }
+
+  /** Ends all requests and WebSockets. */
+  close(): void {
+    this.#connection.close();
+  }
+
+  async #attempt(request: Request, outgoing: Omit<OutgoingRequest, "onDone">): Promise<Response | StatusPage> {
     const isWebSocket = request.headers.get("upgrade")?.toLowerCase() === "websocket";
     if (this.#active >= ACTIVE_MAX || (isWebSocket && this.#webSockets >= WEBSOCKETS_MAX)) return OVERLOADED;
     this.#count(1, { isWebSocket });
@@ -71,11 +87,6 @@ export class Backend {
       if (isRefused && "path" in this.#address) return editorNotReady(await this.#connection.editor());
       throw error;
     }
-  }
-
-  /** Ends all requests and WebSockets. */
-  close(): void {
-    this.#connection.close();
   }
 
   async #forwardWebSocket(request: Request, outgoing: OutgoingRequest): Promise<Response> {

@@ -99,6 +99,24 @@ Deno.test("header lines may end with a bare line feed, as those of shell scripts
   assert.deepEqual([await response.text(), response.headers.get("x-b")], ["a\n\nb\n", "2"]);
 });
 
+Deno.test("a GET is repeated once if the application closes the connection instead of responding", async () => {
+  const methods: string[] = [];
+  await using server = createServer((socket) =>
+    socket.once("data", (head) => {
+      methods.push(String(head).split(" ")[0]);
+      socket.end(methods.length === 2 ? "HTTP/1.0 200 OK\r\n\r\n" : "");
+    })
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  await using f = await publicPort(server.address() as AddressInfo);
+  for (const [method, status] of [["GET", 200], ["POST", 502], ["GET", 502]] as const) {
+    const response = await f.fetch(f.origin(), { method });
+    assert.equal(response.status, status, await response.text());
+  }
+  assert.deepEqual(methods, ["GET", "GET", "POST", "GET", "GET"]);
+  await f.idle();
+});
+
 Deno.test("uploads arrive intact, with a length or chunked", async () => {
   await using f = await publicPort(async (request) => new Response(await request.bytes()));
   for (const size of [0, 10, 3_000_000]) {
