@@ -9,9 +9,9 @@ const SHOWN_CHARACTERS_MAX = 80;
  */
 export function contested(
   { names, encoded, now }: { names: readonly string[]; encoded: string; now: Input },
-): { readonly complaint: FormErrors; readonly base: string } {
+): { readonly formErrors: FormErrors; readonly base: string } {
   return {
-    complaint: {
+    formErrors: {
       status: 409,
       message: "Nothing was saved: another user changed the same fields while you were editing. Save again to " +
         "overwrite their changes.",

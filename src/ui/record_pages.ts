@@ -52,11 +52,11 @@ export function recordPages<Item extends ResourceMetadata>(
     kind.records.some((record) => site.node.ids(record).includes(c.req.param("id") ?? ""));
   const isCheck = (form: FormBody) => own.check !== undefined && form.text("intent") === "check";
   /** Maps a rejection to the form's field names. */
-  const complaintAbout = (refusal: Rejection): FormErrors => {
-    const complaint = formErrorsOf(refusal, one);
-    const errors = Object.entries(complaint.errors)
+  const formErrorsFor = (refusal: Rejection): FormErrors => {
+    const formErrors = formErrorsOf(refusal, one);
+    const errors = Object.entries(formErrors.errors)
       .map(([name, why]) => [own.fieldOf?.(name) ?? name.split(".")[0], why]);
-    return { ...complaint, errors: Object.fromEntries(errors) };
+    return { ...formErrors, errors: Object.fromEntries(errors) };
   };
   const checked = async (c: Context<SignedIn>, sent: Input, changes: Input): Promise<FormErrors> => {
     const errors = await own.check?.(c.var.principal, sent, changes) ?? {};
@@ -84,10 +84,10 @@ export function recordPages<Item extends ResourceMetadata>(
     const form = await readForm(c, { bytesMax: bodyBytesMax });
     const sent = read(form, undefined);
     refuseLongTexts(sent, TEXT_CHARACTERS_MAX);
-    if (isCheck(form)) return createPage(c, pages, { values: sent, complaint: await checked(c, sent, sent) });
+    if (isCheck(form)) return createPage(c, pages, { values: sent, formErrors: await checked(c, sent, sent) });
     const options = { key: form.text("request"), write: SHOWN_COPIES };
     const outcome = await collection.create(c.var.principal, sent, options);
-    if (outcome.kind !== "created") return createPage(c, pages, { values: sent, complaint: complaintAbout(outcome) });
+    if (outcome.kind !== "created") return createPage(c, pages, { values: sent, formErrors: formErrorsFor(outcome) });
     setFlash(c, `Created ${one} “${collection.nameOf(outcome.id) ?? ""}”.`, {
       detail: await remarks(c, outcome, sent),
     });
@@ -100,15 +100,15 @@ export function recordPages<Item extends ResourceMetadata>(
     if (longTextLength(kind, item) > BODY_BYTES_MAX) await yieldToEventLoop(); // Its page is long, too.
     const values = given(item);
     const errors = await own.check?.(c.var.principal, values, {}) ?? {};
-    const complaint = Object.keys(errors).length === 0 ? undefined : storedBefore(one, errors);
-    return editPage(c, pages, item, { values, base: encodeBase(values), complaint });
+    const formErrors = Object.keys(errors).length === 0 ? undefined : storedBefore(one, errors);
+    return editPage(c, pages, item, { values, base: encodeBase(values), formErrors });
   });
   routes.post("/:id/edit", async (c) => {
     const item = find(c);
     if (item === undefined) {
       if (!isDeleted(c)) return gone(c);
       const sent = read(await readForm(c, { bytesMax: bodyBytesMax }), undefined);
-      return createPage(c, pages, { values: { ...blankOf(kind), ...sent }, complaint: deletedMeanwhile(one) });
+      return createPage(c, pages, { values: { ...blankOf(kind), ...sent }, formErrors: deletedMeanwhile(one) });
     }
     const stored = longTextLength(kind, item);
     const form = await readForm(c, { bytesMax: Math.max(bodyBytesMax, BODY_BYTES_MAX + ENCODED_BYTES * stored) });
@@ -117,13 +117,13 @@ export function recordPages<Item extends ResourceMetadata>(
     const encoded = form.text("base");
     const { changes, read: seen } = applyBase(sent, encoded);
     const again = (state: Partial<FormState>) => editPage(c, pages, item, { values: sent, base: encoded, ...state });
-    if (isCheck(form)) return again({ complaint: await checked(c, sent, changes) });
+    if (isCheck(form)) return again({ formErrors: await checked(c, sent, changes) });
     const outcome = await collection.update(c.var.principal, item.id, changes, { read: seen, write: SHOWN_COPIES });
     if (outcome.kind === "contested") {
       return again(contested({ names: outcome.names, encoded, now: given(find(c) ?? item) }));
     }
     if (outcome.kind !== "updated") {
-      return again({ values: { ...given(item), ...sent }, complaint: complaintAbout(outcome) });
+      return again({ values: { ...given(item), ...sent }, formErrors: formErrorsFor(outcome) });
     }
     setFlash(c, `Saved ${one} “${collection.nameOf(item.id) ?? ""}”.`, { detail: await remarks(c, outcome, sent) });
     return c.redirect(path, 303);

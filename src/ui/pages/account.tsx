@@ -29,7 +29,7 @@ const PASSWORD_LABELS = {
 /** A submitted form's state, displayed instead of the stored values. */
 interface Attempt {
   readonly form: "profile" | "password" | "codes" | "sso";
-  readonly complaint: FormErrors;
+  readonly formErrors: FormErrors;
   readonly values?: Input;
   readonly base?: string;
 }
@@ -58,7 +58,7 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
       return accountPage(c, site, {
         form: "profile",
         values: sent,
-        complaint: { status: 409, errors: {}, message },
+        formErrors: { status: 409, errors: {}, message },
       });
     }
     const input = { ...changes, current_password: form.text("current_password") };
@@ -75,7 +75,7 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
     }
     return accountPage(c, site, {
       form: "profile",
-      complaint: formErrorsOf(outcome, "user"),
+      formErrors: formErrorsOf(outcome, "user"),
       values: sent,
       base: encoded,
     });
@@ -84,20 +84,20 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
     const form = await readForm(c);
     const outcome = await changePassword(site, c.var.principal, form);
     if (outcome.kind === "updated") return done(c, "Changed your password and signed out your other sessions.");
-    return accountPage(c, site, { form: "password", complaint: formErrorsOf(outcome, "user") });
+    return accountPage(c, site, { form: "password", formErrors: formErrorsOf(outcome, "user") });
   });
   routes.post("/codes", async (c) => {
     const form = await readForm(c);
     const { principal } = c.var;
     const outcome = await site.accounts.access.resetTotp(principal, principal.userId, form.text("current_password"));
     if (outcome.kind === "updated") return done(c, "You will set up a new authenticator at your next sign-in.");
-    return accountPage(c, site, { form: "codes", complaint: formErrorsOf(outcome, "user") });
+    return accountPage(c, site, { form: "codes", formErrors: formErrorsOf(outcome, "user") });
   });
   routes.post("/recovery-codes", async (c) => {
     const form = await readForm(c);
     const outcome = await site.accounts.access.recoveryCodes(c.var.principal, form.text("current_password"));
     if (outcome.kind === "codes") return accountPage(c, site, undefined, outcome.codes);
-    return accountPage(c, site, { form: "codes", complaint: formErrorsOf(outcome, "user") });
+    return accountPage(c, site, { form: "codes", formErrors: formErrorsOf(outcome, "user") });
   });
   routes.post("/sso", (c) => linkAccount(c, site));
   routes.route("/cli", authorizeCliRoutes(site));
@@ -115,7 +115,7 @@ async function linkAccount(c: Context<SignedIn>, site: Site): Promise<Response> 
   if (site.sso === undefined || user === undefined) return await notFoundPage(c, site);
   const rejection = await site.accounts.access.checkCurrentPassword(user, form.text("current_password"));
   if (rejection === undefined) return await beginLinking(c, site, site.sso, credential.id);
-  return await accountPage(c, site, { form: "sso", complaint: formErrorsOf(rejection, "user") });
+  return await accountPage(c, site, { form: "sso", formErrors: formErrorsOf(rejection, "user") });
 }
 
 async function changePassword(site: Site, principal: Principal, form: FormBody): Promise<UpdateOutcome> {
@@ -154,7 +154,7 @@ function accountPage(
   const head = {
     title: "My account",
     active: "/account",
-    status: attempt?.complaint.status,
+    status: attempt?.formErrors.status,
     scripts: ["moments.js", "form.js"],
   };
   const content = (
@@ -194,12 +194,12 @@ function ProfileCard({ user, hasPassword, attempt }: { user: User; hasPassword: 
     ...Object.fromEntries(PREFERENCES.map((name) => [name, user[name]])),
   };
   const values = attempt?.values ?? stored;
-  const errors = attempt?.complaint.errors ?? {};
+  const errors = attempt?.formErrors.errors ?? {};
   return (
     <form method="post" action="/account/profile" class="card">
       <h2>Profile</h2>
       <ErrorSummary
-        message={attempt?.complaint.message}
+        message={attempt?.formErrors.message}
         errors={errors}
         labels={{ ...USER_LABELS, ...PASSWORD_LABELS }}
         ids={{ current_password: "profile-password" }}
@@ -252,7 +252,7 @@ const CurrentPassword: FC<{ id?: string; required?: boolean; hint?: string; erro
 );
 
 function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly string[] }) {
-  const errors = attempt?.complaint.errors ?? {};
+  const errors = attempt?.formErrors.errors ?? {};
   return (
     <form method="post" action="/account/recovery-codes" class="card">
       <h2>Two-factor authentication</h2>
@@ -266,7 +266,7 @@ function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly str
         ? <p class="notice warn">You have no recovery codes left. Change your authenticator to get new ones.</p>
         : <RecoveryCodes codes={codes} />}
       <ErrorSummary
-        message={attempt?.complaint.message}
+        message={attempt?.formErrors.message}
         errors={errors}
         labels={PASSWORD_LABELS}
         ids={{ current_password: "codes-password" }}
@@ -282,13 +282,13 @@ function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly str
 }
 
 function PasswordCard({ user, attempt }: { user: User; attempt?: Attempt }) {
-  const errors = attempt?.complaint.errors ?? {};
+  const errors = attempt?.formErrors.errors ?? {};
   return (
     <form method="post" action="/account/password" class="card">
       <h2>Password</h2>
       <p class="quiet">Changing your password signs out your other sessions. API tokens remain valid.</p>
       <ErrorSummary
-        message={attempt?.complaint.message}
+        message={attempt?.formErrors.message}
         errors={errors}
         labels={PASSWORD_LABELS}
       />
@@ -304,7 +304,7 @@ function PasswordCard({ user, attempt }: { user: User; attempt?: Attempt }) {
 }
 
 function SsoCard({ provider, user, attempt }: { provider: string; user: User; attempt?: Attempt }) {
-  const errors = attempt?.complaint.errors ?? {};
+  const errors = attempt?.formErrors.errors ?? {};
   return (
     <form method="post" action="/account/sso" class="card">
       <h2>Single sign-on</h2>
@@ -318,7 +318,7 @@ function SsoCard({ provider, user, attempt }: { provider: string; user: User; at
           <>
             <p class="quiet">Link this account to sign in with {provider}.</p>
             <ErrorSummary
-              message={attempt?.complaint.message}
+              message={attempt?.formErrors.message}
               errors={errors}
               labels={PASSWORD_LABELS}
               ids={{ current_password: "sso-password" }}

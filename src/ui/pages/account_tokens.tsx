@@ -54,7 +54,7 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
       );
       return page(c, site, { title: "New API token", active: "/account" }, content);
     }
-    return newTokenPage(c, site, { input, complaint: formErrorsOf(outcome, "token") });
+    return newTokenPage(c, site, { input, formErrors: formErrorsOf(outcome, "token") });
   });
   routes.post("/delete-expired", async (c) => {
     const expired = expiredOf(tokens.owned(c.var.principal), site.node.agreedWallMs());
@@ -97,18 +97,18 @@ export async function deleteToken(c: Context<SignedIn>, site: Site, back: string
 export function newTokenPage(
   c: Context<SignedIn>,
   site: Site,
-  { input, complaint }: { input: Input; complaint?: FormErrors },
+  { input, formErrors }: { input: Input; formErrors?: FormErrors },
 ): Response | Promise<Response> {
   const content = (
     <>
       <PageTitle title="New API token" up={UP} />
-      {complaint === undefined
+      {formErrors === undefined
         ? <p>Anyone with this token can act as you. Create it only if you started this request.</p>
-        : <ErrorSummary message={complaint.message} errors={complaint.errors} />}
-      <NewTokenForm input={input} errors={complaint?.errors ?? {}} />
+        : <ErrorSummary message={formErrors.message} errors={formErrors.errors} />}
+      <NewTokenForm input={input} errors={formErrors?.errors ?? {}} />
     </>
   );
-  return page(c, site, { title: "New API token", active: "/account", status: complaint?.status }, content);
+  return page(c, site, { title: "New API token", active: "/account", status: formErrors?.status }, content);
 }
 
 /** The visitor's API tokens, and a form for another. */

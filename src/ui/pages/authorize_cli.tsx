@@ -42,7 +42,7 @@ function hostOf(c: Context): string {
 function authorizePage(
   c: Context<SignedIn>,
   site: Site,
-  complaint?: FormErrors,
+  formErrors?: FormErrors,
   code = "",
 ): Response | Promise<Response> {
   const text = (
@@ -60,7 +60,7 @@ function authorizePage(
         autocomplete="off"
         required
         autofocus
-        errors={complaint?.errors ?? {}}
+        errors={formErrors?.errors ?? {}}
       />
     </>
   );
@@ -70,6 +70,6 @@ function authorizePage(
     c,
     site,
     { title: "Authorize the knot CLI", up, text, yes: "Authorize", no, tone: "primary" },
-    complaint,
+    formErrors,
   );
 }

@@ -48,8 +48,8 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
     const custom_fields = Object.entries({ ...Object.fromEntries(stored), ...fieldValues })
       .map(([name, value]) => ({ name, value }));
     const message = `Nothing is saved yet: “${template?.name}” has custom fields to fill in.`;
-    const complaint = { status: 200, errors: {}, message } as const;
-    return await formPage(c, site, space, { values: { ...values, custom_fields }, base, complaint });
+    const formErrors = { status: 200, errors: {}, message } as const;
+    return await formPage(c, site, space, { values: { ...values, custom_fields }, base, formErrors });
   }
   const { changes, read } = applyBase(values, base);
   const now = inputOf(site, space);
@@ -58,7 +58,7 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
   const outcome = await service.update(principal, space.space_id, changes, { version: space.version });
   if (outcome.kind === "changed") return await saveSpace(c, site, space); // Retry after a concurrent write.
   if (outcome.kind !== "updated") {
-    return await formPage(c, site, space, { values, base, complaint: formErrorsOf(outcome, "space") });
+    return await formPage(c, site, space, { values, base, formErrors: formErrorsOf(outcome, "space") });
   }
   setFlash(c, `Saved space “${values.name}”.`);
   return c.redirect(spaceViewer(site, principal)(service.get(principal, space.space_id) ?? space).path, 303);
@@ -78,18 +78,18 @@ async function formPage(
   c: Context<SignedIn>,
   site: Site,
   space: Space,
-  { values, base, complaint }: { values: Input; base: string; complaint?: FormErrors },
+  { values, base, formErrors }: { values: Input; base: string; formErrors?: FormErrors },
 ): Promise<Response> {
   const { principal } = c.var;
   const { path } = spaceViewer(site, principal)(space);
   const template_id = textOf(values.template_id);
   const templates = await usableTemplates(site, principal);
-  const errors = complaint?.errors ?? {};
+  const errors = formErrors?.errors ?? {};
   const fieldValues = itemsOf(values.custom_fields).map(({ name, value }) => [textOf(name), textOf(value)]);
   const content = (
     <>
       <PageTitle title={`Edit ${space.name}`} up={{ label: space.name, path }} />
-      <ErrorSummary message={complaint?.message} errors={errors} labels={SPACE_LABELS} />
+      <ErrorSummary message={formErrors?.message} errors={errors} labels={SPACE_LABELS} />
       <form method="post" class="card" action={`/spaces/${space.space_id}/edit`}>
         <input type="hidden" name="base" value={base} />
         <TextField name="name" label="Name" value={textOf(values.name)} required errors={errors} />
@@ -133,7 +133,7 @@ async function formPage(
       </form>
     </>
   );
-  return await page(c, site, { title: `Edit ${space.name}`, active: "/spaces", status: complaint?.status }, content);
+  return await page(c, site, { title: `Edit ${space.name}`, active: "/spaces", status: formErrors?.status }, content);
 }
 
 /** The template selector. */

@@ -28,7 +28,7 @@ export async function requestMove(c: Context<SignedIn>, site: Site, view: SpaceV
   if (!space) return await notFoundPage(c, site);
   const outcome = await site.spaces.moves.request(c.var.principal, space, { node_id: selected });
   if (outcome.kind === "requested") return c.redirect(`${movePath(space)}/status`, 303);
-  return await formPage(c, site, space, { selected, complaint: formErrorsOf(outcome, "space") });
+  return await formPage(c, site, space, { selected, formErrors: formErrorsOf(outcome, "space") });
 }
 
 /** Cancels the move in progress. */
@@ -45,16 +45,16 @@ async function formPage(
   c: Context<SignedIn>,
   site: Site,
   space: Space,
-  { selected = "", complaint }: { selected?: string; complaint?: FormErrors } = {},
+  { selected = "", formErrors }: { selected?: string; formErrors?: FormErrors } = {},
 ): Promise<Response> {
   if (isInProgress(moveStatusOf(space))) return c.redirect(`${movePath(space)}/status`, 303);
   const targets = site.spaces.moves.targets(space);
-  const errors = complaint?.errors ?? {};
+  const errors = formErrors?.errors ?? {};
   const title = `Move ${space.name}`;
   const content = (
     <>
       <PageTitle title={title} up={{ label: space.name, path: `/spaces/${space.space_id}` }} />
-      <ErrorSummary message={complaint?.message} errors={errors} labels={{ node_id: "Target server" }} />
+      <ErrorSummary message={formErrors?.message} errors={errors} labels={{ node_id: "Target server" }} />
       {targets.length === 0
         ? (
           <div class="card empty">
@@ -65,7 +65,7 @@ async function formPage(
         : <MoveForm {...{ space, targets, selected, errors }} volumes={await site.spaces.moves.inventory(space)} />}
     </>
   );
-  return await page(c, site, { title, active: "/spaces", status: complaint?.status }, content);
+  return await page(c, site, { title, active: "/spaces", status: formErrors?.status }, content);
 }
 
 const MoveForm: FC<

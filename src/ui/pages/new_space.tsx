@@ -131,7 +131,7 @@ export async function usableTemplates(site: Site, principal: Principal): Promise
   return (await site.resources.templates.list(principal)).filter(({ active }) => active);
 }
 
-async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complaint?: FormErrors): Promise<Response> {
+async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, formErrors?: FormErrors): Promise<Response> {
   const { principal } = c.var;
   const templates = await usableTemplates(site, principal);
   const template = templates.find(({ id }) => id === draft.templateId) ?? templates[0];
@@ -139,7 +139,7 @@ async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complain
     if (c.req.method === "POST") return await notFoundPage(c, site, "No template is available to you.");
     return c.redirect("/spaces", 303); // That page explains why there is no template.
   }
-  const errors = complaint?.errors ?? {};
+  const errors = formErrors?.errors ?? {};
   const zones = zoneChoices(site, site.spaces.service.hostsFor(principal, template.id));
   const zone = (zones.find(({ zone }) => zone === draft.zone) ?? zones.find(({ isDefault }) => isDefault))?.zone;
   // Choosing another template updates the form in place, so the policy covers every server's zone.
@@ -154,7 +154,7 @@ async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complain
       <PageTitle title="New space" up={{ label: "Spaces", path: "/spaces" }}>
         <LiveNews />
       </PageTitle>
-      <ErrorSummary message={complaint?.message} errors={errors} labels={SPACE_LABELS} />
+      <ErrorSummary message={formErrors?.message} errors={errors} labels={SPACE_LABELS} />
       <form method="post" action="/spaces/create" class="split" data-choose="">
         <RequestKey />
         <input type="hidden" name="suggested" value={suggested} />
@@ -189,7 +189,7 @@ async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, complain
   return await page(
     c,
     site,
-    { title: "New space", active: "/spaces", status: complaint?.status, scripts: ["live.js", "nearest_zone.js"] },
+    { title: "New space", active: "/spaces", status: formErrors?.status, scripts: ["live.js", "nearest_zone.js"] },
     content,
   );
 }

@@ -13,7 +13,7 @@ export function deleteSpacePage(
   c: Context<SignedIn>,
   site: Site,
   view: SpaceView,
-  complaint?: FormErrors,
+  formErrors?: FormErrors,
 ): Response | Promise<Response> {
   return confirmationPage(c, site, {
     up: UP,
@@ -30,7 +30,7 @@ export function deleteSpacePage(
     ),
     yes: "Delete space",
     no: { label: "Cancel", path: view.path },
-  }, complaint);
+  }, formErrors);
 }
 
 /** Renders the confirmation for recreating a space's container. */
@@ -38,7 +38,7 @@ export function updateSpacePage(
   c: Context<SignedIn>,
   site: Site,
   view: SpaceView,
-  complaint?: FormErrors,
+  formErrors?: FormErrors,
 ): Response | Promise<Response> {
   return confirmationPage(c, site, {
     up: UP,
@@ -55,7 +55,7 @@ export function updateSpacePage(
     yes: "Restart to update",
     no: { label: "Not now", path: view.path },
     tone: "primary",
-  }, complaint);
+  }, formErrors);
 }
 
 function serverOf({ server }: SpaceView): string {

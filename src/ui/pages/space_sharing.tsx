@@ -19,10 +19,10 @@ export async function sharePage(
   c: Context<SignedIn>,
   site: Site,
   { space, path }: SpaceView,
-  { users = "", group = "", complaint }: { users?: string; group?: string; complaint?: FormErrors } = {},
+  { users = "", group = "", formErrors }: { users?: string; group?: string; formErrors?: FormErrors } = {},
 ): Promise<Response> {
   const title = `Share “${space.name}”`;
-  const errors = complaint?.errors ?? {};
+  const errors = formErrors?.errors ?? {};
   const groups = (await site.resources.groups.list(c.var.principal)).map(({ id, name }) => ({
     value: id,
     label: name,
@@ -30,7 +30,7 @@ export async function sharePage(
   const content = (
     <>
       <PageTitle title={title} up={{ label: space.name, path }} />
-      <ErrorSummary message={complaint?.message} errors={errors} labels={LABELS} />
+      <ErrorSummary message={formErrors?.message} errors={errors} labels={LABELS} />
       <form method="post" class="card">
         <p>Users you share with can start and stop the space, and use its terminal, SSH, editor and ports.</p>
         <p class="notice warn">
@@ -62,7 +62,7 @@ export async function sharePage(
       </form>
     </>
   );
-  return await page(c, site, { title, active: "/spaces", status: complaint?.status }, content);
+  return await page(c, site, { title, active: "/spaces", status: formErrors?.status }, content);
 }
 
 /** Handles the form of {@link sharePage}. */
@@ -72,7 +72,7 @@ export async function shareSpace(c: Context<SignedIn>, site: Site, view: SpaceVi
   const input = { shares: users.split(/[\s,;]+/).filter(Boolean), groups: group === "" ? [] : [group] };
   const outcome = await site.spaces.sharing.share(c.var.principal, view.space, input);
   if (outcome.kind !== "updated") {
-    return await sharePage(c, site, view, { users, group, complaint: formErrorsOf(outcome, "space") });
+    return await sharePage(c, site, view, { users, group, formErrors: formErrorsOf(outcome, "space") });
   }
   setFlash(c, `Shared space “${view.space.name}”.`);
   return c.redirect(view.path, 303);
@@ -101,14 +101,14 @@ export async function transferPage(
   c: Context<SignedIn>,
   site: Site,
   { space, path, status }: SpaceView,
-  { user = "", complaint }: { user?: string; complaint?: FormErrors } = {},
+  { user = "", formErrors }: { user?: string; formErrors?: FormErrors } = {},
 ): Promise<Response> {
   const title = `Transfer “${space.name}”`;
-  const errors = complaint?.errors ?? {};
+  const errors = formErrors?.errors ?? {};
   const content = (
     <>
       <PageTitle title={title} up={{ label: space.name, path }} />
-      <ErrorSummary message={complaint?.message} errors={errors} labels={LABELS} />
+      <ErrorSummary message={formErrors?.message} errors={errors} labels={LABELS} />
       <form method="post" class="card">
         <p class="notice warn">
           <strong>The new owner gets all files in the space's volumes, including any credentials.</strong>{" "}
@@ -131,7 +131,7 @@ export async function transferPage(
       </form>
     </>
   );
-  return await page(c, site, { title, active: "/spaces", status: complaint?.status }, content);
+  return await page(c, site, { title, active: "/spaces", status: formErrors?.status }, content);
 }
 
 /** Handles the form of {@link transferPage}. */
@@ -139,7 +139,7 @@ export async function transferSpace(c: Context<SignedIn>, site: Site, view: Spac
   const user = (await readForm(c)).line("user_id");
   const outcome = await site.spaces.service.transfer(c.var.principal, view.space.space_id, { user_id: user });
   if (outcome.kind !== "updated") {
-    return await transferPage(c, site, view, { user, complaint: formErrorsOf(outcome, "space") });
+    return await transferPage(c, site, view, { user, formErrors: formErrorsOf(outcome, "space") });
   }
   setFlash(c, `Transferred space “${view.space.name}” to ${user}.`);
   return c.redirect("/spaces", 303);

@@ -49,7 +49,7 @@ function gone(c: Context): Response {
   return c.redirect(PATH, 303);
 }
 
-async function listPage(c: Context<SignedIn>, site: Site, complaint?: FormErrors): Promise<Response> {
+async function listPage(c: Context<SignedIn>, site: Site, formErrors?: FormErrors): Promise<Response> {
   const { principal } = c.var;
   const { unusedVolumes, drivers } = site.spaces;
   const volumes = await unusedVolumes.list(principal, { sizesMsMax: SIZES_MS_MAX });
@@ -61,7 +61,7 @@ async function listPage(c: Context<SignedIn>, site: Site, complaint?: FormErrors
         up={{ label: "Spaces", path: "/spaces" }}
         lead="Volumes on this server that no space mounts."
       />
-      <ErrorSummary message={complaint?.message} errors={{}} />
+      <ErrorSummary message={formErrors?.message} errors={{}} />
       {shown.length === 0
         ? (
           <div class="card empty">
@@ -88,7 +88,7 @@ async function listPage(c: Context<SignedIn>, site: Site, complaint?: FormErrors
   return await page(c, site, {
     title: "Unused volumes",
     active: "/spaces",
-    status: complaint?.status,
+    status: formErrors?.status,
     scripts: ["moments.js"],
   }, content);
 }

@@ -26,12 +26,12 @@ export function confirmationPage(
   c: Context<SignedIn>,
   site: Site,
   { title, up, active = up.path, text, yes, no, tone = "bad" }: Confirmation,
-  complaint?: FormErrors,
+  formErrors?: FormErrors,
 ): Response | Promise<Response> {
   const content = (
     <>
       <PageTitle title={title} up={up} />
-      <ErrorSummary message={complaint?.message} errors={complaint?.errors ?? {}} />
+      <ErrorSummary message={formErrors?.message} errors={formErrors?.errors ?? {}} />
       <form method="post" class="card">
         {text}
         <div class="row">
@@ -41,5 +41,5 @@ export function confirmationPage(
       </form>
     </>
   );
-  return page(c, site, { title, active, status: complaint?.status }, content);
+  return page(c, site, { title, active, status: formErrors?.status }, content);
 }

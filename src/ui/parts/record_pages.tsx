@@ -22,7 +22,7 @@ export interface Pages<Item extends ResourceMetadata> {
 /** A form's values and the errors from its last submission. */
 export interface FormState {
   readonly values: Input;
-  readonly complaint?: FormErrors;
+  readonly formErrors?: FormErrors;
   /** The encoded merge base of an edit. */
   readonly base?: string;
 }
@@ -34,14 +34,14 @@ export async function createPage<Item extends ResourceMetadata>(
   state: FormState,
 ): Promise<Response> {
   const { site, collection: { kind } } = pages;
-  const { complaint } = state;
+  const { formErrors } = state;
   const path = `/${kind.many}`;
   const title = `New ${kind.one}`;
   const form = await formOf(c, pages, undefined, state);
   const content = (
     <>
       <PageTitle title={title} up={{ label: capitalised(kind.many), path }} />
-      <Summary pages={pages} complaint={complaint} />
+      <Summary pages={pages} formErrors={formErrors} />
       <form method="post" action={`${path}/create`} class="card" enctype={enctypeOf(pages)}>
         <RequestKey />
         {form}
@@ -54,7 +54,7 @@ export async function createPage<Item extends ResourceMetadata>(
       </form>
     </>
   );
-  return await page(c, site, { title, active: path, status: complaint?.status, scripts: ["form.js"] }, content);
+  return await page(c, site, { title, active: path, status: formErrors?.status, scripts: ["form.js"] }, content);
 }
 
 /** The form of an existing record. */
@@ -67,7 +67,7 @@ export async function editPage<Item extends ResourceMetadata>(
   const { site, collection, own } = pages;
   const { kind } = collection;
   const { principal } = c.var;
-  const { complaint } = state;
+  const { formErrors } = state;
   const name = collection.nameOf(item.id) ?? "";
   const path = `/${kind.many}`;
   const address = `${path}/${encodeURIComponent(item.id)}`;
@@ -86,7 +86,7 @@ export async function editPage<Item extends ResourceMetadata>(
         </div>
       )}
       {own.notice?.(item) ?? null}
-      <Summary pages={pages} complaint={complaint} />
+      <Summary pages={pages} formErrors={formErrors} />
       <form method="post" class="card" action={`${address}/edit`} enctype={enctypeOf(pages)}>
         <input type="hidden" name="base" value={state.base} />
         {form}
@@ -106,7 +106,7 @@ export async function editPage<Item extends ResourceMetadata>(
   return await page(
     c,
     site,
-    { title: `Edit ${name}`, active: path, status: complaint?.status, scripts: ["form.js"] },
+    { title: `Edit ${name}`, active: path, status: formErrors?.status, scripts: ["form.js"] },
     content,
   );
 }
@@ -116,7 +116,7 @@ export function deletePage<Item extends ResourceMetadata>(
   c: Context<SignedIn>,
   { site, collection, own }: Pages<Item>,
   item: Item,
-  complaint?: FormErrors,
+  formErrors?: FormErrors,
 ): Response | Promise<Response> {
   const { one, many } = collection.kind;
   const path = `/${many}`;
@@ -133,21 +133,21 @@ export function deletePage<Item extends ResourceMetadata>(
     ),
     yes: keepReason === undefined ? `Delete ${one}` : undefined,
     no: { label: "Cancel", path },
-  }, complaint);
+  }, formErrors);
 }
 
 async function formOf<Item extends ResourceMetadata>(
   c: Context<SignedIn>,
   { site: { resources: { roles, groups } }, collection: { kind }, own }: Pages<Item>,
   item: Item | undefined,
-  { values, complaint }: FormState,
+  { values, formErrors }: FormState,
 ): Promise<Child> {
   const offered = new Set(Object.values(kind.fields).map(({ of }) => of));
   const view: FormView<Item> = {
     values,
-    errors: complaint?.errors ?? {},
-    checked: complaint?.checked,
-    warnings: complaint?.warnings,
+    errors: formErrors?.errors ?? {},
+    checked: formErrors?.checked,
+    warnings: formErrors?.warnings,
     item,
     principal: c.var.principal,
     choices: {
@@ -158,9 +158,11 @@ async function formOf<Item extends ResourceMetadata>(
   return own.form?.(view) ?? <GeneralForm kind={kind} view={view} hints={item && own.hints?.(item)} />;
 }
 
-function Summary<Item extends ResourceMetadata>({ pages, complaint }: { pages: Pages<Item>; complaint?: FormErrors }) {
+function Summary<Item extends ResourceMetadata>(
+  { pages, formErrors }: { pages: Pages<Item>; formErrors?: FormErrors },
+) {
   const labels = { ...labelsOf(pages.collection.kind), ...pages.own.labels };
-  return <ErrorSummary message={complaint?.message} errors={complaint?.errors ?? {}} labels={labels} />;
+  return <ErrorSummary message={formErrors?.message} errors={formErrors?.errors ?? {}} labels={labels} />;
 }
 
 /** Above the form of a record that lost a name in a partition. */
