@@ -65,6 +65,8 @@ export interface AuditQuery {
   /** Wall clock, milliseconds since the Unix epoch, inclusive. */
   readonly fromMs?: number;
   readonly toMs?: number;
+  /** Searches only this many of the newest entries. Searching a full log takes about a second. */
+  readonly withinNewest?: number;
 }
 
 /** The audit log of actions performed through this server. */
@@ -160,16 +162,15 @@ export class AuditLog implements AuditService {
     await this.#flush();
     return await this.#mutex.run(async () => {
       let count = 0;
-      const newest: AuditItem[] = []; // Holds only as many matches as the requested page needs.
-      for await (const row of this.#deps.store.list()) {
-        if (signal?.aborted) break;
+      let remaining = query.withinNewest ?? Infinity;
+      const items: AuditItem[] = [];
+      for await (const row of this.#deps.store.list({ reverse: true })) {
+        if (signal?.aborted || remaining-- === 0) break;
         const item = itemOf(row);
         if (item === undefined || !matches(item, query)) continue;
-        count++;
-        newest.push(item);
-        if (newest.length > 2 * (start + itemsMax)) newest.splice(0, newest.length - (start + itemsMax));
+        if (count++ >= start && items.length < itemsMax) items.push(item);
       }
-      return { count, items: newest.reverse().slice(start, start + itemsMax) };
+      return { count, items };
     });
   }
 

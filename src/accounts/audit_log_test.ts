@@ -29,11 +29,17 @@ function fixture(store: AuditStore = memoryAuditStore()) {
   return { clock, sure, log, audit, store, note, found };
 }
 
-Deno.test("nothing more is looked through for somebody who waits no longer", async () => {
+Deno.test("an aborted search reads no further entries", async () => {
   const { audit, note, found } = fixture();
   note("n");
   assert.deepEqual(await found({}, ALL), ["n"]);
   assert.equal((await audit.find({}, ALL, AbortSignal.abort())).count, 0);
+});
+
+Deno.test("a search can be limited to the newest entries", async () => {
+  const { note, found } = fixture();
+  for (const details of ["web 1", "web 2", "other", "web 3"]) note(details);
+  assert.deepEqual(await found({ text: "web", withinNewest: 3 }, ALL), ["web 3", "web 2"]);
 });
 
 Deno.test("entries are found newest first, by page, with the count of all", async () => {
@@ -115,8 +121,8 @@ Deno.test("tidying reads the whole log once, and afterwards no more than what go
   let read = 0;
   const store: AuditStore = {
     ...rows,
-    async *list() {
-      for await (const row of rows.list()) {
+    async *list(options?: { reverse?: boolean }) {
+      for await (const row of rows.list(options)) {
         read++;
         yield row;
       }

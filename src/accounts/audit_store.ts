@@ -8,8 +8,8 @@ export interface AuditRow {
 export interface AuditStore {
   /** Atomically adds up to a few hundred rows. Throws if the write fails. */
   add(rows: readonly AuditRow[]): Promise<void>;
-  /** Lists all rows, oldest first. Throws if the read fails. */
-  list(): AsyncIterable<AuditRow>;
+  /** Lists all rows, oldest first unless `reverse` is set. Throws if the read fails. */
+  list(options?: { readonly reverse?: boolean }): AsyncIterable<AuditRow>;
   /** Removes up to a few hundred rows. Throws if the write fails. */
   remove(ids: readonly string[]): Promise<void>;
 }
@@ -22,8 +22,9 @@ export function memoryAuditStore(): AuditStore {
       for (const row of added) rows.set(row.id, row);
       return Promise.resolve();
     },
-    async *list() {
-      yield* [...rows.values()].sort((a, b) => a.id < b.id ? -1 : 1);
+    async *list(options) {
+      const sorted = [...rows.values()].sort((a, b) => a.id < b.id ? -1 : 1);
+      yield* options?.reverse ? sorted.reverse() : sorted;
     },
     remove(ids) {
       for (const id of ids) rows.delete(id);

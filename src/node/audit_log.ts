@@ -19,14 +19,14 @@ export class AuditRows {
   }
 
   /**
-   * Yields the rows in chronological order, corrupt ones without text.
+   * Yields the rows oldest first unless `reverse` is set, and corrupt ones without text.
    *
    * @throws {StoreError} when they cannot be read
    */
-  async *list(): AsyncIterable<{ readonly id: string; readonly text: string }> {
+  async *list({ reverse = false } = {}): AsyncIterable<{ readonly id: string; readonly text: string }> {
     const damaged: string[] = [];
     const idOf = (key: RowKey) => key[AUDIT.length] ?? "";
-    const options = { damaged: (key: RowKey) => void damaged.push(idOf(key)) };
+    const options = { reverse, damaged: (key: RowKey) => void damaged.push(idOf(key)) };
     for await (const { key, value } of this.#store.list(AUDIT, options)) {
       for (const id of damaged.splice(0)) yield { id, text: "" };
       yield { id: idOf(key), text: decoder.decode(value) };

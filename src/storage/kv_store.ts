@@ -132,9 +132,9 @@ class KvStore implements SnapshotStore {
     }
   }
 
-  async *list(prefix: RowKey, { damaged }: ListOptions = {}): AsyncGenerator<Row> {
+  async *list(prefix: RowKey, { damaged, reverse }: ListOptions = {}): AsyncGenerator<Row> {
     try {
-      for await (const page of this.#pages(prefix)) {
+      for await (const page of this.#pages(prefix, { reverse })) {
         for (const entry of page) {
           const key = keyOfRow(entry.key);
           const value = this.#valueOf(entry, key, damaged);
@@ -148,12 +148,12 @@ class KvStore implements SnapshotStore {
   }
 
   /** While one page is used the next one is read: the runtime does that in another thread. */
-  async *#pages(prefix: RowKey): AsyncGenerator<Deno.KvEntry<unknown>[]> {
-    let next = this.#page(prefix);
+  async *#pages(prefix: RowKey, options: Deno.KvListOptions): AsyncGenerator<Deno.KvEntry<unknown>[]> {
+    let next = this.#page(prefix, options);
     for (;;) {
       const { entries, cursor } = await next;
       if (cursor !== undefined) {
-        next = this.#page(prefix, cursor);
+        next = this.#page(prefix, { ...options, cursor });
         next.catch(() => {}); // Thrown when it is wanted, which it may never be.
       }
       yield entries;
@@ -161,9 +161,12 @@ class KvStore implements SnapshotStore {
     }
   }
 
-  /** The rows from `cursor` on, and where the next page begins unless this is the last one. */
-  async #page(prefix: RowKey, cursor?: string): Promise<{ entries: Deno.KvEntry<unknown>[]; cursor?: string }> {
-    const rows = this.#kv.list(rowsFrom(prefix), { cursor, limit: PAGE_ROWS, batchSize: PAGE_ROWS });
+  /** Reads one page, and the cursor of the next unless it is the last. */
+  async #page(
+    prefix: RowKey,
+    options: Deno.KvListOptions,
+  ): Promise<{ entries: Deno.KvEntry<unknown>[]; cursor?: string }> {
+    const rows = this.#kv.list(rowsFrom(prefix), { ...options, limit: PAGE_ROWS, batchSize: PAGE_ROWS });
     const entries = await Array.fromAsync(rows);
     return entries.length < PAGE_ROWS ? { entries } : { entries, cursor: rows.cursor };
   }

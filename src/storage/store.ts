@@ -14,6 +14,8 @@ export interface Mutation {
 
 /** Options of {@link RecordStore.list}. */
 export interface ListOptions {
+  /** Lists in descending key order. */
+  readonly reverse?: boolean;
   /**
    * Receives each corrupt row, with its raw bytes if available, and the row is skipped. Without it, a corrupt row is
    * an error.

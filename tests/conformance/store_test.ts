@@ -44,6 +44,15 @@ for (const [name, withStore] of Object.entries(STORES)) {
     deepStrictEqual(await store.get(["a", "empty"]), new Uint8Array());
   });
 
+  test("lists in reverse order across pages", async (store) => {
+    for (const part of ["x", "y", "z"]) {
+      await store.commit(Array.from({ length: 400 }, (_, index) => put(["a", part + index], 1)));
+    }
+    await store.commit([put(["a"], 1), put(["b"], 1)]);
+    const keys = (reverse: boolean) => Array.fromAsync(store.list(["a"], { reverse }), ({ key }) => key);
+    deepStrictEqual(await keys(true), (await keys(false)).reverse());
+  });
+
   test("replaces and removes rows", async (store) => {
     await store.commit([put(["a"], 1), put(["b"], 1)]);
     await store.commit([put(["a"], 2), { key: ["b"] }, { key: ["never was"] }]);

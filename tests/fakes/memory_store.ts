@@ -35,9 +35,9 @@ export function memoryStore(initial: Iterable<Row> = []): MemoryStore {
       checkKey(key);
       return rows.get(keyText(key))?.value.slice();
     },
-    async *list(prefix: RowKey) {
+    async *list(prefix: RowKey, options) {
       checkOpen();
-      for (const { key, value } of inOrder()) {
+      for (const { key, value } of options?.reverse ? inOrder().toReversed() : inOrder()) {
         if (beginsWith(key, prefix)) yield { key, value: value.slice() };
       }
     },

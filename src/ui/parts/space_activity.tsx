@@ -8,6 +8,8 @@ import { Moment } from "./moment.tsx";
 const ENTRIES_SHOWN = 10;
 /** More are read than shown, because repeated entries are merged. */
 const ENTRIES_READ = 100;
+/** Per server. A search of a full log would not finish within the timeout. */
+const ENTRIES_SEARCHED = 10_000;
 const SEARCH_TIMEOUT_MS = 1_000;
 
 const EVENTS: Readonly<Record<string, string>> = {
@@ -36,7 +38,8 @@ export async function activityCard({ site, principal, view: { space, owner } }: 
   const readsAuditLog = principal.can(Permission.ViewAuditLogs);
   if (owner !== "" && !readsAuditLog) return null;
   const search = { scope: "cluster", start: 0, itemsMax: ENTRIES_READ, timeoutMs: SEARCH_TIMEOUT_MS } as const;
-  const { items, missing_servers } = await new AuditView(site).find({ text: space.space_id }, search);
+  const query = { text: space.space_id, withinNewest: ENTRIES_SEARCHED };
+  const { items, missing_servers } = await new AuditView(site).find(query, search);
   const entries = [...Map.groupBy(items.filter(({ properties }) => properties?.id === space.space_id), describe)];
   const missing = missing_servers.map(({ server }) => server);
   const more = readsAuditLog ? <a href={`/audit-log?q=${space.space_id}`}>Audit Log</a> : undefined;
