@@ -74,12 +74,21 @@ Deno.test("registry errors that a retry cannot fix are permanent", () => {
   const permanent = [
     "error parsing HTTP 403 response body: x",
     "status code 401",
+    "error parsing HTTP 400 response body: x",
+    "unexpected status: 410 Gone",
     "Forbidden",
     "x509: unknown authority",
     "no basic auth credentials",
   ];
   for (const message of permanent) assert.equal(kindOf(message), "rejected", message);
-  for (const message of ["503 Service Unavailable", "i/o timeout", "toomanyrequests"]) {
+  for (
+    const message of [
+      "503 Service Unavailable",
+      "i/o timeout",
+      "toomanyrequests",
+      "error parsing HTTP 429 response body",
+    ]
+  ) {
     assert.equal(kindOf(message), "transient", message);
   }
 });

@@ -12,6 +12,7 @@ const PERMANENT = new RegExp(
     "must be lowercase|unknown capability|invalid volume|invalid mount|duplicate mount|unable to set memory limit",
     "cannot overwrite|file exists|not a directory|no command or entrypoint|no container with name|address already in use|port is already allocated",
     "forbidden|\\b40[134]\\b(?![.:/-]\\w)|authentication required|no basic auth|incorrect username|x509|no such host",
+    "(HTTP|status|status code):? 4(?!08|29)\\d\\d\\b",
     "HTTP response to HTTPS|no image found|short-name|unsupported media type|exec format error|read-only file system",
     "unable to find (user|group)|could not select device driver|unknown runtime|cannot assign requested address",
     "invalid (argument|tmpfs)|operation not permitted|fill out specgen|CPUs are not available|sysctl|is a directory",
