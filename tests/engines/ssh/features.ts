@@ -36,7 +36,7 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
 
   async "a command with a terminal starts with its size, UTF-8 and the variables of an SSH session"(machine, host) {
     const output = await machine.run(`ssh -tt ${host} 'stty size; stty -a; echo $LANG $SSH_CONNECTION'`);
-    assert.match(output, /^24 80[^]*\siutf8[^]*C\.UTF-8 127\.0\.0\.1 /);
+    assert.match(output, /^24 80[^]*\siutf8[^]*C\.UTF-8 [\d.]+ \d+ [\d.]+ 22$/);
   },
 
   async "a failed forward reports its cause"(machine, host) {
