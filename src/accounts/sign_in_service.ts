@@ -11,7 +11,7 @@ import { BUSY, type Passwords } from "./password.ts";
 import type { Principal } from "./principal.ts";
 import { recoveryCodes, useOfCode } from "./recovery_codes.ts";
 import { accessEpochOf, isActive, principalOf } from "./permission_set.ts";
-import { isPrincipalStale } from "./stale_access.ts";
+import { isPrincipalStale, STALE_ACCESS_MESSAGE } from "./stale_access.ts";
 import type { Sealer } from "./sealer.ts";
 import { secretHash } from "./secret.ts";
 import { SignInDeduplicator } from "./sign_in_deduplicator.ts";
@@ -264,6 +264,7 @@ export class SignIn {
 
   async #open(user: RecordView, caller: Caller, code: CodeCheck & { kind: "right" }): Promise<SignInOutcome> {
     const { node, clock, sessions, totp, audit } = this.#deps;
+    if (node.isStale("user", user.id)) return { kind: "unavailable", reason: STALE_ACCESS_MESSAGE };
     const prepared = sessions.prepare(user, caller);
     const outcome = await node.write([...prepared.writes, {
       op: "update",

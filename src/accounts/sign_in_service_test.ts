@@ -41,6 +41,16 @@ Deno.test("a rejected sign-in says why in the log, and nothing of what was typed
   assert.deepEqual(await why({}), [...rejected, { ip, userId, reason: "the user is not active" }]);
 });
 
+Deno.test("sign-in is unavailable while a change of the user could not be stored", async () => {
+  await using fixture = await accountsFixture();
+  const userId = await fixture.user("ann");
+  fixture.node.stale.set(userId, "user");
+  assert.equal((await signIn(fixture)).kind, "unavailable");
+  assert.equal((await fixture.accounts.signIn.signInVerified(userId, CALLER, "a link")).kind, "unavailable");
+  fixture.node.stale.clear();
+  assert.equal((await signIn(fixture)).kind, "signed_in");
+});
+
 Deno.test("signing in waits a quarter of a second at most for the other servers, and is remembered", async () => {
   await using fixture = await accountsFixture();
   const id = await fixture.user("ann");

@@ -17,7 +17,7 @@ const STATES: Readonly<Record<MemberStatus["state"], string>> = {
 
 /**
  * `GET /api/cluster-info`: members sorted by address. `?opinions=1` adds each peer's view as JSON in `seen_by`, which
- * takes up to a second and reveals one-way partitions.
+ * takes up to 3 s and reveals one-way partitions and blocked TCP ports.
  */
 export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();

@@ -222,7 +222,10 @@ const MEMBER = {
 };
 
 function cluster(members: unknown[]) {
-  return connector({ members: () => Promise.resolve({ members } as unknown as Awaited<ReturnType<Admin["members"]>>) });
+  return connector({
+    members: () => Promise.resolve({ members } as unknown as Awaited<ReturnType<Admin["members"]>>),
+    peerViews: () => Promise.resolve(new Map()),
+  });
 }
 
 Deno.test("knot cluster members prints a table that another server's escape sequences cannot disturb", async () => {

@@ -27,8 +27,9 @@ export function clusterMembersCommand(io: Io, connector: AdminConnector): Comman
           "--data-dir)",
       );
     }
+    const peerViews = await connection.admin.peerViews(); // Also tests each member's TCP port.
     const { members } = await connection.admin.members();
-    const views = asked ? await connection.admin.peerViews() : undefined;
+    const views = asked ? peerViews : undefined;
     if (json) printJson(io, members.map((member) => asJson(member, io.nowMs(), views)));
     else io.stdout(views ? peerViewMatrix(members, views) : asTable(members, io.nowMs()));
   });

@@ -110,6 +110,11 @@ export class Core implements MembershipObserver {
     return this.#replication.commits.isIdle;
   }
 
+  /** True until the TCP checks that `ask_views` started have ended. */
+  get isCheckingStreams(): boolean {
+    return this.#problems.isCheckingStreams;
+  }
+
   /** Converts local wall time to the time that most servers agree on. Returns undefined if no two clocks agree. */
   agreedWallMs(wallMs: number): number | undefined {
     return agreedWallMs(wallMs, this.#replication.peers);
@@ -244,7 +249,9 @@ export class Core implements MembershipObserver {
         return this.membership.forget(event.id);
       case "ask_views": {
         const { request } = event;
-        return this.membership.peerViews.ask((from, views) => this.#env.emit({ kind: "views", from, request, views }));
+        this.membership.peerViews.ask((from, views) => this.#env.emit({ kind: "views", from, request, views }));
+        if (this.#options.hasDatagrams) this.#problems.checkStreams();
+        return;
       }
       case "memory":
         return void this.#freeMemoryMib.set(this.#options.nodeId, event.freeMib);
@@ -282,6 +289,7 @@ export class Core implements MembershipObserver {
     if (this.membership.timer(kind, id) || this.#replication.timer(kind, id)) return;
     if (kind === "peer") this.#peers.due(id);
     if (kind === "member") this.#problems.tryAgain(id);
+    if (kind === "stream_check") this.#problems.streamCheckTimedOut(id);
     if (kind === "setup") this.#env.emit({ kind: "status" }); // Offers it when nobody answered, even if nothing else happens.
   }
 

@@ -11,6 +11,8 @@ const SECOND_TRY_MS = 5_000;
 const ADDRESS_TRY_MS = 300_000;
 /** And so often it is tried while it lasts, in milliseconds: nothing else may want a stream to that member. */
 const RETRY_MS = 30_000;
+/** Time for a TCP check: the handshakes across the globe, plus one lost segment. */
+const STREAM_CHECK_MS = 3_000;
 
 /** How long an impostor is shown after its last try, in milliseconds. Servers call for each other every minute. */
 const IMPOSTOR_SHOWN_MS = 600_000;
@@ -30,6 +32,8 @@ export class Problems {
   /** Why the last connection failed, of members that were not heard since. */
   readonly #lastFailures = new Map<NodeId, string>();
   readonly #refusing = new Set<NodeId>();
+  /** TCP checks in progress, by member. */
+  readonly #streamChecks = new Map<NodeId, { isResponding: boolean }>();
   readonly #addressTriedMs = new Map<NodeId, number>();
   /** Who was refused because it has a member's id and another key pair. */
   readonly #impostors = new Map<NodeId, { readonly address: string; readonly atMs: number }>();
@@ -49,11 +53,7 @@ export class Problems {
     this.#lastFailures.set(member.id, reason);
     if (!isLive(member.state)) return;
     const known = this.#unreachable.get(member.id);
-    if (known === undefined) {
-      const fresh = { sinceMs: this.env.now.monotonicMs, reason, isTold: false, isOpener: false };
-      this.#unreachable.set(member.id, fresh);
-      return this.env.after(SECOND_TRY_MS, "member", member.id);
-    }
+    if (known === undefined) return void this.#markUnreachable(member.id, reason);
     known.reason = reason;
     const isNews = !known.isTold && member.state === "alive" &&
       this.env.now.monotonicMs - known.sinceMs >= SECOND_TRY_MS;
@@ -62,6 +62,7 @@ export class Problems {
 
   /** A message of `id` came over a stream: one that we opened to `address`, or that came from there. */
   connected(id: NodeId, address: string): void {
+    if (address === this.#addressOf(id) && this.#streamChecks.delete(id)) this.env.cancel("stream_check", id);
     const known = this.#unreachable.get(id);
     if (known === undefined) return;
     if (address !== this.#addressOf(id)) { // It connects to us; nobody can connect to it for that.
@@ -84,9 +85,37 @@ export class Problems {
     this.#tryStream(address);
   }
 
+  /** Tests the TCP port of every member that is probed over UDP, which an idle cluster never connects to. */
+  checkStreams(): void {
+    for (const { id, state, metadata } of this.membership.members.all()) {
+      if (id === this.self || state !== "alive" || metadata === undefined || this.#streamChecks.has(id)) continue;
+      if (this.membership.contact(id).path !== "packets") continue;
+      this.#streamChecks.set(id, { isResponding: false });
+      this.env.after(STREAM_CHECK_MS, "stream_check", id);
+      this.#tryStream(metadata.address);
+      this.membership.ping(id, "packet"); // Distinguishes a blocked port from a member that has just crashed.
+    }
+  }
+
+  get isCheckingStreams(): boolean {
+    return this.#streamChecks.size > 0;
+  }
+
+  /** Handles the timer `stream_check`. */
+  streamCheckTimedOut(id: NodeId): void {
+    const member = this.membership.members.get(id);
+    const isResponding = this.#streamChecks.get(id)?.isResponding;
+    this.#streamChecks.delete(id);
+    if (!isResponding || member?.state !== "alive") return;
+    const known = this.#unreachable.get(id) ??
+      this.#markUnreachable(id, `no response over TCP within ${STREAM_CHECK_MS / 1_000} s`);
+    if (!known.isTold) this.#tell(member, known);
+  }
+
   /** `id` told how it stands. */
   said(id: NodeId, status: Pick<Status, "diskRefuses">): void {
     this.#lastFailures.delete(id);
+    if (this.#streamChecks.has(id)) this.#streamChecks.set(id, { isResponding: true });
     const refuses = status.diskRefuses === true;
     if (refuses !== this.#refusing.has(id)) {
       if (refuses) this.#refusing.add(id);
@@ -171,6 +200,13 @@ export class Problems {
     if (!this.#unreachable.has(id) || address === undefined) return;
     this.env.after(RETRY_MS, "member", id);
     this.#tryStream(address);
+  }
+
+  #markUnreachable(id: NodeId, reason: string): Unreachable {
+    const unreachable = { sinceMs: this.env.now.monotonicMs, reason, isTold: false, isOpener: false };
+    this.#unreachable.set(id, unreachable);
+    this.env.after(SECOND_TRY_MS, "member", id);
+    return unreachable;
   }
 
   /** Asks something over a stream that we open: by the member's id an open one would do, and say nothing of the address. */

@@ -118,10 +118,10 @@ export class Membership {
     this.#send({ id, address: metadata.address }, channel, { kind: "gossip", updates: [asUpdate(this.own)] });
   }
 
-  /** Pings the member over a stream, which opens one if necessary. */
-  openStream(id: NodeId): void {
+  /** Pings a member outside the probe schedule. The stream channel opens a connection if there is none. */
+  ping(id: NodeId, channel: Channel): void {
     const address = this.members.get(id)?.metadata?.address;
-    if (address !== undefined) this.#ping({ id, address }, this.#prober.sequence(), "stream");
+    if (address !== undefined) this.#ping({ id, address }, this.#prober.sequence(), channel);
   }
 
   /** Announces a graceful stop or permanent departure. This server then neither suspects nor refutes. */
@@ -262,7 +262,7 @@ export class Membership {
   /** Opens a stream to a member that responds but suspects this server: it may be unable to reach us through NAT. */
   #offerStream(from: NodeId, updates: readonly MemberUpdate[]): void {
     const isAccused = updates.some(({ id, state }) => id === this.self && (state === "suspect" || state === "dead"));
-    if (isAccused && !this.#state.isLeaving && !this.contact(from).hasStream) this.openStream(from);
+    if (isAccused && !this.#state.isLeaving && !this.contact(from).hasStream) this.ping(from, "stream");
   }
 
   #leaveWave(): void {

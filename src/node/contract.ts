@@ -64,7 +64,10 @@ export interface Node {
   /** Subscribes to status changes, throttled to four per second. */
   onStatus(listener: () => void): () => void;
   status(): NodeStatus;
-  /** Collects the peer views of all live members that respond in time, including this server's. */
+  /**
+   * Collects the peer views of all live members that respond in time, including this server's. Also tests their TCP
+   * ports, for up to 3 s, so that {@link status} then shows a blocked one.
+   */
   peerViews(): Promise<ReadonlyMap<NodeId, readonly PeerView[]>>;
   /** Returns the Unix milliseconds that most servers agree on, for expiry decisions that several servers make. */
   agreedWallMs(): number;

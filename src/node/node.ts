@@ -39,6 +39,8 @@ const STATUS_INTERVAL_MS = 250;
 const DRAIN_MS_MAX = 2_000;
 /** And so long for its goodbye to leave, in milliseconds. */
 const GOODBYE_MS = 150;
+/** Interval of the short waits for the core. */
+const POLL_MS = 10;
 /** Timers are never planned further ahead than this, in milliseconds: `setTimeout` overflows at 2^31. */
 const TIMER_MS_MAX = 3_600_000;
 
@@ -160,7 +162,7 @@ export class ClusterNode implements Node {
     const { clock } = this.#options;
     const untilMs = clock.monotonicMs() + DRAIN_MS_MAX;
     if (this.#messenger !== undefined) await pause(clock, GOODBYE_MS);
-    while (!this.#core.isIdle && clock.monotonicMs() < untilMs) await pause(clock, 10);
+    while (!this.#core.isIdle && clock.monotonicMs() < untilMs) await pause(clock, POLL_MS);
     this.abandon();
     await this.#messenger?.close();
     const reason =
@@ -258,12 +260,14 @@ export class ClusterNode implements Node {
     return "forgotten";
   }
 
-  peerViews(): Promise<ReadonlyMap<NodeId, readonly PeerView[]>> {
+  async peerViews(): Promise<ReadonlyMap<NodeId, readonly PeerView[]>> {
     const { membership } = this.#core;
-    return this.#viewRounds.ofAll(
+    const views = await this.#viewRounds.ofAll(
       { id: this.#options.nodeId, views: membership.views() },
       membership.members.liveCount,
     );
+    while (this.#core.isCheckingStreams && !this.#stopped) await pause(this.#options.clock, POLL_MS);
+    return views;
   }
 
   agreedWallMs(): number {

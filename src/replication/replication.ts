@@ -175,7 +175,7 @@ export class Replication {
     const isOurTurn = isJoining || ((isStill || this.#isBehind) && this.options.nodeId < id);
     if (!this.syncs.isDue(id, { isOurTurn, isBehind: this.#isBehind, nowMs })) return;
     // The member may be reachable by UDP only. If a stream opens, its ack leads back here.
-    if (!this.membership.contact(id).hasStream) return this.membership.openStream(id);
+    if (!this.membership.contact(id).hasStream) return this.membership.ping(id, "stream");
     this.syncs.backOff(id, nowMs);
     const day = Math.max(this.#sessions.fromDay, status.sessionsFrom);
     const from = (recordKind: RecordKind) => recordKind === "session" ? this.#sessions.firstId(day) : "";

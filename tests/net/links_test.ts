@@ -124,6 +124,19 @@ async function blockedPackets(cluster: NamespaceCluster): Promise<void> {
   assert.deepEqual(cluster.changesSince(mark), []);
 }
 
+async function blockedStreams(cluster: NamespaceCluster): Promise<void> {
+  const streamsBlocked = async () => {
+    const members: Array<{ metadata: Record<string, string> }> = await cluster.admins[0].get(
+      "/api/cluster-info?opinions=1",
+    );
+    return members.find(({ metadata }) => metadata.self === "false")!.metadata.streams_blocked;
+  };
+  await cluster.lab.drop(between(cluster, 0, 1).map((rule) => ({ ...rule, protocol: "tcp" })));
+  await until("The blocked port is shown", PATIENCE_MS, async () => await streamsBlocked() === "true");
+  await cluster.lab.heal();
+  await until("The problem clears", PATIENCE_MS, async () => await streamsBlocked() === "false");
+}
+
 /** Stops the process in the midst of a probe: when it wakes, the time for an answer is long over. */
 async function pauseWhileItProbes({ lab }: NamespaceCluster, { process, place: { address } }: NamespaceServer) {
   // It hears nothing, so it answers nothing: the first datagram that it sends is a probe.
@@ -187,6 +200,7 @@ const SCENARIOS: readonly Scenario[] = [
   { name: "a broken link is gone round, and shown (udp)", servers: 3, transport: "udp", run: brokenLink },
   { name: "a broken link is gone round, and shown (wss)", servers: 3, transport: "wss", run: brokenLink },
   { name: "blocked datagrams are shown and worked around", servers: 3, transport: "udp", run: blockedPackets },
+  { name: "TCP that is blocked while idle is shown on demand", servers: 2, transport: "udp", run: blockedStreams },
 ];
 
 Deno.test({

@@ -50,6 +50,31 @@ Deno.test("a member that answers datagrams and takes no streams is shown so, wit
   await simulation.end();
 });
 
+for (const [connection, idleMs] of [["an open", 0], ["no", 120_000]] as const) {
+  Deno.test(`one request for peer views reveals a blocked TCP port, with ${connection} connection`, async () => {
+    const { simulation, servers: [first, blocked, third], seen } = await cluster(16, 3);
+    await simulation.clock.run(10_000);
+    await simulation.finish(first.node!.peerViews());
+    await simulation.clock.run(idleMs);
+    cut(simulation, [first, blocked], ["stream"]);
+    await simulation.finish(first.node!.peerViews());
+    assert.deepEqual([seen(blocked).streamsBlocked, seen(third).streamsBlocked], [true, false]);
+    assert.match(seen(blocked).problem!, /^connection failed: ./);
+    await simulation.end();
+  });
+}
+
+Deno.test("a member that stops responding altogether is not reported as UDP only", async () => {
+  const { simulation, servers: [first, paused], seen } = await cluster(17, 3);
+  await simulation.clock.run(10_000);
+  paused.gate.pause();
+  await simulation.clock.run(200);
+  await simulation.finish(first.node!.peerViews());
+  assert.deepEqual([seen(paused).streamsBlocked, seen(paused).problem], [false, undefined]);
+  paused.gate.wake({ timersFirst: true });
+  await simulation.end();
+});
+
 Deno.test("what a server behind a cut link thinks is asked through a third", async () => {
   const { simulation, servers: [first, far, third], seen } = await cluster(12, 3);
   cut(simulation, [first, far], ["packet", "stream"]);

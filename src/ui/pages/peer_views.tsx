@@ -4,7 +4,7 @@ import { disagreements, MATRIX_SERVERS_MAX, PeerViewMatrix } from "../parts/peer
 import type { SignedIn, Site } from "../site.ts";
 import { sorted } from "./cluster_info.tsx";
 
-/** Renders the connectivity page. Collecting peer views takes up to a second. */
+/** Renders the connectivity page. Collecting peer views takes up to 3 s. */
 export async function peerViewsPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const views = await site.node.peerViews();
   const members = sorted(site.node.status()).filter(({ state }) => state !== "left");
