@@ -15,7 +15,7 @@ export { OwnerIndex } from "./owner_index.ts";
 export { type Passwords } from "./password.ts";
 export { Permission, PERMISSION_NUMBER_MAX, permissionName, type PermissionNumber, PERMISSIONS } from "./permission.ts";
 export { OPERATOR, type Principal } from "./principal.ts";
-export { activeAdmins, holdsAll, parsePermissions, permissionsOfRoles } from "./permission_set.ts";
+export { activeAdmins, groupsOf, holdsAll, parsePermissions, permissionsOfRoles } from "./permission_set.ts";
 export { hasScopedToken, missingScopeMessage, SCOPES, UPSTREAM_SCOPES, withinScopes } from "./scopes.ts";
 export { createSealer, isSealed, type Sealer } from "./sealer.ts";
 export { sshKeyFields } from "./ssh_keys.ts";

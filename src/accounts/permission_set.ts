@@ -34,11 +34,16 @@ export function principalOf(node: Node, user: RecordView, credential: Credential
     userId: user.id,
     ...readFields(user, { username: "" }),
     admin: granted.admin,
-    groups: user.sets.groups ?? [],
+    groups: groupsOf(node, user),
     credential,
     seesSecrets: true,
     can: (permission) => granted.admin || granted.numbers.has(permission),
   };
+}
+
+/** Lists the IDs of a user's groups. A deleted group stays in its members' records, but must grant nothing. */
+export function groupsOf(node: Pick<Node, "get">, user: RecordView | undefined): string[] {
+  return (user?.sets.groups ?? []).filter((id) => node.get("group", id) !== undefined);
 }
 
 /** Parses a role's stored permissions in ascending order, skipping invalid values. */

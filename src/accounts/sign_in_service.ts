@@ -147,7 +147,8 @@ export class SignIn {
    * current password.
    */
   authenticate(secrets: Secrets & Caller): Principal | undefined {
-    return this.#unlessStale(this.#find(secrets));
+    const principal = this.#find(secrets);
+    return principal && isPrincipalStale(this.#deps.node, principal) ? undefined : principal;
   }
 
   /** Checks whether {@link authenticate} rejects the secret because of a disk failure, which calls for 503 instead of 401. */
@@ -158,21 +159,20 @@ export class SignIn {
     return principal ? isPrincipalStale(node, principal) : node.isStale("session") || node.isStale("api_token");
   }
 
-  #unlessStale(principal: Principal | undefined): Principal | undefined {
-    return principal && isPrincipalStale(this.#deps.node, principal) ? undefined : principal;
-  }
-
   #find({ bearer, sessionToken }: Secrets): Principal | undefined {
     const hash = secretHash(bearer ?? sessionToken ?? "");
     if (hash === undefined) return undefined;
     return (bearer === undefined ? undefined : this.#byToken(hash)) ?? this.#bySession(hash);
   }
 
-  /** Returns the current principal of a session or token by its record ID; undefined once it has ended. */
+  /**
+   * Returns the current principal of a session or token by its record ID; undefined once it has ended. The caller must
+   * pass it to `authorize()`, which rejects a stale principal.
+   */
   resume({ kind, id }: Principal["credential"]): Principal | undefined {
     const { node, sessions } = this.#deps;
-    if (kind === "token") return this.#unlessStale(this.#byToken(String(node.get("api_token", id)?.fields.token_hash)));
-    return kind === "session" ? this.#unlessStale(this.#bySession(sessions.hashOf(id) ?? "")) : undefined;
+    if (kind === "token") return this.#byToken(String(node.get("api_token", id)?.fields.token_hash));
+    return kind === "session" ? this.#bySession(sessions.hashOf(id) ?? "") : undefined;
   }
 
   #byToken(hash: string): Principal | undefined {

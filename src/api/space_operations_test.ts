@@ -53,6 +53,15 @@ Deno.test("command and log streams end when the permission is removed", () =>
     for (const answer of await answers) assert.match(answer, /^{"error":"Your access to this space has ended"}$/m);
   }));
 
+Deno.test("a stream that ends because of a disk failure reports that cause", () =>
+  withSpace(async ({ bench: { node, clock }, userId, ask }) => {
+    const text = (await ask("logs?follow=true")).text();
+    await clock.advance(2 * SECOND_MS);
+    node.stale.set(userId, "user");
+    await clock.advance(2 * SECOND_MS);
+    assert.match(await text, /cannot verify access/);
+  }));
+
 Deno.test("exec in a stopped space returns 400", () =>
   withSpace(async ({ engine, ask }) => {
     for (const { id } of await engine.containers({})) await engine.stop(id);

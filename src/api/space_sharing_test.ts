@@ -74,6 +74,18 @@ Deno.test("a recipient can only leave, and the owner removes any or all shares",
   assert.equal(await status("chloe", "GET"), 404);
 });
 
+Deno.test("a deleted group grants its former members neither shares nor templates", async () => {
+  await using fixture = await setUp();
+  const { status, ids } = fixture;
+  await status("ana", "POST", "/share", { groups: ["design"] });
+  await fixture.setTemplate({ groups: [ids.design] });
+  await fixture.resources.groups.delete(OPERATOR, ids.design);
+  assert.deepEqual(
+    [await status("chloe", "GET"), await status("ana", "POST", "/transfer", { user_id: ids.chloe })],
+    [404, 403],
+  );
+});
+
 Deno.test("only the owner opens a port, and only as far as the template allows", async () => {
   await using fixture = await setUp();
   const set = (user: string, port: string, visibility: string) =>

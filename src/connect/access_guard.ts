@@ -40,7 +40,7 @@ export class AccessGuard {
   /**
    * Authorizes a request against the current records, and returns its space.
    *
-   * @throws {ConnectError} `not_found` or `forbidden`
+   * @throws {ConnectError} `not_found`, `forbidden` or `unavailable`
    */
   check(request: ConnectRequest): Space {
     const space = findSpace(this.#deps.node, request.spaceId);
@@ -52,7 +52,7 @@ export class AccessGuard {
   /**
    * Authorizes a new connection, and audits it unless the caller owns the space.
    *
-   * @throws {ConnectError} `not_found` or `forbidden`
+   * @throws {ConnectError} `not_found`, `forbidden` or `unavailable`
    */
   admit(principal: Principal | undefined, space: Space, action: ConnectAction): void {
     this.#require(principal, space, action);
@@ -134,7 +134,8 @@ export class AccessGuard {
         const space = this.check(watch.request);
         if (space.node_id !== watch.hostId) this.#revoke(watch, spaceMoved(space));
       } catch (cause) {
-        this.#revoke(watch, new ConnectError("forbidden", "Your access to this space has ended", { cause }));
+        if (cause instanceof ConnectError && cause.code === "unavailable") this.#revoke(watch, cause);
+        else this.#revoke(watch, new ConnectError("forbidden", "Your access to this space has ended", { cause }));
       }
     }
     this.#schedule();

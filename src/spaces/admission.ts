@@ -1,4 +1,5 @@
-import { OPERATOR, type Rejection } from "../accounts/mod.ts";
+import { groupsOf, OPERATOR, type Rejection } from "../accounts/mod.ts";
+import type { Node } from "../node/mod.ts";
 import type { RecordView } from "../records/mod.ts";
 import type { Template } from "../resources/mod.ts";
 import { SCHEDULERS } from "../templates/mod.ts";
@@ -91,10 +92,14 @@ export function invalid(field: string, why: string): Rejection {
 }
 
 /** Returns the rejection if the owner may not use a template. */
-export function checkTemplate(template: Template | undefined, owner: RecordView | undefined): Rejection | undefined {
+export function checkTemplate(
+  node: Node,
+  template: Template | undefined,
+  owner: RecordView | undefined,
+): Rejection | undefined {
   if (template === undefined) return invalid("template_id", "is not a template that you may use");
   if (!template.active) return invalid("template_id", "is a template that is not active");
-  const groups = owner?.sets.groups ?? [];
+  const groups = groupsOf(node, owner);
   if (template.groups.length === 0 || template.groups.some((group) => groups.includes(group))) return undefined;
   return invalid("template_id", "is restricted to groups that the owner is not in");
 }

@@ -53,7 +53,7 @@ async function admit(
   const { node, resources, clock, entropy } = deps;
   const { template_id, selected_node_id, zone, custom_fields = [], ...given } = input;
   const template = resources.templates.get(principal, template_id);
-  const rejection = checkTemplate(template, user) ?? checkCustomFields(template!, custom_fields) ??
+  const rejection = checkTemplate(node, template, user) ?? checkCustomFields(template!, custom_fields) ??
     checkSetupSupport(node, given.repo) ??
     (given.branch && !given.repo ? invalid("branch", "needs a repository") : undefined);
   if (rejection !== undefined) return rejection;

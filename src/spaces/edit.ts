@@ -28,7 +28,7 @@ export async function editSpace(
   const moving = rejectWhileMoving(space);
   if (moving && (node_id !== space.node_id || (template && template.id !== space.template_id))) return moving;
   if (given.template_id !== undefined && given.template_id !== space.template_id) {
-    const rejection = checkTemplate(template, node.get("user", space.user_id)) ??
+    const rejection = checkTemplate(node, template, node.get("user", space.user_id)) ??
       checkTemplateChange(deps, { ...space, node_id }, template!);
     if (rejection !== undefined) return rejection;
     given.template_id = template!.id;

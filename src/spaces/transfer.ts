@@ -95,7 +95,7 @@ function checkRecipient(deps: OperationDeps, space: Space, recipient: RecordView
   const template = deps.resources.templates.get(OPERATOR, space.template_id);
   if (template === undefined) return invalid("template_id", "was deleted: choose another template first");
   const user = `User "${recipient.fields.username}"`;
-  if (checkTemplate({ ...template, active: true }, recipient) !== undefined) {
+  if (checkTemplate(deps.node, { ...template, active: true }, recipient) !== undefined) {
     return { kind: "forbidden", reason: `${user} is not in a group that may use template "${template.name}"` };
   }
   if (checkCapacity(deps, recipient.id, template) !== undefined) {
