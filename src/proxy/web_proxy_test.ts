@@ -52,6 +52,15 @@ Deno.test("one sign-in covers the space's ports but not its editor, and ends wit
   assert.equal((await send(f, f.origin(), { cookie })).status, 303);
 });
 
+Deno.test("a port cookie gets 503 while a change of its user could not be stored", async () => {
+  await using f = await webProxyFixture(echoHeaders);
+  const { cookie, principal } = await signIn(f, f.origin());
+  f.node.stale.set(principal.userId, "user");
+  assert.equal((await send(f, f.origin(), { cookie })).status, 503);
+  f.node.stale.clear();
+  assert.equal((await send(f, f.origin(), { cookie })).status, 200);
+});
+
 Deno.test("cookies do not count on requests from foreign pages", async () => {
   await using f = await webProxyFixture(echoHeaders);
   const { cookie } = await signIn(f, f.origin());

@@ -32,7 +32,9 @@ export function presentElements(elements: Elements): string[] {
 export function allowlistEntries(elements: Elements): string[] {
   const entries = presentElements(elements);
   if (entries.some(isGrant)) return entries;
-  const removals = [...elements].filter(([element]) => isGrant(element));
+  if (!elements.keys().some(isGrant)) return entries;
+  // Removed exclusions count too: their writer may have relied on the grants to keep that zone out.
+  const removals = [...elements].filter(([, { present }]) => !present);
   const authors = new Set(removals.map(([, { timestamp }]) => parseTimestamp(timestamp).node));
   return authors.size > 1 ? [NOBODY, ...entries] : entries;
 }
@@ -47,13 +49,18 @@ export function settleAllowlist(
   },
   timestamp: Timestamp,
 ): Elements {
-  if (presentElements(after).some(isGrant) || !allowlistEntries(before).some(isGrant)) return after;
+  if (presentElements(after).some(isGrant) || !after.keys().some(isGrant)) return after;
+  const wasRestricted = allowlistEntries(before).some(isGrant);
+  const liftsExclusion = presentElements(before).some((element) => !after.get(element)?.present);
+  if (!wasRestricted && !liftsExclusion) return after;
   if (wanted.some(isGrant)) {
     // The writer read an older version, and kept only grants that have been removed since.
     return allowlistEntries(after).includes(NOBODY) ? after : new Map(after).set(NOBODY, { timestamp, present: true });
   }
-  if (!read.some(isGrant)) return after;
+  if (wasRestricted && !read.some(isGrant)) return after;
   const cleared = new Map(after);
-  for (const element of after.keys()) if (isGrant(element)) cleared.set(element, { timestamp, present: false });
+  for (const [element, { present }] of after) {
+    if (!present) cleared.set(element, { timestamp, present: wasRestricted && wanted.includes(element) });
+  }
   return cleared;
 }

@@ -63,3 +63,25 @@ Deno.test("concurrent removals of exclusions leave the record unrestricted", () 
 Deno.test("a variable that applies to nobody does not claim the name of the unrestricted variable", () => {
   assert.deepEqual(uniqueNames(emptied).map(({ within }) => within), [NOBODY]);
 });
+
+Deno.test("two edits of a zone list never allow a zone that both excluded, and a sequential edit is stored as given", () => {
+  const entries = ["!de", "!us", "au", "gb"];
+  const lists = Array.from({ length: 16 }, (_, bits) => entries.filter((_, index) => bits & 1 << index));
+  const allows = (zones: readonly string[], zone: string) =>
+    !zones.includes(`!${zone}`) && (zones.includes(zone) || zones.every((entry) => entry.startsWith("!")));
+  for (const read of lists) {
+    const base = write("c", undefined, read);
+    for (const first of lists) {
+      const edited = write("a", base, first);
+      for (const second of lists) {
+        const edits = JSON.stringify({ read, first, second });
+        assert.deepEqual(zonesOf(write("b", edited, second)), second, edits);
+        const excluded = ["au", "gb", "de", "us", "jp"].filter((zone) => !allows(first, zone) && !allows(second, zone));
+        for (const result of [mergeRecords(edited, write("b", base, second)), write("a", edited, second, read)]) {
+          const zones = zonesOf(result);
+          assert.deepEqual(excluded.filter((zone) => allows(zones, zone)), [], edits);
+        }
+      }
+    }
+  }
+});
