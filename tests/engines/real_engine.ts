@@ -36,6 +36,7 @@ export async function startEngine(
   const sandbox = `unshare --pid --fork --mount --mount-proc --net sh -c '${inside}'`;
   const process = new Deno.Command("sh", {
     args: ["-c", `trap : INT; while ${sandbox}; do :; done; rm -rf ${directory}`],
+    cwd: directory, // Podman's conmon writes a file named "oom" there.
     env: { CONTAINERS_CONF: `${directory}/containers.conf`, CONTAINERS_STORAGE_CONF: `${directory}/storage.conf` },
     stdin: "piped",
   }).spawn();
