@@ -47,6 +47,19 @@ Deno.test("concurrent requests cannot exceed a quota", async () => {
   assert.deepEqual(await together(ids.map((id) => service.act(OPERATOR, id, "start"))), ["updated", "over_limit"]);
 });
 
+Deno.test("a stop does not wait for another request of the owner that awaits replication", async () => {
+  const server = new SingleHost();
+  await server.begin();
+  const [running, other] = [await server.create("a1", "home"), await server.create("a2", "home")];
+  await server.run(running);
+  const { disk } = server.host, write = disk.write.bind(disk);
+  disk.write = (writes) => writes[0].id === other ? new Promise(() => {}) : write(writes);
+  void server.spaces.service.act(OPERATOR, other, "start");
+  void server.spaces.service.act(OPERATOR, running, "stop");
+  await server.clock.run(60_000);
+  assert.equal(server.space(running)?.state?.phase, "stopped");
+});
+
 Deno.test("spaces that start automatically at the same time cannot exceed a quota", async () => {
   const server = new SingleHost();
   await server.begin({ compute_units: 1 });

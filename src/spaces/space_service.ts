@@ -121,6 +121,10 @@ export class SpaceService {
     action: LifecycleAction,
     write?: WriteOptions,
   ): Promise<UpdateOutcome> {
+    if (action === "stop") { // Takes no quota, and the lock's holder may be waiting for an unreachable replica.
+      const space = this.#authorized(principal, idOrName, "operate");
+      return "kind" in space ? space : await this.#request(principal, space, action, write);
+    }
     return await this.#withSpace(
       principal,
       idOrName,
