@@ -148,10 +148,10 @@ async function inputStaysData({ api, origin, machine }: Scene): Promise<void> {
   );
 }
 
-async function linkedDotfiles({ api, origin }: Scene): Promise<void> {
+async function linkedDotfiles({ api, origin, machine }: Scene): Promise<void> {
   await shell(api, "odd", "cd; echo old >.vimrc; mkdir -p .config; echo kept >.config/other");
   await put(api, `users/${ADMIN.username}`, { dotfiles_repo: `${origin}/home/dev/links.git` });
-  await retry(api, "odd", "succeeded");
+  assert.match(await machine.run("knot spaces setup odd --retry"), /^==> Installing dotfiles/);
   assert.equal(await shell(api, "odd", "cd; cat .vimrc* .config/*"), "mine\nold\nkept\ntool\n");
   await put(api, `users/${ADMIN.username}`, { dotfiles_repo: "" });
 }

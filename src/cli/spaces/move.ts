@@ -6,6 +6,7 @@ import type { Io } from "../io.ts";
 import { printJson } from "../print_json.ts";
 import { remoteOf } from "../records/remote.ts";
 import { addressOf, settled } from "./space.ts";
+import { chooseMoveZone } from "./zones.ts";
 
 const POLL_INTERVAL_MS = 500;
 /** How long polling continues while the connected server is unreachable. */
@@ -27,7 +28,7 @@ export function moveCommand(io: Io): Command {
   return new Command("move")
     .description("move a space and its volumes to another zone or server")
     .argument("<NAME>", "name or ID")
-    .option("--zone <ZONE>", "the target zone")
+    .option("--zone <ZONE>", 'the target zone, or "nearest"')
     .option("--node <SERVER>", "the target server, by hostname or ID")
     .option("-y, --yes", "skip the confirmation")
     .option("--no-wait", "return once the request is recorded")
@@ -53,7 +54,7 @@ async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: M
   const remote = remoteOf(io);
   const path = `${addressOf(name)}/move`;
   const plan = await remote.read<MovePlan>({
-    path: `${path}/plan?${new URLSearchParams({ zone, node_id: node })}`,
+    path: `${path}/plan?${new URLSearchParams({ zone: await chooseMoveZone(io, name, zone), node_id: node })}`,
     tried,
   });
   io.stderr(`${describePlan(name, plan).map(printable).join("\n")}\n`);

@@ -22,6 +22,7 @@ export function setupCommand(io: Io): Command {
     .option("--retry", "run the steps that have not completed again")
     .action(async (name: string, { retry }: { retry?: true }) => {
       const remote = remoteOf(io);
+      const after = retry && await lastOutputTime(remote, name);
       if (retry) {
         await remote.call({
           method: "POST",
@@ -29,7 +30,7 @@ export function setupCommand(io: Io): Command {
           tried: `Cannot retry the setup of space "${name}"`,
         });
       }
-      const status = await followSetup(remote, io, { name, print: io.stdout });
+      const status = await followSetup(remote, io, { name, after, print: io.stdout });
       if (status === "none") io.stdout(`Space "${name}" has no repository, dotfiles or setup scripts\n`);
       if (status === "pending") io.stdout(`Setup runs when space "${name}" starts\n`);
     });
@@ -50,11 +51,16 @@ export function gitKeyCommand(io: Io): Command {
     });
 }
 
-/** Prints the setup output of a space until the setup ends, and returns its status. @throws {CommandFailure} if it failed */
+/**
+ * Prints the setup output of a space until the setup ends, and returns its status.
+ *
+ * @param options `after` omits the lines up to this timestamp of the host
+ * @throws {CommandFailure} if the setup failed
+ */
 export async function followSetup(
   remote: Remote,
   io: Io,
-  { name, print }: { name: string; print: (text: string) => void },
+  { name, after = "", print }: { name: string; after?: string; print: (text: string) => void },
 ): Promise<string> {
   const path = addressOf(name), tried = `Cannot read the setup of space "${name}"`;
   const waitWhile = async (status: string) => {
@@ -72,7 +78,9 @@ export async function followSetup(
       tried,
       isStream: true,
     });
-    for await (const { text } of jsonLines(response, tried)) print(`${safeForTerminal(String(text))}\n`);
+    for await (const { time, text } of jsonLines(response, tried)) {
+      if (String(time) > after) print(`${safeForTerminal(String(text))}\n`);
+    }
   } catch (error) {
     // The result is still available without the permission to view logs.
     if (!(error instanceof CommandFailure)) throw error;
@@ -84,4 +92,15 @@ export async function followSetup(
     printable(`Setup of space "${name}" failed: ${error}`),
     `The space is usable. Retry with knot spaces setup ${name} --retry`,
   ]);
+}
+
+/** Returns the timestamp of the last line of setup output, if there is one that the user can read. */
+async function lastOutputTime(remote: Remote, name: string): Promise<string | undefined> {
+  const tried = `Cannot read the setup of space "${name}"`;
+  try {
+    const response = await remote.call({ path: `${addressOf(name)}/logs?source=setup&tail=1`, tried, isStream: true });
+    return (await Array.fromAsync(jsonLines(response, tried), ({ time }) => String(time))).at(-1);
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error;
+  }
 }

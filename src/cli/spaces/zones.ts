@@ -7,6 +7,7 @@ import { printJson } from "../print_json.ts";
 import { currentConnection } from "../records/connection.ts";
 import { remoteOf } from "../records/remote.ts";
 import { tableOf } from "../table.ts";
+import { addressOf } from "./space.ts";
 
 /** The value of `--zone` that selects the nearest zone, unless a zone has this name. */
 const NEAREST = "nearest";
@@ -45,21 +46,41 @@ export async function chooseZone(io: Io, template: string, requested: string | u
   const zones = await zonesFor(io, template).catch(() => undefined); // Older servers lack the route.
   if (zones === undefined || zones.some(({ zone }) => zone === requested)) return requested;
   if (zones.length < 2) return undefined;
-  const measured = await measure(io, zones);
   const defaultZone = zones.find(({ is_default }) => is_default)?.zone;
-  const nearest = nearestZone(measured, defaultZone);
-  const latencies = measured.map((one) => `${one.zone} ${latencyText(one)}`).join(", ");
-  const finding = printable(`The nearest zone is ${nearest.zone} (${latencies}).`);
-  if (requested === NEAREST || nearest.zone === defaultZone) {
+  const { nearest, finding } = await findNearest(io, zones, defaultZone);
+  if (requested === NEAREST || nearest === defaultZone) {
     if (requested === NEAREST || io.stdoutIsTerminal) io.stderr(`${finding}\n`);
-    return nearest.zone;
+    return nearest;
   }
   if (!io.stdinIsTerminal || !io.stdoutIsTerminal) {
     io.stderr(`${finding} Using the default zone; --zone nearest selects the nearest.\n`);
     return undefined;
   }
   io.stderr(`${finding} Create the space there? [Y/n] `);
-  return /^(y|yes|)$/i.test((await io.readLine())?.trim() ?? "n") ? nearest.zone : undefined;
+  return /^(y|yes|)$/i.test((await io.readLine())?.trim() ?? "n") ? nearest : undefined;
+}
+
+/** Resolves `--zone` for a move of the space `name`. */
+export async function chooseMoveZone(io: Io, name: string, requested: string): Promise<string> {
+  if (requested !== NEAREST) return requested;
+  const space = await remoteOf(io).read({ path: addressOf(name), tried: `Cannot move space "${name}"` });
+  const zones = await zonesFor(io, String(space.template_id));
+  if (zones.length === 0 || zones.some(({ zone }) => zone === requested)) return requested;
+  const { nearest, finding } = await findNearest(io, zones, String(space.zone));
+  io.stderr(`${finding}\n`);
+  return nearest;
+}
+
+/** Measures the zones. `preferred` wins unless another zone is significantly nearer. */
+async function findNearest(
+  io: Io,
+  zones: readonly ZoneRow[],
+  preferred: string | undefined,
+): Promise<{ nearest: string; finding: string }> {
+  const measured = await measure(io, zones);
+  const { zone: nearest } = nearestZone(measured, preferred);
+  const latencies = measured.map((one) => `${one.zone} ${latencyText(one)}`).join(", ");
+  return { nearest, finding: printable(`The nearest zone is ${nearest} (${latencies}).`) };
 }
 
 function zonesFor(io: Io, template: string): Promise<ZoneRow[]> {

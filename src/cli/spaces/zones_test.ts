@@ -63,3 +63,22 @@ Deno.test("create suggests the nearest zone that can run the template, and sends
   assert.equal(await create("declined", [], typing("n")), "au");
   assert.match((await ann.run(["spaces", "zones", "--template", "box"], "", { fetch, nowMs })).stdout, /gb +80 ms\nau/);
 });
+
+Deno.test("move --zone nearest leaves the space's zone only for a significantly nearer one", async () => {
+  await using ann = await desk();
+  const zones = ["au", "gb"].map((zone) => ({ zone, url: `https://${zone}`, is_default: zone === "au" }));
+  const targetWith = async (latencies: Record<string, number>) => {
+    const { probe, nowMs } = network(latencies);
+    let target: string | null = null;
+    const fetch: Io["fetch"] = async (url) => {
+      if (url.endsWith("/healthz")) return await probe(url);
+      if (url.endsWith("/templates/box/zones")) return Response.json(zones);
+      if (url.endsWith("/spaces/web")) return Response.json({ template_id: "box", zone: "gb" });
+      target = new URL(url).searchParams.get("zone");
+      return Response.json({ error: "Rejected" }, { status: 400 });
+    };
+    await ann.run(["spaces", "move", "web", "--zone", "nearest"], "", { fetch, nowMs });
+    return target;
+  };
+  assert.deepEqual([await targetWith({ au: 20, gb: 280 }), await targetWith({ au: 20, gb: 25 })], ["au", "gb"]);
+});

@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { desk } from "../../../tests/fakes/cli_records_fixture.ts";
+
+Deno.test("a retry prints only its own output, and succeeds without the permission to view logs", async () => {
+  await using ann = await desk();
+  const log = [{ time: "2026-01-01T10:00:00.000Z", text: "cloned" }];
+  let canViewLogs = true;
+  const respond = (url: string, method?: string): Response => {
+    if (method === "POST") log.push({ time: "2026-01-01T10:00:00.001Z", text: "started" });
+    if (!url.includes("/logs")) return Response.json({ state: "running", setup: { status: "succeeded" } });
+    if (!canViewLogs) return Response.json({ error: "Forbidden" }, { status: 403 });
+    return new Response(log.map((line) => `${JSON.stringify(line)}\n`).join(""));
+  };
+  const setup = (...flags: string[]) =>
+    ann.run(["spaces", "setup", "web", ...flags], "", {
+      fetch: (url, { method }) => Promise.resolve(respond(url, method)),
+    });
+  assert.equal((await setup("--retry")).stdout, "started\n");
+  assert.equal((await setup()).stdout, "cloned\nstarted\n");
+  canViewLogs = false;
+  assert.deepEqual([(await setup("--retry")).code, log.length], [0, 3]);
+});
