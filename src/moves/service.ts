@@ -127,7 +127,9 @@ export class MoveService {
       null;
     const { id: move_id, phase, reason } = move;
     const report = { move_id, phase, reason, from: this.#server(move.from), to: this.#server(move.to), progress };
-    return { ...report, message: describeMove(report) };
+    const isCancelling = isInProgress(move) && space.move_cancelled === move_id;
+    const message = isCancelling ? `Waiting for ${report.from.hostname} to cancel the move` : describeMove(report);
+    return { ...report, message };
   }
 
   /** Lists what would move and what would stay, or returns undefined if the host cannot tell now. */

@@ -139,18 +139,23 @@ export async function moveStatusPage(c: Context<SignedIn>, site: Site, { space, 
 const Status: FC<{ space: Space; report: MoveReport; canManage: boolean }> = ({ space, report, canManage }) => {
   const { phase, from, to, progress, message } = report;
   const isActive = isInProgress(report);
+  const canCancel = canManage && isActive && space.move_cancelled !== report.move_id;
   return (
     <div id="move" data-live={isActive ? ACTIVE_REFRESH_MS : IDLE_REFRESH_MS} data-said={`Move: ${phase}`}>
       <form method="post" class="card" action={`${movePath(space)}/cancel`}>
         <h2>{`From zone ${from.zone} to zone ${to.zone}`}</h2>
         <p class={phase === "failed" ? "notice bad" : undefined}>{message}</p>
         {progress?.total_bytes
-          ? <progress aria-label="Progress" max={progress.total_bytes} value={progress.done_bytes} />
+          ? (
+            <svg class="bar busy" aria-hidden="true">
+              <rect width={`${Math.floor(100 * progress.done_bytes / progress.total_bytes)}%`} />
+            </svg>
+          )
           : null}
         {isActive ? <p class="quiet">The move continues if you leave this page.</p> : null}
         <div class="row">
           <a class="button" href={`/spaces/${space.space_id}`}>Back to the space</a>
-          {canManage && isActive ? <button class="button" id="cancel-move" type="submit">Cancel move</button> : null}
+          {canCancel ? <button class="button" id="cancel-move" type="submit">Cancel move</button> : null}
           {canManage && phase === "failed" ? <a class="button" href={movePath(space)}>Try again</a> : null}
         </div>
       </form>

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../../tests/e2e/deadline.ts";
-import { formFields, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
+import { formFields, memberStatus, uiFixture } from "../../../tests/fakes/ui_fixture.ts";
 import { OPERATOR, Permission } from "../../accounts/mod.ts";
 
 /** Starts the space "shop" of the admin root, and signs in root and the developer ben. */
@@ -80,4 +80,26 @@ Deno.test("a recipient sees only what they may do, and the owner sees their acce
 
   assert.equal((await ben.post(`${path}/unshare`, { user: "ben" })).headers.get("Location"), "/spaces");
   assert.equal((await ben.get(path)).status, 404);
+});
+
+Deno.test("a space that is being moved links to the progress instead of offering a start, and shows a cancellation", async () => {
+  await using fixture = await setUp();
+  const { node, root, path, html } = fixture, [{ id, fields: { state } }] = node.list("space");
+  const host = memberStatus("gb"), move = { id: "1", from: host.id, to: "target" };
+  node.setStatus({ members: [...node.status().members, host] });
+  const fields = {
+    node_id: host.id,
+    move,
+    move_state: { ...move, sequence: 1, phase: "copying", reason: "" },
+    state: { ...Object(state), server: host.id, phase: "stopped", reason: "The space is being moved." },
+  };
+  await node.write([{ op: "update", kind: "space", id, fields }]);
+  for (const page of [await html(), await html(root, "/spaces")]) {
+    assert.deepEqual(page.match(/being moved|Show progress|>Start\b/g), ["being moved", "Show progress"]);
+  }
+  assert.deepEqual((await html(root, `${path}/terminal`)).match(/being moved|>Start\b/g), ["being moved"]);
+  await root.post(`${path}/move/cancel`, {});
+  assert.deepEqual((await html(root, `${path}/move/status`)).match(/Cancel move|to cancel the move/g), [
+    "to cancel the move",
+  ]);
 });

@@ -3,7 +3,7 @@ import type { Context } from "hono";
 import type { Child, FC } from "hono/jsx";
 import { systemEntropy } from "../../base/mod.ts";
 import { outdatedMembers } from "../../node/mod.ts";
-import { authorize, SHELLS, type Space, type SpaceStatus, statusOf } from "../../spaces/mod.ts";
+import { authorize, isFrozenByMove, SHELLS, type Space, type SpaceStatus, statusOf } from "../../spaces/mod.ts";
 import { takeFlash } from "../flash.ts";
 import { Icon } from "../parts/icon.tsx";
 import { barePage } from "../parts/layout.tsx";
@@ -59,7 +59,8 @@ export async function terminalPage(c: Context<SignedIn>, site: Site): Promise<Re
 }
 
 function offPage(c: Context, site: Site, { space, status }: { space: Space; status: SpaceStatus }) {
-  if (status === "stopping") c.header("Refresh", REFRESH_S);
+  const isBusy = status === "stopping" || isFrozenByMove(space);
+  if (isBusy) c.header("Refresh", REFRESH_S);
   const flash = takeFlash(c);
   const reason = space.state?.reason ?? "";
   return noTerminal(c, site, space, {
@@ -68,7 +69,7 @@ function offPage(c: Context, site: Site, { space, status }: { space: Space; stat
       <>
         {flash === undefined ? null : <p class="notice bad" role="alert">{flash.text}</p>}
         <p>{reason === "" ? "Start the space to open a terminal." : asSentence(reason)}</p>
-        {status === "stopping" ? null : (
+        {isBusy ? null : (
           <form method="post" action={`/spaces/${space.space_id}/start`}>
             <button class="button primary" type="submit" autofocus>Start</button>
           </form>

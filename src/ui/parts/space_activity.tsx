@@ -19,6 +19,8 @@ const EVENTS: Readonly<Record<string, string>> = {
   "Space Restart": "restarted it",
   "Space Update": "edited it",
   "Space Undelete": "restored it",
+  "Space Setup": "retried its setup",
+  "Space Move Cancel": "cancelled its move",
 };
 
 const ACCESSES: Readonly<Record<string, string>> = {

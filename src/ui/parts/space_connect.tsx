@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { authorize, detailsOf } from "../../spaces/mod.ts";
+import { authorize, detailsOf, isFrozenByMove } from "../../spaces/mod.ts";
 import { asSentence } from "../form_errors.ts";
 import { isConnectable, type SpaceProps, type SpaceView } from "../space_view.ts";
 import { Card, CommandLine } from "./card.tsx";
@@ -18,8 +18,9 @@ export const ConnectCard: FC<SpaceProps> = (props) => (
   </Card>
 );
 
-function whyNotConnectable({ status, server }: SpaceView): string {
+function whyNotConnectable({ space, status, server }: SpaceView): string {
   if (server.reach !== "reached") return `You can connect when ${server.name} is reachable again.`;
+  if (isFrozenByMove(space)) return "You can connect when the move has ended.";
   return status === "starting" ? "You can connect when the space has started." : "Start the space to connect to it.";
 }
 

@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { hasNewTemplate, reasonOf } from "../../spaces/mod.ts";
+import { hasNewTemplate, isFrozenByMove, reasonOf } from "../../spaces/mod.ts";
 import { asSentence } from "../form_errors.ts";
 import type { SpaceView } from "../space_view.ts";
 import { lengthText, statusStyleOf } from "./space_state.tsx";
@@ -39,6 +39,7 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
       </p>
     );
   }
+  if (isFrozenByMove(space)) return null; // `MoveNotice` gives the reason.
   const reason = reasonOf(space);
   if (status === "failed") {
     return (

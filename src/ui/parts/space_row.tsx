@@ -1,6 +1,8 @@
 import type { FC } from "hono/jsx";
+import { rejectWhileMoving } from "../../spaces/mod.ts";
 import { isConnectable, type SpaceView } from "../space_view.ts";
 import { Icon, type IconName } from "./icon.tsx";
+import { MoveNotice } from "./move_notice.tsx";
 import { SpaceNotice } from "./space_notice.tsx";
 import { distanceText, ImageProgress, signalOf, SpaceState, statusStyleOf } from "./space_state.tsx";
 
@@ -28,6 +30,7 @@ export const SpaceRow: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: num
         <ImageProgress view={props.view} />
       </div>
       <SpaceButtons view={props.view} />
+      <MoveNotice space={space} />
       <SpaceNotice {...props} />
     </li>
   );
@@ -64,7 +67,7 @@ export const SpaceButtons: FC<{ view: SpaceView; isPrimary?: boolean }> = ({ vie
         </summary>
         <div class="menu-list">
           {can("logs") ? <MenuLink path={`${path}#log`} icon="text-search" label="Log" /> : null}
-          {isOn
+          {isOn && !rejectWhileMoving(view.space)
             ? (
               <button type="submit" formaction={`/spaces/${id}/restart`}>
                 <Icon name="rotate-cw" />Restart
@@ -95,6 +98,7 @@ const StartOrStop: FC<{ view: SpaceView; isPrimary: boolean }> = ({ view: { spac
     : status === "running"
     ? ["stop", "stop", "Stop"]
     : ["start", "play", status === "failed" ? "Start again" : "Start"];
+  if (action === "start" && rejectWhileMoving(space)) return null;
   return (
     <button
       type="submit"
