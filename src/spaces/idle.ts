@@ -67,7 +67,7 @@ export async function extendSpace(
   const fields = { keep_until_ms: Math.max(idle.keepUntilMs, Math.round(node.agreedWallMs()) + minutes * 60_000) };
   const outcome = updated(await node.write([{ op: "update", kind: "space", id, fields }]));
   if (outcome.kind === "updated") {
-    const details = `Postponed the idle stop of space ${name} for ${minutes} minutes`;
+    const details = `Postponed the idle stop of space ${name} for ${minutes} min`;
     accounts.audit.record(auditEventOf(principal, { event: "Space Extend", details, properties: { id } }));
   }
   return outcome;
