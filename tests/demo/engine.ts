@@ -2,13 +2,15 @@ import { z } from "zod";
 import { EngineClient } from "../../src/drivers/docker/client.ts";
 import { findEndpoints, systemEnvironment } from "../../src/drivers/docker/discovery.ts";
 import { LABELS } from "../../src/drivers/docker/labels.ts";
+import { ANCHOR_NAME } from "../../src/drivers/docker/network_anchor.ts";
+import { PLACEHOLDER_IMAGE } from "../../src/drivers/docker/networks.ts";
 import { TOOLS_MOUNT } from "../../src/drivers/docker/tools.ts";
 
 /** Images that are known to have a shell and a program that can serve a page. */
 const SUITABLE_IMAGE = /(?:^|\/)(?:busybox|debian|ubuntu|alpine|python|node):/;
 
 const Labels = z.record(z.string(), z.string()).nullish();
-const Objects = z.array(z.object({ Id: z.string(), Labels }));
+const Objects = z.array(z.object({ Id: z.string(), Names: z.array(z.string()).nullish(), Labels }));
 const Volumes = z.object({ Volumes: z.array(z.object({ Name: z.string(), Labels })).nullish() });
 const Images = z.array(z.object({ RepoTags: z.array(z.string()).nullish(), Size: z.number() }));
 
@@ -24,7 +26,7 @@ export interface DemoEngine extends AsyncDisposable {
 /** Finds a running engine: the one that `DOCKER_HOST` or `CONTAINER_HOST` names, else one at a usual socket. */
 export async function findEngine(): Promise<DemoEngine | undefined> {
   for (const address of candidates()) {
-    const engine = await open(address).catch(() => undefined);
+    const engine = await openDemoEngine(address).catch(() => undefined);
     if (engine !== undefined) return engine;
   }
 }
@@ -42,12 +44,13 @@ function candidates(): Pick<DemoEngine, "name" | "host">[] {
   });
 }
 
-async function open(address: Pick<DemoEngine, "name" | "host">): Promise<DemoEngine> {
+/** Connects to an engine, and notes which of knot's shared objects it already has. */
+export async function openDemoEngine(address: Pick<DemoEngine, "name" | "host">): Promise<DemoEngine> {
   using client = new EngineClient(address.name, () => [address]);
   const images = await client.json(Images, { operation: "list images", path: "/images/json" });
   const tags = images.sort((a, b) => a.Size - b.Size).flatMap(({ RepoTags }) => RepoTags ?? [])
-    .filter((tag) => !tag.startsWith("<none>"));
-  const hadTools = (await volumesOf(client)).some(({ Id }) => Id === TOOLS_MOUNT.source);
+    .filter((tag) => !tag.startsWith("<none>") && !tag.startsWith(PLACEHOLDER_IMAGE));
+  const existing = new Set([...await containersOf(client), ...await volumesOf(client)].map(({ Id }) => Id));
   const ownerIds = new Set<string | undefined>();
   return {
     ...address,
@@ -57,13 +60,17 @@ async function open(address: Pick<DemoEngine, "name" | "host">): Promise<DemoEng
       using client = new EngineClient(address.name, () => [address]);
       await removeAll(
         client,
-        ({ Id, Labels }) =>
-          Id === TOOLS_MOUNT.source
-            ? !hadTools
+        ({ Id, Names, Labels }) =>
+          Id === TOOLS_MOUNT.source || Names?.includes(`/${ANCHOR_NAME}`)
+            ? !existing.has(Id)
             : [LABELS.server, LABELS.user].some((label) => ownerIds.has(Labels?.[label])),
       );
     },
   };
+}
+
+function containersOf(client: EngineClient): Promise<z.output<typeof Objects>> {
+  return client.json(Objects, { operation: "list containers", path: "/containers/json", query: { all: "true" } });
 }
 
 async function volumesOf(client: EngineClient): Promise<z.output<typeof Objects>> {
@@ -77,7 +84,7 @@ async function removeAll(
 ): Promise<void> {
   const operation = "remove what the demo created";
   const objects = {
-    containers: await client.json(Objects, { operation, path: "/containers/json", query: { all: "true" } }),
+    containers: await containersOf(client),
     volumes: await volumesOf(client),
     networks: await client.json(Objects, { operation, path: "/networks" }),
   };

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { ANCHOR_NAME } from "../../src/drivers/docker/network_anchor.ts";
+import { openEngine } from "../../src/drivers/mod.ts";
 import { openBrowser } from "../browser/browser.ts";
-import { startEngine } from "./real_engine.ts";
+import { openDemoEngine } from "../demo/engine.ts";
+import { startEngine, TEST_IMAGE } from "./real_engine.ts";
 
 /** Lists the engine's containers, volumes and networks. */
 async function inventory(host: string): Promise<string> {
@@ -40,4 +43,19 @@ Deno.test("the demo ends with a web port of a space in another zone, and removes
   demo.kill("SIGTERM");
   await Array.fromAsync(chunks);
   assert.equal(await inventory(engine.host), before);
+});
+
+Deno.test("on Podman, the demo removes the network anchor only if it is new, and never runs its image", async () => {
+  await using podman = await startEngine("podman");
+  using engine = openEngine(podman);
+  const first = await openDemoEngine(podman);
+  first.ownerIds.add("ana");
+  await engine.createNetwork({ name: "knot-user-ana", subnet: "10.213.0.0/26", labels: { "knot.user": "ana" } });
+  await engine.holdNetwork("knot-user-ana", ANCHOR_NAME);
+  const second = await openDemoEngine(podman);
+  await second[Symbol.asyncDispose]();
+  assert.ok(await engine.container(ANCHOR_NAME));
+  await first[Symbol.asyncDispose]();
+  assert.deepEqual([await engine.containers({}), (await engine.networks()).map(({ name }) => name)], [[], ["podman"]]);
+  assert.equal(second.image, TEST_IMAGE);
 });

@@ -3,7 +3,8 @@ import type { ContainerEvent, Engine } from "./engine.ts";
 import { LABELS } from "./labels.ts";
 import { isUserNetwork, userNetworkName, type UserNetworks } from "./user_networks.ts";
 
-const ANCHOR_NAME = "knot-network-anchor";
+/** The name of the placeholder container, which all servers of an engine share. */
+export const ANCHOR_NAME = "knot-network-anchor";
 
 /**
  * Works around a bug in netavark's iptables backend (seen in 1.4): when the last container leaves any isolated network,

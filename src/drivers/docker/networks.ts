@@ -5,7 +5,7 @@ import type { Engine } from "./engine.ts";
 import { localName } from "./images.ts";
 
 /** Has one empty file as its program, so that no code can run with access to several users' networks. */
-const PLACEHOLDER_IMAGE = "localhost/knot-placeholder";
+export const PLACEHOLDER_IMAGE = "localhost/knot-placeholder";
 const PLACEHOLDER_PROGRAM = "placeholder";
 
 const LISTED = z.array(z.object({
