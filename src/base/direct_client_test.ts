@@ -1,17 +1,19 @@
 import assert from "node:assert/strict";
 import { directClient, proxyFor } from "./direct_client.ts";
+import { testWithEnv } from "../../tests/unit/with_env.ts";
 
-Deno.test("directClient() keeps to a socket file although NO_PROXY names the host of the request", async () => {
+testWithEnv("directClient() uses its Unix socket although NO_PROXY names the request's host", {
+  url: import.meta.url,
+  env: { NO_PROXY: "127.0.0.1" },
+}, async () => {
   const folder = await Deno.makeTempDir({ prefix: "knot-client-" });
   const path = `${folder}/socket`;
   const server = Deno.serve({ path, onListen: () => {} }, () => new Response("by the file"));
-  Deno.env.set("NO_PROXY", "127.0.0.1");
   try {
     using client = directClient({ proxy: { transport: "unix", path } });
     assert.equal(await (await fetch("http://127.0.0.1/", { client })).text(), "by the file");
     assert.equal(Deno.env.get("NO_PROXY"), "127.0.0.1");
   } finally {
-    Deno.env.delete("NO_PROXY");
     await server.shutdown();
     await Deno.remove(folder, { recursive: true });
   }

@@ -88,7 +88,7 @@ Deno.test("hostPortTransport() says when a name cannot be resolved, and when a p
     reason: "unresolved",
   });
   const url = near.dial("wss://knot1.internal/", new Heard());
-  await assert.rejects(url, { message: /"wss:.*websocket address.*TCP and UDP/, reason: "other_transport" });
+  await assert.rejects(url, { message: /"wss:.*WebSocket address.*TCP and UDP/, reason: "other_transport" });
 });
 
 Deno.test("hostPortTransport() serves IPv6", async () => {

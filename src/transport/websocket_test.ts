@@ -10,6 +10,7 @@ import { STRANGERS_PER_ADDRESS_MAX } from "./strangers.ts";
 import { websocketTransport } from "./websocket.ts";
 import { WebsocketStream } from "./websocket_stream.ts";
 import { recordTiming } from "../../tests/timings.ts";
+import { testWithEnv } from "../../tests/unit/with_env.ts";
 
 const options = { clock: systemClock, log: silentLogger };
 const world = websocketWorld(undefined);
@@ -232,17 +233,15 @@ Deno.test({
   },
 });
 
-Deno.test("websocketTransport() goes past the proxy of the environment, and tells of it when a peer is not found", async () => {
-  Deno.env.set("HTTP_PROXY", "http://127.0.0.1:9"); // Nobody listens there.
-  try {
-    await using far = await world.open(new Acceptor(), options);
-    await using near = await world.open(new Acceptor(), options);
-    const stream = await near.transport.dial(far.address, new Heard());
-    stream.close();
-    await assert.rejects(near.transport.dial("ws://knot9.invalid", new Heard()), {
-      message: /directly: the proxy of HTTP_PROXY is used only with server\.cluster\.use_proxy/,
-    });
-  } finally {
-    Deno.env.delete("HTTP_PROXY");
-  }
+testWithEnv("websocketTransport() bypasses HTTP_PROXY, and mentions it when a peer is not found", {
+  url: import.meta.url,
+  env: { HTTP_PROXY: "http://127.0.0.1:9" }, // Nothing listens there.
+}, async () => {
+  await using far = await world.open(new Acceptor(), options);
+  await using near = await world.open(new Acceptor(), options);
+  const stream = await near.transport.dial(far.address, new Heard());
+  stream.close();
+  await assert.rejects(near.transport.dial("ws://knot9.invalid", new Heard()), {
+    message: /directly: the proxy of HTTP_PROXY is used only with server\.cluster\.use_proxy/,
+  });
 });
