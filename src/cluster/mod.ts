@@ -23,3 +23,4 @@ export type {
 export { defaultMembershipConfig, supportsProtocol3 } from "../membership/mod.ts";
 export type { RecordChange, StoredRow, WriteOptions, WriteOutcome } from "../replication/mod.ts";
 export { RecordTable } from "../replication/mod.ts";
+export { STREAM_CHECK_MS } from "./problems.ts";

@@ -12,7 +12,7 @@ const ADDRESS_TRY_MS = 300_000;
 /** And so often it is tried while it lasts, in milliseconds: nothing else may want a stream to that member. */
 const RETRY_MS = 30_000;
 /** Time for a TCP check: the handshakes across the globe, plus one lost segment. */
-const STREAM_CHECK_MS = 3_000;
+export const STREAM_CHECK_MS = 3_000;
 
 /** How long an impostor is shown after its last try, in milliseconds. Servers call for each other every minute. */
 const IMPOSTOR_SHOWN_MS = 600_000;

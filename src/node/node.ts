@@ -10,6 +10,7 @@ import {
   type PeerView,
   type RecordChange,
   type StoredRow,
+  STREAM_CHECK_MS,
   supportsProtocol3,
   type WriteOptions,
   type WriteOutcome,
@@ -266,7 +267,9 @@ export class ClusterNode implements Node {
       { id: this.#options.nodeId, views: membership.views() },
       membership.members.liveCount,
     );
-    while (this.#core.isCheckingStreams && !this.#stopped) await pause(this.#options.clock, POLL_MS);
+    const { clock } = this.#options;
+    const untilMs = clock.monotonicMs() + STREAM_CHECK_MS; // Later callers keep starting new checks.
+    while (this.#core.isCheckingStreams && !this.#stopped && clock.monotonicMs() < untilMs) await pause(clock, POLL_MS);
     return views;
   }
 

@@ -64,6 +64,23 @@ for (const [connection, idleMs] of [["an open", 0], ["no", 120_000]] as const) {
   });
 }
 
+Deno.test("a request for peer views ends although later requests keep checking blocked ports", async () => {
+  const { simulation, servers: [first, second, third] } = await cluster(18, 3);
+  await simulation.clock.run(10_000);
+  cut(simulation, [first, second], ["stream"]);
+  let hasEnded = false;
+  const requests: Promise<unknown>[] = [first.node!.peerViews().then(() => hasEnded = true)];
+  await simulation.clock.run(1_500);
+  cut(simulation, [first, third], ["stream"]);
+  while (requests.length < 10) {
+    requests.push(first.node!.peerViews());
+    await simulation.clock.run(500);
+  }
+  assert.ok(hasEnded);
+  await simulation.finish(Promise.all(requests));
+  await simulation.end();
+});
+
 Deno.test("a member that stops responding altogether is not reported as UDP only", async () => {
   const { simulation, servers: [first, paused], seen } = await cluster(17, 3);
   await simulation.clock.run(10_000);
