@@ -1,5 +1,7 @@
 /** The contract of the engine client, run against the simulated engine, Docker and Podman. */
 import assert from "node:assert/strict";
+import { stripVTControlCharacters } from "node:util";
+import { systemClock, withTimeout } from "../../src/base/mod.ts";
 import { type ContainerSpec, DriverError, type Engine, type OutputChunk, type Process } from "../../src/drivers/mod.ts";
 import { until } from "../e2e/deadline.ts";
 import { containerSpec } from "../fakes/container_spec.ts";
@@ -152,7 +154,12 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
     await shell.write(bytes("hel"));
     await shell.write(bytes("lo"));
     let seen = "";
-    while (!seen.includes("hello")) seen += text((await output.next()).value);
+    // The initial resize makes the shell redraw its line, which can put an escape sequence inside the word.
+    while (!stripVTControlCharacters(seen).includes("hello")) {
+      const next = await withTimeout(systemClock, TIMEOUT_MS, output.next());
+      assert.ok(next?.value, `The terminal echoed only ${JSON.stringify(seen)}`);
+      seen += text(next.value);
+    }
     await shell.resize({ columns: 100, rows: 30 });
     assert.equal(await shell.exitCode(), undefined);
     await shell.write(bytes("\rexit 5\r"));
