@@ -47,6 +47,18 @@ export interface ByteStream {
   readonly closed: Promise<StreamError | undefined>;
 }
 
+/** Wraps a stream with another `read` or `write`. Everything else is delegated. */
+export function wrapStream(stream: ByteStream, overrides: Partial<Pick<ByteStream, "read" | "write">>): ByteStream {
+  return {
+    read: () => stream.read(),
+    write: (chunk) => stream.write(chunk),
+    closeWrite: () => stream.closeWrite(),
+    reset: (reason) => stream.reset(reason),
+    closed: stream.closed,
+    ...overrides,
+  };
+}
+
 /** Iterates over the incoming chunks. Leaving the loop early does not close the stream. */
 export async function* chunksOf(stream: ByteStream): AsyncGenerator<Uint8Array> {
   for (let chunk = await stream.read(); chunk !== undefined; chunk = await stream.read()) yield chunk;

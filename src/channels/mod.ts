@@ -6,7 +6,7 @@
  * @module
  */
 export { fromConn, fromWebStreams, streamPair, toReadableStream } from "./adapters.ts";
-export { type ByteStream, chunksOf, closeStream, pipe, StreamError, writeAll } from "./byte_stream.ts";
+export { type ByteStream, chunksOf, closeStream, pipe, StreamError, wrapStream, writeAll } from "./byte_stream.ts";
 export { toDuplex } from "./duplex.ts";
 export { type Endpoint, EndpointStream } from "./endpoint_stream.ts";
 export { type IncomingChannel, Multiplexer, type MultiplexerOptions, type OpenedChannel } from "./multiplexer.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "../base/mod.ts";
-import type { ByteStream } from "../channels/mod.ts";
+import { type ByteStream, wrapStream } from "../channels/mod.ts";
 import type { ConnectAction } from "../spaces/mod.ts";
 import type { SpaceOperations } from "./connection.ts";
 
@@ -60,13 +60,10 @@ function observeStream(source: ByteStream, onData: (bytes: number) => void): Byt
     onData(chunk.length);
     return chunk;
   };
-  return {
+  return wrapStream(source, {
     read: () => source.read().then((chunk) => chunk && seen(chunk)),
     write: (chunk) => source.write(seen(chunk)),
-    closeWrite: () => source.closeWrite(),
-    reset: (reason) => source.reset(reason),
-    closed: source.closed,
-  };
+  });
 }
 
 function ignoreHeartbeats(clock: Clock, touch: () => void): (bytes: number) => void {

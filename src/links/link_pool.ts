@@ -1,7 +1,7 @@
 /** The established links of a server. */
 
 import type { Clock, Logger } from "../base/mod.ts";
-import { type ByteStream, type IncomingChannel, Multiplexer, StreamError } from "../channels/mod.ts";
+import { type ByteStream, type IncomingChannel, Multiplexer, StreamError, wrapStream } from "../channels/mod.ts";
 import type { NodeId } from "../cluster/mod.ts";
 import type { Peer } from "../wire/mod.ts";
 import type { AuthenticatedStream } from "./encrypted_stream.ts";
@@ -98,7 +98,7 @@ export class LinkPool {
   }
 
   #metered(stream: ByteStream): ByteStream {
-    return {
+    return wrapStream(stream, {
       read: async () => {
         const chunk = await stream.read();
         this.traffic.receivedBytes += chunk?.length ?? 0;
@@ -108,9 +108,6 @@ export class LinkPool {
         this.traffic.sentBytes += chunk.length;
         return stream.write(chunk);
       },
-      closeWrite: () => stream.closeWrite(),
-      reset: (reason) => stream.reset(reason),
-      closed: stream.closed,
-    };
+    });
   }
 }

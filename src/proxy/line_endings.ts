@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import type { ByteStream } from "../channels/mod.ts";
+import { type ByteStream, wrapStream } from "../channels/mod.ts";
 
 const CR = 13, LF = 10;
 
@@ -22,11 +22,7 @@ export function withCrlfHead(stream: ByteStream): ByteStream {
     }
     return head.length === offset ? chunk : Buffer.concat([Uint8Array.from(head), chunk.subarray(offset)]);
   };
-  return {
+  return wrapStream(stream, {
     read: () => isInHead ? stream.read().then((chunk) => chunk && convert(chunk)) : stream.read(),
-    write: (chunk) => stream.write(chunk),
-    closeWrite: () => stream.closeWrite(),
-    reset: (reason) => stream.reset(reason),
-    closed: stream.closed,
-  };
+  });
 }

@@ -1,7 +1,7 @@
 import type { Duplex } from "node:stream";
 import { connect } from "node:tls";
 import { type Clock, pause } from "../base/mod.ts";
-import { type ByteStream, toDuplex } from "../channels/mod.ts";
+import { type ByteStream, toDuplex, wrapStream } from "../channels/mod.ts";
 
 const DRAIN_POLL_MS = 10;
 
@@ -10,11 +10,7 @@ const DRAIN_POLL_MS = 10;
  * stream leads straight to the space's loopback interface.
  */
 export function tlsSocket(stream: ByteStream, clock: Clock): Duplex {
-  const socket = toDuplex({
-    closed: stream.closed,
-    write: (chunk) => stream.write(chunk),
-    closeWrite: () => stream.closeWrite(),
-    reset: (reason) => stream.reset(reason),
+  const socket = toDuplex(wrapStream(stream, {
     // The runtime's TLS socket keeps reading while its consumer is paused, so backpressure is applied below it.
     async read() {
       while (secure.readableLength >= secure.readableHighWaterMark && !socket.destroyed) {
@@ -22,7 +18,7 @@ export function tlsSocket(stream: ByteStream, clock: Clock): Duplex {
       }
       return await stream.read();
     },
-  });
+  }));
   const secure: Duplex = connect({ socket, servername: "localhost", rejectUnauthorized: false });
   socket.on("error", (error) => secure.destroy(error));
   return secure.on("close", () => socket.destroy());
