@@ -11,7 +11,7 @@ import type { ApiDeps, SignedIn } from "./deps.ts";
 import { rejectionError } from "./rejection_error.ts";
 import type { ExtraFields } from "./serializer.ts";
 
-/** Serializes usage across all zones. Tunnels are not implemented. */
+/** Serializes usage across all zones. `used_tunnels` exists for upstream's clients and is always 0. */
 function usageBody({ spaces, running, computeUnits, storageUnits }: Used) {
   return {
     number_spaces: spaces,

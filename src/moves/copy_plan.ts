@@ -17,7 +17,7 @@ export const CopyFields = z.object({
    * that has run. The source's copy is `retained`.
    */
   stage: z.enum(["receiving", "stored", "bound", "retained"]),
-  /** What the target needs to undelete a space that is deleted before the handover arrives. */
+  /** Snapshot of the space's fields, for an undelete if the space is deleted before the handover arrives. */
   space: RestorableFields.optional(),
   /** Running time of this server since the retention period began. */
   retained_ms: z.number().catch(0),
