@@ -159,7 +159,7 @@ export class VolumeCopies {
     const { node, nodeId } = this.#deps;
     const space = findSpace(node, copy.space_id);
     const isRunning = space?.state?.phase === "running" && space.state.server === nodeId;
-    const isDeleted = !space && node.ids("space").includes(copy.space_id);
+    const isDeleted = !space && node.isKnown("space", copy.space_id);
     return planCopy(copy, {
       space: isDeleted ? "deleted" : space && { ...space, isHosted: space.node_id === nodeId, isRunning },
       isInUse: this.#isInUse(copy),
@@ -186,7 +186,7 @@ export class VolumeCopies {
     const entry = ledger.get(space_id);
     if (entry && !entry.has_departed && Object.keys(entry.volumes).length > 0) return true;
     // An undelete hands the entry over to a new space, and leaves a tombstone.
-    if (!node.get("kept_volume", space_id) && node.ids("kept_volume").includes(space_id)) return true;
+    if (!node.get("kept_volume", space_id) && node.isKnown("kept_volume", space_id)) return true;
     return this.#list().some((other) =>
       other.space_id === space_id && other.sequence > sequence && other.stage !== "receiving"
     );

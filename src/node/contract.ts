@@ -40,6 +40,8 @@ export interface Node {
   list(kind: RecordKind): RecordView[];
   /** Lists the IDs of a kind, including tombstones. Unlike {@link list}, it decodes nothing. */
   ids(kind: RecordKind): string[];
+  /** Checks whether this server has the record or its tombstone. */
+  isKnown(kind: RecordKind, id: string): boolean;
   count(kind: RecordKind): number;
   /**
    * Finds the record that owns a unique name. `within` is the scope: a space's owner, or a variable's zone ("" for

@@ -193,6 +193,10 @@ export class ClusterNode implements Node {
     return this.#core.table.ids(kind);
   }
 
+  isKnown(kind: RecordKind, id: string): boolean {
+    return this.#core.table.packed(kind, id) !== undefined;
+  }
+
   count(kind: RecordKind): number {
     return this.#core.table.count(kind);
   }

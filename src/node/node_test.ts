@@ -58,6 +58,8 @@ Deno.test("ClusterNode keeps everything over a restart", async () => {
   assert.equal(second.status().readiness.kind, "ready");
   assert.equal(second.findByName("user", "username", "ANN")?.id, "u");
   assert.equal(second.get("group", "g"), undefined);
+  assert.ok(second.isKnown("user", "u") && second.isKnown("group", "g"));
+  assert.ok(!second.isKnown("group", "u") && !second.isKnown("group", ""));
   assert.equal(second.status().recordCount, 2, "tombstones are kept");
   assert.equal((await second.setUp([])).kind, "unavailable");
   await second.stop();

@@ -67,7 +67,7 @@ export class Executor {
   async release(spaceId: string, instances: readonly DriverInstance[]): Promise<void> {
     const { node, ledger, observer, workloads } = this.#deps;
     const exists = node.get("space", spaceId) !== undefined;
-    if (!exists && !node.ids("space").includes(spaceId)) return; // The record may not have been replicated here yet.
+    if (!exists && !node.isKnown("space", spaceId)) return; // The record may not have been replicated here yet.
     for (const instance of instances) {
       if (instance.driver.capabilities.shared && (exists || ledger.get(spaceId) === undefined)) continue;
       await ledger.recordImageVolumes(instance);

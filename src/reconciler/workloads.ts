@@ -51,7 +51,7 @@ export class Workloads {
   async build(space: Space, current?: DriverName): Promise<{ driver: Driver; workload: Workload }> {
     const { node, drivers, ledger, claims } = this.#deps;
     for (const [kind, id] of [["template", space.template_id], ["user", space.user_id]]) {
-      if (node.get(kind, id) === undefined && !node.ids(kind).includes(id)) {
+      if (!node.isKnown(kind, id)) {
         throw new Error(`The space's ${kind} has not been replicated to the host server yet`);
       }
     }

@@ -69,7 +69,7 @@ export class IdempotentCreator {
       return isSame ? await this.#replay(made, creation, maker) : await maker.create();
     }
     // After a deletion, the same request creates a new record.
-    const isDeleted = kinds.some((kind) => this.#node.ids(kind).includes(id));
+    const isDeleted = kinds.some((kind) => this.#node.isKnown(kind, id));
     const outcome = await maker.create(isDeleted ? undefined : id);
     // Another server may have handled the same request.
     const quicker = outcome.kind === "created" ? undefined : find();

@@ -95,7 +95,7 @@ export class RunPolicies {
     const { node } = this.#deps;
     const owner = node.get("user", userId);
     if (owner?.fields.active === false) return "The owner's account is deactivated.";
-    return owner === undefined && node.ids("user").includes(userId) ? "The owner's account was deleted." : undefined;
+    return owner === undefined && node.isKnown("user", userId) ? "The owner's account was deleted." : undefined;
   }
 }
 

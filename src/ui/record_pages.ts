@@ -49,7 +49,7 @@ export function recordPages<Item extends ResourceMetadata>(
   };
   const gone = (c: Context<SignedIn>) => notFoundPage(c, site, `This ${one} does not exist. It may have been deleted.`);
   const isDeleted = (c: Context<SignedIn>) =>
-    kind.records.some((record) => site.node.ids(record).includes(c.req.param("id") ?? ""));
+    kind.records.some((record) => site.node.isKnown(record, c.req.param("id") ?? ""));
   const isCheck = (form: FormBody) => own.check !== undefined && form.text("intent") === "check";
   /** Maps a rejection to the form's field names. */
   const formErrorsFor = (refusal: Rejection): FormErrors => {

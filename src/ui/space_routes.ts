@@ -107,7 +107,7 @@ const openEditor: SpaceHandler = (c, { webProxy }, { space, path }) =>
 async function deleteSpace(c: Context<SignedIn>, site: Site, id: string): Promise<Response> {
   const { principal } = c.var;
   const space = site.spaces.service.get(principal, id);
-  if (space === undefined && !site.node.ids("space").includes(id)) return await notFoundPage(c, site);
+  if (space === undefined && !site.node.isKnown("space", id)) return await notFoundPage(c, site);
   const outcome = await site.spaces.service.delete(principal, id, { force: true });
   if (!isGone(outcome)) {
     return await deleteSpacePage(c, site, spaceViewer(site, principal)(space!), formErrorsOf(outcome, "space"));

@@ -64,6 +64,10 @@ export class MemoryNode implements Node {
     return view;
   }
 
+  isKnown(kind: string, id: string): boolean {
+    return this.ids(kind).includes(id);
+  }
+
   ids(kind: string): string[] {
     return [...this.states.values()].filter((state) => state.kind === kind).map((state) => state.id).sort();
   }

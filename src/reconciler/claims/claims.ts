@@ -106,7 +106,7 @@ export class Claims {
     const stored = await readClaim(driver, spaceId);
     const claim: Claim = stored?.claim ?? { server: nodeId, zone, assigned_at: "", desired_at: "" };
     const record = node.get("space", spaceId);
-    if (record === undefined && !node.ids("space").includes(spaceId)) return false; // Not replicated here yet.
+    if (record === undefined && !node.isKnown("space", spaceId)) return false; // Not replicated here yet.
     const isAssignedHere = record?.fields.node_id === nodeId;
     const isReassigned = record !== undefined && record.timestampOf("node_id") > claim.assigned_at;
     const localEntry = () => ledger.get(spaceId)?.engine === driver.name ? ledger.get(spaceId) : undefined;
