@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { deflateSync } from "node:zlib";
 import { pause, systemClock } from "../src/base/mod.ts";
 import { loadRecords, timed, until } from "../tests/support/mod.ts";
-import { NamespaceCluster, whyNoNamespaces } from "../tests/support/netns/mod.ts";
+import { NamespaceCluster, namespacesUnavailableReason } from "../tests/support/netns/mod.ts";
 import { type Row, seconds } from "./membership/row.ts";
 
 const SERVERS = 4;
@@ -23,7 +23,7 @@ const SCENARIOS = { "slow-link": slowLink, "udp-only": udpOnlyPeer };
 /** Runs the named scenarios, or all. Returns the exit code: 1 if a target is missed. */
 export async function benchCatchUp(names: readonly string[]): Promise<number> {
   const unknown = names.find((name) => !Object.hasOwn(SCENARIOS, name));
-  const obstacle = unknown === undefined ? await whyNoNamespaces() : `has no scenario "${unknown}"`;
+  const obstacle = unknown === undefined ? await namespacesUnavailableReason() : `has no scenario "${unknown}"`;
   if (obstacle !== undefined) {
     console.error(`The catch-up benchmark ${obstacle}`);
     return 2;
@@ -46,13 +46,13 @@ async function slowLink(): Promise<Row> {
   const copyBytes = deflateSync(Buffer.concat(records.map(({ packed }) => packed))).length;
   await cluster.lab.throttle(0, { kilobitsPerSecond: 2_000 });
   const [before] = await cluster.lab.traffic();
-  const logPositions = cluster.mark().with(0, 0);
+  const logPositions = cluster.logPositions().with(0, 0);
 
   await returning.start();
   const { elapsedMs } = await timed(() =>
     // Polled through a peer, to keep the requests off the measured link.
     until("The server catches up", DEADLINE_MS, async () =>
-      (await cluster.seenBy(1)).get(returning.settings.zone)?.metadata.in_sync === "true")
+      (await cluster.membersSeenBy(1)).get(returning.settings.zone)?.metadata.in_sync === "true")
   );
   await pause(systemClock, DRAIN_MS);
 
@@ -70,7 +70,7 @@ async function slowLink(): Promise<Row> {
 
 async function udpOnlyPeer(): Promise<Row> {
   await using cluster = await NamespaceCluster.start({ servers: SERVERS, transport: "udp" });
-  const [restarted, , { place: { address } }] = cluster.servers;
+  const [restarted, , { labHost: { address } }] = cluster.servers;
   const [reader, writer] = cluster.admins;
   await cluster.lab.drop([{ from: address, protocol: "tcp" }, { to: address, protocol: "tcp" }]);
   const durationsMs: number[] = [];

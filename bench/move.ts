@@ -71,7 +71,7 @@ async function measureMove(
 }
 
 /** Copies the same amount of data between the servers' namespaces, with neither a flush nor verification. */
-async function tarOverSshMs({ admins, lab: { places: [from, to] } }: NamespaceCluster, files: number): Promise<number> {
+async function tarOverSshMs({ admins, lab: { hosts: [from, to] } }: NamespaceCluster, files: number): Promise<number> {
   await using machine = await Workstation.create(admins[0]);
   await machine.run(`ssh-keygen -q -t ed25519 -N '' -f host; echo "${to.address} $(cat host.pub)" >known
     mkdir source target; cd source; head -c ${
@@ -87,7 +87,7 @@ async function tarOverSshMs({ admins, lab: { places: [from, to] } }: NamespaceCl
   await using sshd = machine.start(
     `ip netns exec ${to.namespace} unshare --mount sh -ec 'mount -t tmpfs tmpfs /run; mkdir /run/sshd; exec ${command}'`,
   );
-  await sshd.prints(/Server listening/);
+  await sshd.waitForOutput(/Server listening/);
   const ssh = `ip netns exec ${from.namespace} ssh -o UserKnownHostsFile=known ${to.address}`;
   return (await timed(() => machine.run(`tar -C source -c . | ${ssh} tar -C $HOME/target -x`))).elapsedMs;
 }

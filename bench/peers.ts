@@ -3,7 +3,7 @@
  * Debian's packages etcd-server, serf and nftables. Usage: `deno task bench peers [writes]`.
  * `writes` alone needs only etcd, which `ETCD_BINARY` may name.
  */
-import { whyNoNamespaces } from "../tests/support/netns/mod.ts";
+import { namespacesUnavailableReason } from "../tests/support/netns/mod.ts";
 import type { Comparison } from "./peers/comparison.ts";
 import { compareCrashes } from "./peers/crashes.ts";
 import { compareWrites } from "./peers/writes.ts";
@@ -13,9 +13,9 @@ const PACKAGES = ["etcd-server", "serf"] as const;
 
 /** Prints the results. Returns 0 if every measurement ran, otherwise 1. */
 export async function benchPeers({ writesOnly }: { writesOnly: boolean }): Promise<number> {
-  const whyNot = writesOnly ? undefined : await whyNoNamespaces() ?? await whyNoPeers();
-  if (whyNot !== undefined) {
-    console.error(`Cannot bench peers: it ${whyNot}`);
+  const skipReason = writesOnly ? undefined : await namespacesUnavailableReason() ?? await whyNoPeers();
+  if (skipReason !== undefined) {
+    console.error(`Cannot bench peers: it ${skipReason}`);
     return 1;
   }
   using stop = stopRequest();

@@ -10,7 +10,7 @@ import { newKey } from "../tests/fakes/ssh_server.ts";
 import { createSshSpace, type SshFixture, startSshFixture, untilState } from "../tests/support/engines/ssh_fixture.ts";
 import { ADMIN, type ApiClient, until } from "../tests/support/mod.ts";
 import { storeRecords } from "../tests/support/seeded_records.ts";
-import { processorTimes } from "../tools/local_cluster/knot_process.ts";
+import { cpuTimes } from "../tools/local_cluster/knot_process.ts";
 import { quantile } from "./membership/row.ts";
 
 const SIZES = [{ users: 200, spaces: 500 }, { users: 2_000, spaces: 5_000 }];
@@ -111,7 +111,7 @@ async function measure({ cluster, sshPorts }: SshFixture, developer: Developer):
     assert.match(await response.text(), /aria-label="Your spaces"/);
   };
   await until("the host has found its engine", DEADLINE_MS, () => logIn().then(() => true));
-  const cpuMs = async () => (await processorTimes([pid])).get(pid)!;
+  const cpuMs = async () => (await cpuTimes([pid])).get(pid)!;
   const cost = async (count: number, operation: () => Promise<void>) => {
     const rounds: number[] = [];
     for (let round = 0; round <= ROUNDS; round++) {

@@ -67,7 +67,7 @@ export async function benchWan(args: readonly string[]): Promise<number> {
   const { cluster, routes } = await startWanFixture(stack);
   const results: boolean[] = [];
   for (const lossPercent of LOSS_PERCENTS) {
-    await using _link = await delayHost(cluster.lab, cluster.lab.places[1].address, {
+    await using _link = await delayHost(cluster.lab, cluster.lab.hosts[1].address, {
       roundTripMs: ROUND_TRIP_MS,
       lossPercent,
     });

@@ -22,7 +22,7 @@ async function saturationRow(transport: ClusterTransport): Promise<Row> {
   await machine.addHost("two", { user: "box", port: sshPorts.entry });
   const [port] = freePorts(1);
   await using tunnel = machine.start(`ssh -L 127.0.0.1:${port}:127.0.0.1:7000 two 'echo ready; cat'`);
-  await tunnel.prints(/ready/);
+  await tunnel.waitForOutput(/ready/);
   using sockets = new DisposableStack();
   const connections: Deno.Conn[] = [];
   while (connections.length < CONNECTIONS) {

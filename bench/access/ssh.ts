@@ -4,7 +4,7 @@ import { pause, systemClock } from "../../src/base/mod.ts";
 import { freePorts, timed } from "../../tests/support/mod.ts";
 import type { Background, Workstation } from "../../tests/support/engines/ssh_client.ts";
 import { createSshSpace, type SshFixture, startSshFixture } from "../../tests/support/engines/ssh_fixture.ts";
-import type { Place } from "../../tests/support/netns/mod.ts";
+import type { LabHost } from "../../tests/support/netns/mod.ts";
 import { quantile, type Row } from "../membership/row.ts";
 
 const KEYSTROKES = 200;
@@ -28,9 +28,9 @@ export async function sshRows(): Promise<Row[]> {
 }
 
 /** Starts sshd as the host `sshd`, on loopback or a lab host, with a private /run for privilege separation. */
-export async function startSshd(machine: Workstation, place?: Place): Promise<Background> {
-  const address = place?.address ?? "127.0.0.1";
-  const enter = place ? `ip netns exec ${place.namespace}` : "";
+export async function startSshd(machine: Workstation, labHost?: LabHost): Promise<Background> {
+  const address = labHost?.address ?? "127.0.0.1";
+  const enter = labHost ? `ip netns exec ${labHost.namespace}` : "";
   const [port] = freePorts(1);
   await machine.run(`ssh-keygen -q -t ed25519 -N '' -f host; echo "knot $(cat host.pub)" >>.ssh/.knot_known_hosts`);
   await machine.addHost("sshd", { user: "root", port, address });
@@ -46,7 +46,7 @@ export async function startSshd(machine: Workstation, place?: Place): Promise<Ba
     `${enter} unshare --mount sh -ec 'mount -t tmpfs tmpfs /run; mkdir /run/sshd; exec ${command}'`,
     SSHD_LIFETIME_MS,
   );
-  await sshd.prints(/Server listening/);
+  await sshd.waitForOutput(/Server listening/);
   return sshd;
 }
 
@@ -54,7 +54,7 @@ async function echoRows(machine: Workstation): Promise<Row[]> {
   const baselineMs = await echoMs(machine, "sshd");
   const idleMs = await echoMs(machine, "two");
   await using download = machine.start("ssh two 'echo started >&2; dd if=/dev/zero bs=64k' >/dev/null");
-  await download.prints(/started/);
+  await download.waitForOutput(/started/);
   const from = `p50 of ${KEYSTROKES} on loopback; sshd takes ${baselineMs.toFixed(1)} ms`;
   return [
     atMost("Keystroke echo through two servers", idleMs, { limit: 5, unit: "ms", from }),

@@ -77,7 +77,7 @@ function serfContender(cluster: SerfCluster): Contender {
 
 /** Returns the milliseconds from the drop until every other member has logged the failure. */
 async function lastToSayDeadMs({ name, lab, processes, saysDead }: Contender, victim: number): Promise<number> {
-  const { address } = lab.places[victim];
+  const { address } = lab.hosts[victim];
   const observers = [...processes.keys()].filter((index) => index !== victim);
   const mark = processes.map(({ lineCount }) => lineCount);
   const startedMs = performance.now();

@@ -9,12 +9,12 @@ export class EtcdCluster implements AsyncDisposable {
   /** The URLs of the servers' HTTP API. */
   readonly urls: readonly string[];
   readonly processes: readonly KnotProcess[];
-  readonly #folder: string;
+  readonly #directory: string;
 
-  private constructor(parts: { urls: readonly string[]; processes: readonly KnotProcess[]; folder: string }) {
+  private constructor(parts: { urls: readonly string[]; processes: readonly KnotProcess[]; directory: string }) {
     this.urls = parts.urls;
     this.processes = parts.processes;
-    this.#folder = parts.folder;
+    this.#directory = parts.directory;
   }
 
   /** Starts `count` servers and waits until each accepts requests. */
@@ -35,7 +35,7 @@ export class EtcdCluster implements AsyncDisposable {
         `--initial-cluster=${cluster}`,
       ], { binary: ETCD })
     );
-    const etcd = new EtcdCluster({ urls, processes, folder: directory });
+    const etcd = new EtcdCluster({ urls, processes, directory });
     try {
       await Promise.all(urls.map((url) => until(`${url} is healthy`, START_TIMEOUT_MS, () => isHealthy(url))));
       return etcd;
@@ -48,7 +48,7 @@ export class EtcdCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const process of this.processes) process.signal("SIGKILL");
     await Promise.all(this.processes.map((process) => process.finished));
-    await Deno.remove(this.#folder, { recursive: true });
+    await Deno.remove(this.#directory, { recursive: true });
   }
 }
 

@@ -22,7 +22,7 @@ export class SerfCluster implements AsyncDisposable {
   static async start(count: number): Promise<SerfCluster> {
     const cluster = new SerfCluster(await NetworkLab.create(count), await Deno.makeTempDir({ prefix: "knot-serf-" }));
     try {
-      for (const index of cluster.lab.places.keys()) await cluster.#spawn(index);
+      for (const index of cluster.lab.hosts.keys()) await cluster.#spawn(index);
       await cluster.allAlive(START_TIMEOUT_MS);
       return cluster;
     } catch (error) {
@@ -32,10 +32,10 @@ export class SerfCluster implements AsyncDisposable {
   }
 
   async #spawn(index: number): Promise<void> {
-    const { places } = this.lab;
-    const { namespace, address } = places[index];
+    const { hosts } = this.lab;
+    const { namespace, address } = hosts[index];
     const binary = await launcher(join(this.#folder, agentName(index)), namespace, SERF);
-    const join_ = index === 0 ? [] : [`-retry-join=${places[0].address}`, "-retry-interval=1s"];
+    const join_ = index === 0 ? [] : [`-retry-join=${hosts[0].address}`, "-retry-interval=1s"];
     this.processes.push(
       new KnotProcess(["agent", `-bind=${address}`, `-node=${agentName(index)}`, ...join_], { binary }),
     );
@@ -48,23 +48,23 @@ export class SerfCluster implements AsyncDisposable {
 
   /** Rejoins the agent at `index` immediately, because its automatic retry can take 30 s. */
   async rejoin(index: number): Promise<void> {
-    const other = this.lab.places[(index + 1) % this.lab.places.length];
+    const other = this.lab.hosts[(index + 1) % this.lab.hosts.length];
     await this.#serf(index, ["join", other.address]);
     await this.allAlive(REUNION_TIMEOUT_MS);
   }
 
   async allAlive(withinMs: number): Promise<void> {
     await until("Every serf agent is alive everywhere", withinMs, async () => {
-      for (const index of this.lab.places.keys()) {
+      for (const index of this.lab.hosts.keys()) {
         const { members } = JSON.parse(await this.#serf(index, ["members", "-status=alive", "-format=json"]));
-        if (members.length < this.lab.places.length) throw new Error(`${agentName(index)} sees ${members.length}`);
+        if (members.length < this.lab.hosts.length) throw new Error(`${agentName(index)} sees ${members.length}`);
       }
       return true;
     });
   }
 
   async #serf(index: number, args: readonly string[]): Promise<string> {
-    const [command, ...rest] = inNamespace(this.lab.places[index].namespace, [SERF, ...args]);
+    const [command, ...rest] = inNamespace(this.lab.hosts[index].namespace, [SERF, ...args]);
     const { success, stdout, stderr } = await new Deno.Command(command, { args: rest }).output();
     const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
     if (!success) throw new Error(`serf ${args.join(" ")}: ${text(stderr) || text(stdout)}`);

@@ -1,4 +1,4 @@
-import { whyNoNamespaces } from "../../tests/support/netns/mod.ts";
+import { namespacesUnavailableReason } from "../../tests/support/netns/mod.ts";
 import type { Row } from "../membership/row.ts";
 import type { Effort } from "./effort.ts";
 import { loadedNamespaces } from "./loaded_cluster.ts";
@@ -13,8 +13,8 @@ const HEADER_BYTES = 14 + 20 + 8;
 /** Measures the idle traffic of five converged servers with the network's counters. */
 export async function* measureIdleTraffic({ quick, signal, progress }: Effort): AsyncGenerator<Row> {
   const { count, watchMs } = quick ? { count: 10_000, watchMs: 20_000 } : { count: 100_000, watchMs: 120_000 };
-  const whyNot = await whyNoNamespaces();
-  if (whyNot !== undefined) throw new Error(`not measured: it ${whyNot}`);
+  const skipReason = await namespacesUnavailableReason();
+  if (skipReason !== undefined) throw new Error(`not measured: it ${skipReason}`);
   await using loaded = await loadedNamespaces({ servers: SERVERS, records: count, signal });
   const { lab } = loaded.cluster;
   progress(`settling for ${SETTLE_MS / 1_000} s`);

@@ -4,7 +4,7 @@
  */
 import { parseArgs } from "node:util";
 import { type ChaosReport, runChaos } from "../../tests/support/chaos/mod.ts";
-import { whyNoNamespaces } from "../../tests/support/netns/mod.ts";
+import { namespacesUnavailableReason } from "../../tests/support/netns/mod.ts";
 import { stopRequest } from "../stop_request.ts";
 
 const ROUNDS_MAX = 100_000;
@@ -15,9 +15,9 @@ const FINDINGS_SHOWN_MAX = 50;
 export async function soakChaos(args: readonly string[]): Promise<number | undefined> {
   const options = readOptions(args);
   if (options === undefined) return undefined;
-  const whyNot = await whyNoNamespaces();
-  if (whyNot !== undefined) {
-    console.error(`Cannot soak in chaos: it ${whyNot}`);
+  const skipReason = await namespacesUnavailableReason();
+  if (skipReason !== undefined) {
+    console.error(`Cannot soak in chaos: it ${skipReason}`);
     return 1;
   }
   using stop = stopRequest();

@@ -4,7 +4,12 @@
  */
 import { parseArgs } from "node:util";
 import { type ClusterTransport } from "../../tests/support/mod.ts";
-import { type MemberChange, NamespaceCluster, type Traffic, whyNoNamespaces } from "../../tests/support/netns/mod.ts";
+import {
+  type MemberChange,
+  NamespaceCluster,
+  namespacesUnavailableReason,
+  type Traffic,
+} from "../../tests/support/netns/mod.ts";
 import { stopRequest } from "../stop_request.ts";
 
 const LOOK_INTERVAL_MS = 1_000;
@@ -25,9 +30,9 @@ interface SoakOptions {
 export async function soakMembership(args: readonly string[]): Promise<number | undefined> {
   const options = readOptions(args);
   if (options === undefined) return undefined;
-  const whyNot = await whyNoNamespaces();
-  if (whyNot !== undefined) {
-    console.error(`Cannot soak membership: it ${whyNot}`);
+  const skipReason = await namespacesUnavailableReason();
+  if (skipReason !== undefined) {
+    console.error(`Cannot soak membership: it ${skipReason}`);
     return 1;
   }
   using stop = stopRequest();
@@ -74,7 +79,7 @@ class Soak {
   readonly #cluster: NamespaceCluster;
   readonly #options: SoakOptions;
   readonly #changes: Array<MemberChange & { by: string }> = [];
-  #mark: number[];
+  #logPositions: number[];
   #elapsedMs = 0;
   #sent: readonly number[] = [];
   #received: readonly number[] = [];
@@ -83,7 +88,7 @@ class Soak {
   constructor(cluster: NamespaceCluster, options: SoakOptions) {
     this.#cluster = cluster;
     this.#options = options;
-    this.#mark = cluster.mark();
+    this.#logPositions = cluster.logPositions();
   }
 
   /** @throws if a server exits, the cluster does not recover, or the run is aborted */
@@ -116,8 +121,8 @@ class Soak {
   }
 
   #look(): void {
-    this.#changes.push(...this.#cluster.changesSince(this.#mark));
-    this.#mark = this.#cluster.mark();
+    this.#changes.push(...this.#cluster.changesSince(this.#logPositions));
+    this.#logPositions = this.#cluster.logPositions();
     const gone = this.#cluster.servers.find(({ process }) => process.ended !== undefined);
     if (gone !== undefined) throw new Error(`Server ${gone.settings.zone} exited unexpectedly`);
   }

@@ -39,7 +39,7 @@ export async function soakSessions(args: readonly string[]): Promise<number | un
 
   const signalLaptop = (name: string) => machine.run(`kill -${name} $(ip netns pids ${laptop.namespace})`);
   const block = (blocked: typeof servers) =>
-    lab.drop(blocked.map(({ place }) => ({ from: laptop.address, to: place.address })));
+    lab.drop(blocked.map(({ labHost }) => ({ from: laptop.address, to: labHost.address })));
   /** Each ends when the path has returned. */
   const faults: Record<string, () => Promise<unknown>> = {
     async "the client's address changes"() {

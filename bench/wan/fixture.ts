@@ -52,11 +52,11 @@ export async function startWanFixture(
 }
 
 /** Selects Linux's default congestion control on the lab's routes, whatever this machine uses. */
-async function useCubic({ lab: { places } }: NamespaceCluster): Promise<void> {
-  const network = places[0].address.replace(/\d+$/, "0/24");
+async function useCubic({ lab: { hosts } }: NamespaceCluster): Promise<void> {
+  const network = hosts[0].address.replace(/\d+$/, "0/24");
   await shell([
     `ip route change $(ip route show ${network}) congctl cubic`,
-    ...places.map(({ namespace }) =>
+    ...hosts.map(({ namespace }) =>
       `ip -n ${namespace} route change $(ip -n ${namespace} route show default) congctl cubic`
     ),
   ]);
@@ -67,7 +67,7 @@ async function startBaseline(
   cluster: NamespaceCluster,
   machine: Workstation,
 ): Promise<Route> {
-  const { place, settings: { certificates } } = cluster.servers[1];
+  const { labHost, settings: { certificates } } = cluster.servers[1];
   await Deno.writeTextFile(
     `${machine.home}/nginx.conf`,
     `daemon off; pid nginx.pid; events { worker_connections 1024; }
@@ -79,10 +79,10 @@ async function startBaseline(
     } }`,
   );
   for (const command of [`'${Deno.execPath()}' eval '${APP}'`, "nginx -e stderr -p $HOME -c nginx.conf"]) {
-    stack.use(machine.start(`ip netns exec ${place.namespace} ${command}`, LIFETIME_MS));
+    stack.use(machine.start(`ip netns exec ${labHost.namespace} ${command}`, LIFETIME_MS));
   }
-  stack.use(await startSshd(machine, place));
-  const url = `https://${place.address}:${NGINX_PORT}`;
+  stack.use(await startSshd(machine, labHost));
+  const url = `https://${labHost.address}:${NGINX_PORT}`;
   await machine.run(`curl -fsk --retry 10 --retry-all-errors ${url}`);
   return { name: "baseline", machine, sshHost: "sshd", file: `${machine.home}/remote`, url, headers: {} };
 }

@@ -94,7 +94,7 @@ export async function failoverMs(
   { machine }: Route,
 ): Promise<number[]> {
   const unpinned = (command: string) => machine.run(`unset KNOT_SERVER KNOT_TOKEN; ${command}`);
-  const nft = (command: string) => machine.run(`ip netns exec ${near.place.namespace} nft '${command}'`);
+  const nft = (command: string) => machine.run(`ip netns exec ${near.labHost.namespace} nft '${command}'`);
   const list = () => unpinned("knot spaces list");
   const baselineMs = await medianMs(() => machine.run(`KNOT_SERVER=${distant.url} knot spaces list`));
   await unpinned(`echo ${ADMIN.password} | knot connect ${near.url} --email ${ADMIN.email}; knot spaces list`);

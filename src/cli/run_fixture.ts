@@ -56,7 +56,7 @@ export async function runIn(world: World, ...args: string[]): Promise<Ran> {
     sendOutput: (bytes) => Promise.resolve(void out.push(new TextDecoder().decode(bytes))),
     hasNoReader: () => false,
     inputBytes: () => new Blob([]).stream(),
-    isFolder: () => false,
+    isDirectory: () => false,
     packFiles: () => new Blob([]).stream(),
     unpackFiles: () => Promise.resolve([]),
     openFile: () => new Blob([]).stream(),

@@ -37,12 +37,12 @@ export function readServerConfig(command: Command, io: Io): { config: KnotConfig
   const found = { config: { ...config, server: { ...config.server, dataDir: path } } };
   const isNamed = flagsOf(command)["data-dir"] !== undefined || Boolean(io.env.KNOT_DATA_DIR);
   if (isNamed || isAbsolute(dataDir)) return found;
-  const folder = io.ownershipOf(path);
+  const directory = io.ownershipOf(path);
   const around = io.ownershipOf(dirname(path));
   const isPlacedByUs = around !== undefined && around.isOurs && (around.mode & OTHERS_WRITE) === 0;
-  if (folder === undefined || folder.isOurs || isPlacedByUs) return found;
+  if (directory === undefined || directory.isOurs || isPlacedByUs) return found;
   throw new CommandFailure(
-    `Cannot use data directory "${dataDir}": it is owned by another user (uid ${folder.uid}). To use it anyway, ` +
+    `Cannot use data directory "${dataDir}": it is owned by another user (uid ${directory.uid}). To use it anyway, ` +
       `pass --data-dir "${dataDir}"`,
     "usage",
   );

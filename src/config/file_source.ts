@@ -31,8 +31,8 @@ const SYSTEM_FILE = "/etc/knot/knot.toml";
 
 /** Returns the default configuration paths in search order. */
 export function lookupPaths({ cwd, home }: Pick<FileLookup, "cwd" | "home">): string[] {
-  const folders = home ? [cwd, home, join(home, ".config", "knot")] : [cwd];
-  return [...folders.map((folder) => join(folder, "knot.toml")), SYSTEM_FILE];
+  const directories = home ? [cwd, home, join(home, ".config", "knot")] : [cwd];
+  return [...directories.map((directory) => join(directory, "knot.toml")), SYSTEM_FILE];
 }
 
 /** Finds, reads and parses the configuration file. */

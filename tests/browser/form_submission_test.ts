@@ -3,7 +3,7 @@ import type { Browser, Page } from "playwright-core";
 import { PASSWORD } from "../support/in_process/accounts_fixture.ts";
 import { openBrowser } from "../support/browser/browser.ts";
 import { browserIsInstalled } from "../support/browser/chromium.ts";
-import { clickAgain, CLICKS, fill, press, type Typed } from "../support/browser/clicks.ts";
+import { clickAgain, CLICKS, type FieldValues, fill, press } from "../support/browser/clicks.ts";
 import { type FilledForm, FORMS, newSender, type Sender, signInAs } from "./forms.ts";
 import { serveUi, type UiServer } from "../support/browser/ui_server.ts";
 
@@ -115,7 +115,7 @@ interface Sent {
   readonly sender: Sender;
   readonly page: Page;
   readonly address: string;
-  readonly typed: Typed;
+  readonly typed: FieldValues;
 }
 
 /** Everything that was typed must be there, except passwords: those are typed again. */

@@ -8,7 +8,7 @@ import { accessibilityProblems, openBrowser, problemsAt } from "../support/brows
 import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { clickAgain, CLICKS, fill, press } from "../support/browser/clicks.ts";
 import { KINDS } from "./forms.ts";
-import { visitGates } from "../support/browser/gates.ts";
+import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
 import { serveUi, type UiServer } from "../support/browser/ui_server.ts";
 
 /** Upper bound of Tab presses between two controls. */
@@ -32,7 +32,7 @@ Deno.test("user journeys in a real browser", { ignore: !browserIsInstalled() }, 
   });
   await test.step("the pages before sign-in have no axe violations", async () => {
     const page = await browser.newPage({ reducedMotion: "reduce" });
-    await visitGates(page, async (name) => assert.deepEqual(await problemsAt(page, [390]), [], name));
+    await visitSignedOutPages(page, async (name) => assert.deepEqual(await problemsAt(page, [390]), [], name));
   });
   await test.step("all journeys work without scripts", async () => {
     const page = await newPage(browser, server, "noa", { javaScriptEnabled: false });

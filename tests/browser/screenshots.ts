@@ -7,11 +7,11 @@ import { SESSION_COOKIE } from "../../src/server/http/mod.ts";
 import { ADMIN, type ApiClient, Cluster } from "../support/mod.ts";
 import { openBrowser } from "../support/browser/browser.ts";
 import { newSender, signInAs } from "./forms.ts";
-import { visitGates } from "../support/browser/gates.ts";
+import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
 import { spaceScene } from "../support/browser/space_scene.ts";
 import { serveUi } from "../support/browser/ui_server.ts";
 
-const FOLDER = new URL("../../screenshots/", import.meta.url).pathname;
+const OUTPUT_DIRECTORY = new URL("../../screenshots/", import.meta.url).pathname;
 
 const LOOKS: Readonly<Record<string, BrowserContextOptions>> = {
   light: { viewport: { width: 1440, height: 900 }, colorScheme: "light", reducedMotion: "reduce" },
@@ -107,7 +107,7 @@ export async function openCameras(browser: Browser): Promise<Camera[]> {
 async function take({ look, page }: Camera, name: string): Promise<void> {
   const { width } = LOOKS[look].viewport!;
   await page.setViewportSize({ width, height: await page.evaluate<number>("document.documentElement.scrollHeight") });
-  await page.screenshot({ path: `${FOLDER}${name}-${look}.png` });
+  await page.screenshot({ path: `${OUTPUT_DIRECTORY}${name}-${look}.png` });
   await page.setViewportSize(LOOKS[look].viewport!);
 }
 
@@ -187,11 +187,11 @@ if (import.meta.main) {
     "search": "/search?q=des",
     "not-found": "/nowhere",
   };
-  await Deno.mkdir(FOLDER, { recursive: true });
+  await Deno.mkdir(OUTPUT_DIRECTORY, { recursive: true });
   const cameras = await openCameras(browser);
   await shootSpaces(cameras);
   for (const camera of cameras) {
-    await visitGates(camera.page, async (name) => void (wanted(name) && await take(camera, name)));
+    await visitSignedOutPages(camera.page, async (name) => void (wanted(name) && await take(camera, name)));
   }
   await shoot(cameras, url, { "sign-in": "/login" });
   for (const { page } of cameras) await signIn(page, url);
@@ -221,5 +221,5 @@ if (import.meta.main) {
     await cameras[0].page.getByText("Dead", { exact: true }).first().waitFor({ timeout: DEAD_WITHIN_MS });
     await shoot(cameras, url, { "cluster-dead": "/cluster-info", "dashboard-dead": "/" });
   }
-  console.log(`Pictures are in ${FOLDER}`);
+  console.log(`Pictures are in ${OUTPUT_DIRECTORY}`);
 }

@@ -20,7 +20,7 @@ Deno.test("single sign-on against a real provider", async (t) => {
   const mappings = ["--oidc-group-map", "eng=backend", "--oidc-role-map", "eng=Developer"];
   const start = async (server: Server, ...flags: string[]) => {
     await server.spawn([...provider.flags, ...mappings, ...flags]);
-    await server.answers();
+    await server.untilResponding();
   };
   await Promise.all([start(first, "--oidc-redirect-url", callback(second)), start(second, "--oidc-sso-only")]);
   await cluster.setUp();
@@ -90,7 +90,10 @@ Deno.test("single sign-on against a real provider", async (t) => {
   );
 
   await t.step("knot connect signs in through the browser", async () => {
-    const env = { HOME: cluster.folder, DENO_DIR: Deno.env.get("DENO_DIR") ?? `${Deno.env.get("HOME")}/.cache/deno` };
+    const env = {
+      HOME: cluster.directory,
+      DENO_DIR: Deno.env.get("DENO_DIR") ?? `${Deno.env.get("HOME")}/.cache/deno`,
+    };
     const cli = new KnotProcess(["connect", second.url, "--browser"], { env });
     using _stop = { [Symbol.dispose]: () => cli.signal("SIGKILL") };
     const [, url, code] = await cluster.until(

@@ -31,7 +31,7 @@ async function testRelease(test: Deno.TestContext, release: string): Promise<voi
   await using cleanup = new AsyncDisposableStack();
   const directory = await Deno.makeTempDir({ prefix: "knot-compatibility-" });
   cleanup.defer(() => Deno.remove(directory, { recursive: true }));
-  const server = new Server({ zone: "au", hostname: "knot1", folder: directory, port: freePorts(1)[0] });
+  const server = new Server({ zone: "au", hostname: "knot1", directory, port: freePorts(1)[0] });
   cleanup.defer(() => server.kill());
   await Deno.mkdir(server.dataDir, { mode: 0o700 });
   await Deno.writeFile(join(server.dataDir, "knot.db"), await Deno.readFile(join(fixtures, "knot.db")), {

@@ -68,12 +68,12 @@ export function websocketWorld(
 
 /** Creates a loopback certificate signed by a private CA. */
 export async function makeCertificate(): Promise<Certificate> {
-  const folder = await Deno.makeTempDir({ prefix: "knot-certificate-" });
+  const directory = await Deno.makeTempDir({ prefix: "knot-certificate-" });
   try {
-    const { caFile, certFile, keyFile } = await makeCertificates(folder);
+    const { caFile, certFile, keyFile } = await makeCertificates(directory);
     const [ca, cert, key] = await Promise.all([caFile, certFile, keyFile].map((file) => Deno.readTextFile(file)));
     return { ca, cert, key };
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }

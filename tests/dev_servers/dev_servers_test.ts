@@ -114,7 +114,7 @@ async function webpack({ page, machine, serve, openLive, expectLiveReload }: Sce
   await page.getByRole("heading", { name: "before" }).waitFor();
   await page.goto("about:blank");
   await using forward = machine.start("knot forward ports dev --all");
-  await forward.prints(new RegExp(`Forwarding localhost:${port}`));
+  await forward.waitForOutput(new RegExp(`Forwarding localhost:${port}`));
   await openLive(`http://localhost:${port}/`);
   await expectLiveReload("pack/src/index.js");
 }

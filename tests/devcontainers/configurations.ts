@@ -27,7 +27,7 @@ export async function syntaxError(lab: Lab, name: string): Promise<void> {
   await expectSetup(lab.api, name, "failed");
   assert.match(await setupLog(lab.api, name), /\.devcontainer\.json is not valid JSON: [^"]* line 4/);
   await using terminal = lab.machine.start(`knot ssh-config update; ssh -tt knot.${name}`);
-  await terminal.prints(new RegExp(`The dev container is not running.*/workspaces/${name}`, "s"));
+  await terminal.waitForOutput(new RegExp(`The dev container is not running.*/workspaces/${name}`, "s"));
 }
 
 export async function severalOrNone({ api }: Lab, name: string): Promise<void> {

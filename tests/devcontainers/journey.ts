@@ -54,9 +54,9 @@ export async function access({ api, machine }: Lab): Promise<void> {
     "dockerfile\ndev\ncopied\ncopied",
   );
   await using terminal = machine.start("ssh -tt knot.shop");
-  await terminal.prints(/\$ /);
+  await terminal.waitForOutput(/\$ /);
   await terminal.type('echo "$PWD $DATABASE_URL"\n');
-  await terminal.prints(/\/srv\/shop postgres:/);
+  await terminal.waitForOutput(/\/srv\/shop postgres:/);
   assert.match(await shell(api, "shop", "git fetch && docker compose ls"), /shop_devcontainer +running\(2\)/);
 }
 

@@ -59,7 +59,7 @@ Deno.test("users of an upstream backup sign in with their passwords, TOTP secret
   const key = ["--encrypt", UPSTREAM_SERVER_KEY];
   const server = new Server({
     zone: "au",
-    folder: directory.path,
+    directory: directory.path,
     port: freePorts(1)[0],
     args: [...key, "--enable-totp"],
   });

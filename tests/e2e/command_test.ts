@@ -33,7 +33,7 @@ const BAD_CONFIGS: readonly BadConfig[] = [
   },
 ];
 
-async function withFolder(body: (directory: string) => Promise<void>): Promise<void> {
+async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "knot-command-" });
   try {
     await body(directory);
@@ -44,7 +44,7 @@ async function withFolder(body: (directory: string) => Promise<void>): Promise<v
 
 for (const { what, toml, names } of BAD_CONFIGS) {
   Deno.test(`knot server rejects a config file with ${what}, names the key and exits 2`, () =>
-    withFolder(async (directory) => {
+    withDirectory(async (directory) => {
       const file = join(directory, "knot.toml");
       await Deno.writeTextFile(file, toml);
       const { code, stderr } = await knot(["server", "--config", file], {
@@ -60,7 +60,7 @@ for (const { what, toml, names } of BAD_CONFIGS) {
 }
 
 Deno.test("knot validate accepts bind_addr beside wss:// with a warning", () =>
-  withFolder(async (directory) => {
+  withDirectory(async (directory) => {
     const file = join(directory, "knot.toml");
     const cluster = `advertise_addr = "wss://knot1.internal/"\nbind_addr = "0.0.0.0:3100"\nkey = "${KEY}"\n`;
     await Deno.writeTextFile(file, `[server.cluster]\n${cluster}`);
@@ -78,7 +78,7 @@ Deno.test("knot version and knot genkey run from / with an empty environment", a
 });
 
 Deno.test("knot server without a configuration runs standalone with data in ./knot-data", () =>
-  withFolder(async (directory) => {
+  withDirectory(async (directory) => {
     const [port] = freePorts(1);
     const server = new KnotProcess(["server", "--listen", `127.0.0.1:${port}`, "--docker-host=", "--podman-host="], {
       cwd: directory,

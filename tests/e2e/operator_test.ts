@@ -98,7 +98,7 @@ clusterTest("SIGHUP reloads the certificate without dropping connections", { ser
   const before = await serialAt(port);
   const underWay = admin.request("GET", `/api/roles/${crypto.randomUUID()}?wait=2s`);
 
-  await renewCertificate(cluster.folder);
+  await renewCertificate(cluster.directory);
   server.process.signal("SIGHUP");
   const renewed = await until("The new certificate is served", 5_000, async () => {
     const serial = await serialAt(port);

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { tempDirectory } from "../fakes/temp_directory.ts";
-import { ADMIN, denoDir, knotWords, withServer } from "../support/mod.ts";
+import { ADMIN, denoDir, knotCommandLine, withServer } from "../support/mod.ts";
 
 Deno.test("a server with a low open file limit warns and serves, and its JSON log has no runtime notice", async () => {
   using directory = tempDirectory();
   const binary = join(directory.path, "knot");
-  await Deno.writeTextFile(binary, `#!/bin/sh\nulimit -n 256\nexec ${knotWords()} "$@"\n`, { mode: 0o755 });
+  await Deno.writeTextFile(binary, `#!/bin/sh\nulimit -n 256\nexec ${knotCommandLine()} "$@"\n`, { mode: 0o755 });
   await withServer(async (server) => {
     const admin = await server.api.signIn(ADMIN.email, ADMIN.password);
     // Waiting for a record uses the request's signal, which Deno then aborts after the response.

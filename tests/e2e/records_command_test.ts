@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { ADMIN, denoDir, knotWords, withServer } from "../support/mod.ts";
+import { ADMIN, denoDir, knotCommandLine, withServer } from "../support/mod.ts";
 
 Deno.test("knot connect and the commands for records work from a shell", () =>
   withServer(async (server) => {
     const home = await Deno.makeTempDir({ prefix: "knot-home-" });
     const shell = async (script: string): Promise<string> => {
       const { code, stdout, stderr } = await new Deno.Command("sh", {
-        args: ["-c", `knot() { ${knotWords()} "$@"; }\n${script}`],
+        args: ["-c", `knot() { ${knotCommandLine()} "$@"; }\n${script}`],
         env: { HOME: home, XDG_CONFIG_HOME: join(home, ".config"), DENO_DIR: denoDir(), URL: server.url },
         stdin: "null",
       }).output();

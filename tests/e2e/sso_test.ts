@@ -24,7 +24,7 @@ Deno.test("simultaneous first sign-ins on two new servers all succeed", async ()
   await using cluster = await Cluster.prepare({ servers: 2, transport: "udp" });
   await Promise.all(cluster.servers.map(async (server) => {
     await server.spawn([...provider.flags, "--oidc-default-roles", "Developer"]);
-    await server.answers();
+    await server.untilResponding();
   }));
   await cluster.setUp(); // The second server is still joining when the sign-ins begin.
   const attempts = ["ann", "ann", "ann", "bob", "eve"].flatMap((subject) =>

@@ -46,10 +46,10 @@ Deno.test("the CLI with a saved connection to a server that does not host the sp
   await t.step("forward ports mirrors a new port, but not the stopped server's", async () => {
     const [port] = freePorts(1), serverPort = server.settings.port;
     await using forward = machine.start("knot forward ports box --all");
-    await forward.prints(/Watching/);
+    await forward.waitForOutput(/Watching/);
     await machine.run(`ssh knot.box 'echo hi >/tmp/index.html; httpd -p ${port} -h /tmp; httpd -p ${serverPort}'`);
-    await forward.prints(new RegExp(`port ${serverPort}: it belongs to the knot server`));
-    await forward.prints(new RegExp(`Forwarding localhost:${port}`));
+    await forward.waitForOutput(new RegExp(`port ${serverPort}: it belongs to the knot server`));
+    await forward.waitForOutput(new RegExp(`Forwarding localhost:${port}`));
     assert.equal(await (await fetch(`http://localhost:${port}/`)).text(), "hi\n");
   });
 });

@@ -73,9 +73,9 @@ Deno.test("knot installed from a clone works after the clone is deleted", async 
         ...env,
         XDG_CACHE_HOME: directory,
       });
-      await terminal.shows(/ # /);
+      await terminal.waitForOutput(/ # /);
       await terminal.type("exit $((6 * 7))\r");
-      await terminal.shows(/code 42/);
+      await terminal.waitForOutput(/code 42/);
     });
 
     if (transport === "wss") {

@@ -18,7 +18,7 @@ for (const transport of ["udp", "wss"] as const) {
   Deno.test(`a host that can only dial out is reached by dial-back and through a relay (${transport})`, async (t) => {
     await using engine = await startEngine("docker");
     await using cluster = await NamespaceCluster.start({ servers: 3, transport, engines: [engine] });
-    const [host, , far] = cluster.lab.places.map(({ address }) => address);
+    const [host, , far] = cluster.lab.hosts.map(({ address }) => address);
     const [api] = cluster.admins;
     const template = { name: "box", platform: "container", job: JOB, with_terminal: true, with_ssh: true };
     const { template_id } = await api.create("/api/templates", template);
@@ -33,7 +33,7 @@ for (const transport of ["udp", "wss"] as const) {
       await t.step(`${path}: SSH, SFTP and forwarding work beside a stalled reader`, async () => {
         await machine.run("knot ssh-config update --yes");
         await using stalled = machine.start("knot spaces exec box -- yes </dev/null | (head -n 1; sleep 600)");
-        await stalled.prints(/^y\n/);
+        await stalled.waitForOutput(/^y\n/);
         await machine.run(
           `printf 'ControlMaster auto\\nControlPath %s/master\\nControlPersist 5\\n' $HOME | cat - .ssh/config >config
           mv config .ssh/config; head -c 2000000 /dev/urandom >data

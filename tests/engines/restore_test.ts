@@ -52,7 +52,7 @@ Deno.test("restored spaces find their files", async (t) => {
     const [first, second] = cluster.servers;
     await first.spawn(["--docker-host", docker.host]);
     await second.spawn(["--podman-host", podman.host]);
-    await first.answers();
+    await first.untilResponding();
     await cluster.setUp();
     const [oldApi] = await cluster.signIn();
     const { template_id } = await oldApi.create("/api/templates", TEMPLATE);
@@ -71,7 +71,7 @@ Deno.test("restored spaces find their files", async (t) => {
     await oldApi.create("/api/spaces", { name: "moved", zone: "au", template_id });
     await act(oldApi, "moved", "start", "running");
     await oldApi.create("/api/spaces", { name: "unused", zone: "gb", template_id });
-    const file = `${cluster.folder}/backup`;
+    const file = `${cluster.directory}/backup`;
     await cli(first, "admin", "backup", file);
     await oldApi.remove("/api/spaces/gb");
     await until(
@@ -133,7 +133,7 @@ Deno.test("restored spaces find their files", async (t) => {
       const key = ["--encrypt", UPSTREAM_SERVER_KEY];
       const server = new Server({
         zone: "au",
-        folder: directory.path,
+        directory: directory.path,
         port: freePorts(1)[0],
         args: [...key, "--docker-host", docker.host],
       });

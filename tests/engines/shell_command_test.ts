@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ADMIN, knotWords, withServer } from "../support/mod.ts";
+import { ADMIN, knotCommandLine, withServer } from "../support/mod.ts";
 import { FaultyProxy } from "../support/engines/faulty_proxy.ts";
 import { startEngine } from "../support/engines/real_engine.ts";
 import { createSpace } from "../support/engines/space_with_terminal.ts";
@@ -12,30 +12,30 @@ Deno.test("knot spaces shell works in a real terminal on a real container", asyn
     await createSpace(api);
     assert.equal((await api.request("POST", "/api/spaces/web-shop/start")).status, 200);
     using proxy = new FaultyProxy(new URL(server.url));
-    const command = `${knotWords()} spaces shell web-shop`;
+    const command = `${knotCommandLine()} spaces shell web-shop`;
     await using terminal = new SystemTerminal(
       `stty cols 91 rows 33; echo "before $(stty -g)"; ${command}; echo "code $?, after $(stty -g)"`,
       { KNOT_SERVER: proxy.url, KNOT_TOKEN: api.token ?? "" },
     );
-    await terminal.shows(/\/ # /);
+    await terminal.waitForOutput(/\/ # /);
     await terminal.type("stty size\r");
-    await terminal.shows(/33 91/);
+    await terminal.waitForOutput(/33 91/);
     await terminal.type("mark=here; yes endless\r");
-    await terminal.shows(/(endless\r\n){100}/);
+    await terminal.waitForOutput(/(endless\r\n){100}/);
     await terminal.type("\x03");
-    await terminal.shows(/\^C/);
+    await terminal.waitForOutput(/\^C/);
     proxy.disconnect();
-    await terminal.shows(/Connection lost/);
+    await terminal.waitForOutput(/Connection lost/);
     await terminal.type("echo still $mark\r");
     proxy.restore();
-    await terminal.shows(/still here/);
+    await terminal.waitForOutput(/still here/);
     proxy.blackholeWebSockets();
     await terminal.type("echo typed-$mark-$((n += 1))\r");
-    await terminal.shows(/typed-here-1/);
+    await terminal.waitForOutput(/typed-here-1/);
     await terminal.type("echo now-$n\r");
-    await terminal.shows(/now-1/);
+    await terminal.waitForOutput(/now-1/);
     await terminal.type("exit 7\r");
-    const [, code, after] = await terminal.shows(/code (\d+), after (\S+)/);
+    const [, code, after] = await terminal.waitForOutput(/code (\d+), after (\S+)/);
     assert.equal(code, "7");
     assert.equal(after, /before (\S+)/.exec(terminal.text)?.[1], "the terminal is as it was");
   }, { args: ["--podman-host", engine.host, "--docker-host", ""] });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ADMIN, type ApiClient, knot, knotWords, until, withServer } from "../support/mod.ts";
+import { ADMIN, type ApiClient, knot, knotCommandLine, until, withServer } from "../support/mod.ts";
 import { startEngine, TEST_IMAGE } from "../support/engines/real_engine.ts";
 
 const JOB = `image: ${TEST_IMAGE}
@@ -76,7 +76,7 @@ async function exerciseCli(api: ApiClient): Promise<void> {
 /** Runs a shell line in which `$KNOT` is the CLI, and returns its stdout. */
 async function piped(line: string, { url, token }: { url: string; token: string }): Promise<string> {
   const command = new Deno.Command("sh", {
-    args: ["-c", line.replace("$KNOT", knotWords())],
+    args: ["-c", line.replace("$KNOT", knotCommandLine())],
     env: { KNOT_SERVER: url, KNOT_TOKEN: token },
     stderr: "inherit",
   });

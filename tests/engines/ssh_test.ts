@@ -54,18 +54,18 @@ Deno.test("OpenSSH reaches Podman through the ProxyCommand and the WebSocket tra
   await t.step("knot forward explains an unknown space and a closed port", async () => {
     assert.match((await machine.attempt("knot forward ssh nope")).stderr, /Cannot connect to space "nope": .*space/);
     await using forward = machine.start("knot forward port 0 box 7999");
-    using _conn = await Deno.connect({ port: Number((await forward.prints(/:(\d+) to/))[1]) });
-    await forward.prints(/localhost:7999.*refused/);
+    using _conn = await Deno.connect({ port: Number((await forward.waitForOutput(/:(\d+) to/))[1]) });
+    await forward.waitForOutput(/localhost:7999.*refused/);
   });
 
   await t.step("SSH and knot forward port survive a crash of each server", async () => {
     await using session = await LiveSession.open(machine, "knot.box", { echoPort: ECHO_PORT });
     await using forward = machine.start(`knot forward port 0 box ${ECHO_PORT}`);
-    const port = Number((await forward.prints(/:(\d+) to/))[1]);
+    const port = Number((await forward.waitForOutput(/:(\d+) to/))[1]);
     const forwarded = fromConn(await Deno.connect({ port }));
     await assertRoundTrip(forwarded);
     for (const server of servers) await session.survive(() => restartServer(server));
-    await session.shell.prints(/knot: Reconnected to space "box"/);
+    await session.shell.waitForOutput(/knot: Reconnected to space "box"/);
     await assertRoundTrip(forwarded);
     forwarded.reset();
     await assertEchoes(await Deno.connect({ port }));
@@ -97,7 +97,7 @@ async function assertWakes(machine: Workstation, hosts: readonly string[]): Prom
 
 async function assertBackpressure({ machine }: SshFixture): Promise<void> {
   await using stalled = machine.start("ssh -M -S master box 'echo pid $$ >&2; exec yes' | sleep 1000");
-  const [, pid] = await stalled.prints(/pid (\d+)\n/);
+  const [, pid] = await stalled.waitForOutput(/pid (\d+)\n/);
   let before = 0;
   await until("the writer blocks", DEADLINE_MS, async () => {
     const written = Number(/wchar: (\d+)/.exec(await machine.run(`ssh -S master box cat /proc/${pid}/io`))?.[1]);
@@ -128,7 +128,7 @@ async function assertRevocation({ entry, host, sshPorts }: SshFixture): Promise<
     await until("the host knows the key", DEADLINE_MS, () => bob.run("ssh direct true"));
     await using direct = bob.start("ssh direct 'echo in; cat'");
     await using tunneled = bob.start("ssh knot.admin--box 'echo in; cat'");
-    await Promise.all([direct.prints(/^in$/m), tunneled.prints(/^in$/m)]);
+    await Promise.all([direct.waitForOutput(/^in$/m), tunneled.waitForOutput(/^in$/m)]);
     await revoke();
     for (const { finished } of [direct, tunneled]) {
       assert.match((await finished).stderr, /access to this space has ended/);
@@ -145,7 +145,7 @@ async function startIdleSpaces({ entry, machine }: SshFixture) {
     const session = stack.use(
       machine.start(`ssh -tt -o ServerAliveInterval=5 -o ServerAliveCountMax=20 -l ${name} box 'echo in; ${command}'`),
     );
-    await session.prints(/^in/m);
+    await session.waitForOutput(/^in/m);
     return session;
   };
   await open("active", "while sleep 5; do date; done");

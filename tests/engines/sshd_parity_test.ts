@@ -78,7 +78,7 @@ Deno.test("SSH behaves like sshd", async (t) => {
       freePorts(HOSTS.length).map(async (port, index) => {
         const ssh = `ssh -o ExitOnForwardFailure=yes -R ${port}:localhost:${port} ${HOSTS[index]}`;
         await using frozen = machine.start(`echo $$; exec ${ssh} 'echo in; cat'`);
-        Deno.kill(Number((await frozen.prints(/(\d+)\nin/))[1]), "SIGSTOP");
+        Deno.kill(Number((await frozen.waitForOutput(/(\d+)\nin/))[1]), "SIGSTOP");
         await machine.run(`${ssh} true`);
       }),
     );

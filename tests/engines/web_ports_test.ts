@@ -96,7 +96,7 @@ async function hotReload({ api, page, cluster, knot, sshPort }: Scene): Promise<
     '<h1></h1><script type="module" src="/main.js"></script>',
     'document.querySelector("h1").textContent = "before"; import.meta.hot.accept();',
   );
-  const key = join(cluster.folder, "id");
+  const key = join(cluster.directory, "id");
   await run("ssh-keygen", ["-q", "-t", "ed25519", "-N", "", "-f", key]);
   const account = { ssh_public_key: await Deno.readTextFile(`${key}.pub`), current_password: ADMIN.password };
   await api.update("/api/users/admin?wait=30s", account);
@@ -141,7 +141,7 @@ async function editInBrowser({ api, page, knot }: Scene): Promise<void> {
 }
 
 async function nonRootEditor({ api, page, cluster }: Scene): Promise<void> {
-  const unreadable = await Deno.makeTempDir({ dir: cluster.folder });
+  const unreadable = await Deno.makeTempDir({ dir: cluster.directory });
   const job = `${glibcJob([`${unreadable}:${installationOf("code-server")}`])}\nuser: "1000"`;
   const template = { name: "non-root", platform: "docker", job, with_code_server: true };
   await startSpace(api, { name: "non-root", template_id: (await api.create("/api/templates", template)).template_id });

@@ -22,8 +22,8 @@ export function newKey(): { publicKey: string; privateKey: string } {
  * 64 MiB and never read. Starting a space exceeds the quota.
  */
 export async function sshServerFixture(options?: Parameters<typeof accountsFixture>[0]) {
-  const bench = await accountsFixture(options);
-  const { node } = bench;
+  const fixture = await accountsFixture(options);
+  const { node } = fixture;
   /** `USER in SPACE_ID` for each admitted connection. */
   const admitted: string[] = [];
   const printed = { bytes: 0 };
@@ -37,7 +37,7 @@ export async function sshServerFixture(options?: Parameters<typeof accountsFixtu
   const connector: Connector = {
     accept: never,
     connect(principal, space, action) {
-      new AccessGuard(bench).admit(principal, space, action);
+      new AccessGuard(fixture).admit(principal, space, action);
       admitted.push(`${principal?.username} in ${space.space_id}`);
       const connection: Partial<SpaceConnection> = {
         exec,
@@ -50,17 +50,17 @@ export async function sshServerFixture(options?: Parameters<typeof accountsFixtu
   };
   const service = { act: () => Promise.resolve({ kind: "forbidden", reason: "The quota is exceeded" } as const) };
   const server = new SshServer({
-    ...bench,
-    shareIndex: new ShareIndex(bench.node),
+    ...fixture,
+    shareIndex: new ShareIndex(fixture.node),
     nodeId: "entry",
     connector,
     service,
     entropy: systemEntropy,
   });
-  const roles = [await bench.role("Developer", [Permission.UseSpaces, Permission.UseSSH])];
+  const roles = [await fixture.role("Developer", [Permission.UseSpaces, Permission.UseSSH])];
   await node.write([{ op: "create", kind: "template", id: "box", fields: { name: "box", with_ssh: true } }]);
   return {
-    ...bench,
+    ...fixture,
     server,
     admitted,
     printed,
@@ -70,12 +70,12 @@ export async function sshServerFixture(options?: Parameters<typeof accountsFixtu
       ssh_public_key: string,
       { phase = "running", groups = [] as string[], sharedWithGroup = "" } = {},
     ): Promise<Login> {
-      const user_id = await bench.user(username, { roles, groups, ssh_public_key });
+      const user_id = await fixture.user(username, { roles, groups, ssh_public_key });
       const id = `${username}-shop`;
       const fields = { name: "shop", user_id, template_id: "box", state: { server: "host", request: "", phase } };
       const shares = sharedWithGroup ? [shareElement(user_id, { kind: "group", id: sharedWithGroup })] : [];
       await node.write([{ op: "create", kind: "space", id, fields, sets: { shares } }]);
-      return { principal: (await bench.signIn(username)).principal, space: findSpace(node, id)! };
+      return { principal: (await fixture.signIn(username)).principal, space: findSpace(node, id)! };
     },
     /** Logs in, or rejects with the error that the client sees. */
     async connect(config: ssh2.ConnectConfig, tunneled?: Login) {
@@ -93,7 +93,7 @@ export async function sshServerFixture(options?: Parameters<typeof accountsFixtu
     },
     async [Symbol.asyncDispose]() {
       server.close();
-      await bench[Symbol.asyncDispose]();
+      await fixture[Symbol.asyncDispose]();
     },
   };
 }

@@ -6,7 +6,7 @@ import { startEngine } from "../support/engines/real_engine.ts";
 import { Workstation } from "../support/engines/ssh_client.ts";
 import { createSshSpace } from "../support/engines/ssh_fixture.ts";
 import { type ApiClient, until } from "../support/mod.ts";
-import { launcher, type MemberSeen } from "../support/netns/mod.ts";
+import { launcher, type ObservedMember } from "../support/netns/mod.ts";
 import { shell } from "../support/netns/shell.ts";
 import { SERVERS, startTailnet, type Tailscale } from "./tailnet.ts";
 
@@ -24,7 +24,7 @@ async function startServers(deployment: Deployment, engineHost: string): Promise
   }));
   const api = await deployment.setUp(entry, `https://${HOSTS[0]}`);
   await until("the servers are in sync over UDP", TIMEOUT_MS, async () => {
-    const members: MemberSeen[] = await api.get("/api/cluster-info");
+    const members: ObservedMember[] = await api.get("/api/cluster-info");
     return members.some(({ metadata }) => metadata.transport === "udp" && metadata.in_sync === "true");
   });
   return api;
@@ -54,13 +54,13 @@ async function checkRelayFallback(machine: Workstation, tailscale: Tailscale): P
   await untilPath(/via \d/);
   await using ssh = machine.start("ssh knot.box cat");
   await ssh.type("direct\n");
-  await ssh.prints(/direct/);
+  await ssh.waitForOutput(/direct/);
   await addHostRules(`table inet underlay {
     chain input { type filter hook input priority -1; iifname eth0 meta l4proto udp drop; }
     chain output { type filter hook output priority -1; oifname eth0 meta l4proto udp drop; }
   }`);
   await ssh.type("relayed\n");
-  await ssh.prints(/relayed/);
+  await ssh.waitForOutput(/relayed/);
   await untilPath(/via DERP/);
   await machine.run(TRANSFER);
 }

@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
-import { whyNoNamespaces } from "../support/netns/mod.ts";
+import { namespacesUnavailableReason } from "../support/netns/mod.ts";
 import { runChaos } from "../support/chaos/mod.ts";
 
 const ROUNDS = 4;
 /** Minimum acknowledged writes for a meaningful run. */
 const ACKNOWLEDGED_MIN = 100;
 
-const whyNot = await whyNoNamespaces();
+const skipReason = await namespacesUnavailableReason();
 
 Deno.test({
   name: `crashes, stops, partitions and rollbacks lose no acknowledged write${
-    whyNot === undefined ? "" : ` (skipped: ${whyNot})`
+    skipReason === undefined ? "" : ` (skipped: ${skipReason})`
   }`,
-  ignore: whyNot !== undefined,
+  ignore: skipReason !== undefined,
   async fn() {
     // Each run uses different faults. A failure reports the seed.
     const seed = Math.floor(Math.random() * 1_000_000);

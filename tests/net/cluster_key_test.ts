@@ -46,7 +46,12 @@ function aliveWatch(admins: readonly ApiClient[], count: number): () => Promise<
 /** Creates a new server with the given cluster key. */
 function newcomer(cluster: Cluster, { key, zone }: { key: string; zone: string }): Server {
   const { settings } = cluster.servers.at(-1)!;
-  return new Server({ ...settings, folder: `${cluster.folder}/${zone}`, zone, cluster: { ...settings.cluster!, key } });
+  return new Server({
+    ...settings,
+    directory: `${cluster.directory}/${zone}`,
+    zone,
+    cluster: { ...settings.cluster!, key },
+  });
 }
 
 for (const transport of eachTransport) {
@@ -77,7 +82,7 @@ for (const transport of eachTransport) {
 
       // Its configuration has the old key, and its clock has advanced far.
       await away.spawn([], { entry: "tests/support/year_ahead.ts" });
-      await away.answers();
+      await away.untilResponding();
       await away.ready();
       const lines = () => away.process.lines.join("\n");
       await until("it logs the remedy", TIMEOUT_MS, () => /knot cluster key/.test(lines()));

@@ -43,7 +43,7 @@ async function fakeKnot(directory: string, server: string): Promise<string> {
   return file;
 }
 
-async function withFolder(body: (directory: string) => Promise<void>): Promise<void> {
+async function withDirectory(body: (directory: string) => Promise<void>): Promise<void> {
   const directory = await Deno.makeTempDir({ prefix: "knot-demo-test-" });
   try {
     await body(directory);
@@ -110,7 +110,7 @@ Deno.test("the demo prints its usage for invalid options", async () => {
 });
 
 Deno.test("the demo reports an unmet requirement with its remedy", async () => {
-  await withFolder(async (directory) => {
+  await withDirectory(async (directory) => {
     const file = join(directory, "knot");
     assert.match(
       await failure(["--binary", file]),
@@ -127,7 +127,7 @@ Deno.test("the demo reports an unmet requirement with its remedy", async () => {
 });
 
 Deno.test("the demo reports a server's exit code and log tail immediately", async () => {
-  await withFolder(async (directory) => {
+  await withDirectory(async (directory) => {
     const binary = await fakeKnot(directory, "echo the roof leaks >&2; exit 3");
     const errors = await failure(["--binary", binary], { env: { TMPDIR: directory } });
     assert.match(errors, /^demo: Server \w\w at http:\S+ ended with code 3:\nthe roof leaks$/m);
@@ -136,7 +136,7 @@ Deno.test("the demo reports a server's exit code and log tail immediately", asyn
 });
 
 Deno.test("an interrupted start exits immediately and leaves nothing behind", async () => {
-  await withFolder(async (directory) => {
+  await withDirectory(async (directory) => {
     const binary = await fakeKnot(directory, `echo $$ >> ${directory}/pids; exec sleep 1000`);
     const process = demo(["--binary", binary], { env: { TMPDIR: directory } });
     const output = process.output();
@@ -153,7 +153,7 @@ Deno.test("an interrupted start exits immediately and leaves nothing behind", as
 });
 
 Deno.test("a stalled cluster start names the server and the awaited step", async () => {
-  await withFolder(async (directory) => {
+  await withDirectory(async (directory) => {
     const binary = await fakeKnot(directory, "exec sleep 1000");
     const progress = new ProgressWatch({ stalledAfterMs: 300 });
     const onFailure = () => {};

@@ -131,7 +131,7 @@ async function damageRows(server: Server, under: readonly string[], count: numbe
 
 async function withFlag(server: Server, flag: string): Promise<void> {
   await server.spawn([flag]);
-  await server.answers();
+  await server.untilResponding();
 }
 
 async function makeGroups(admin: ApiClient, prefix: string): Promise<void> {

@@ -11,12 +11,12 @@ const GROUPS_MEANWHILE = 40;
 /** Maximum log lines about the full disk per minute. */
 const LINES_MAX = 20;
 
-const whyNot = await whyNoSmallDisk();
+const skipReason = await smallDiskUnavailableReason();
 
 Deno.test({
   name: "a server with a full disk rejects writes, serves reads, and recovers by " +
-    `itself${whyNot === undefined ? "" : ` (skipped: ${whyNot})`}`,
-  ignore: whyNot !== undefined,
+    `itself${skipReason === undefined ? "" : ` (skipped: ${skipReason})`}`,
+  ignore: skipReason !== undefined,
   fn: () =>
     withSmallDisk(async ({ cluster, small, disk }) => {
       const [first] = cluster.servers;
@@ -112,7 +112,7 @@ async function withSmallDisk(
   const { settings, dataDir } = cluster.servers[1];
   const mount =
     `mkdir -p '${dataDir}' && mount -t tmpfs -o size=${DISK_BYTES},mode=700 none '${dataDir}' && exec "$0" "$@"`;
-  const binary = await launcherThrough(join(cluster.folder, "small"), ["unshare", "-m", "sh", "-c", mount]);
+  const binary = await launcherThrough(join(cluster.directory, "small"), ["unshare", "-m", "sh", "-c", mount]);
   const small = new Server({ ...settings, binary });
   // Seen from outside, the mount is not there: its files are reached through the process that has it.
   const inside = (command: string) => run(["nsenter", "-t", String(small.process.pid), "-m", "sh", "-c", command]);
@@ -135,7 +135,7 @@ async function withSmallDisk(
   }
 }
 
-async function whyNoSmallDisk(): Promise<string | undefined> {
+async function smallDiskUnavailableReason(): Promise<string | undefined> {
   if (Deno.build.os !== "linux") return `needs Linux, this is ${Deno.build.os}`;
   if (Deno.uid() !== 0) return "needs root";
   const directory = await Deno.makeTempDir();

@@ -1,18 +1,18 @@
 import { loadRecords } from "../support/mod.ts";
-import { NamespaceCluster, timeHealing, whyNoNamespaces } from "../support/netns/mod.ts";
+import { NamespaceCluster, namespacesUnavailableReason, timeHealing } from "../support/netns/mod.ts";
 import { recordTiming } from "../support/timings.ts";
 
 const RECORDS = 2_000, CHANGES = 200;
 /** Long enough for each side to declare the other dead. */
 const APART_MS = 12_000;
 
-const whyNot = await whyNoNamespaces();
+const skipReason = await namespacesUnavailableReason();
 
 Deno.test({
   name: `writes on both sides of a partition converge soon after it heals${
-    whyNot === undefined ? "" : ` (skipped: ${whyNot})`
+    skipReason === undefined ? "" : ` (skipped: ${skipReason})`
   }`,
-  ignore: whyNot !== undefined,
+  ignore: skipReason !== undefined,
   // The event streams close when their servers exit.
   sanitizeOps: false,
   sanitizeResources: false,
@@ -24,7 +24,7 @@ Deno.test({
       const { healedMs, firstPacketAfterMs } = await timeHealing(cluster, {
         records,
         changes: CHANGES,
-        apartMs: APART_MS,
+        partitionMs: APART_MS,
       });
       console.log(
         `All servers converged ${Math.round(healedMs)} ms after the first packet, which came after ${

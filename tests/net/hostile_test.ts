@@ -220,7 +220,7 @@ clusterTest("a server with a different key cannot join, and both sides log the r
   const key = (await knot(["genkey"])).stdout.trim();
   const outsider = new Server({
     ...other.settings,
-    folder: `${other.settings.folder}-outsider`,
+    directory: `${other.settings.directory}-outsider`,
     zone: "outsider",
     cluster: { ...other.settings.cluster!, key },
   });

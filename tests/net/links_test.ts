@@ -4,8 +4,8 @@ import {
   type LinkRule,
   NamespaceCluster,
   type NamespaceServer,
+  namespacesUnavailableReason,
   throughout,
-  whyNoNamespaces,
 } from "../support/netns/mod.ts";
 import { recordTiming } from "../support/timings.ts";
 
@@ -17,7 +17,7 @@ const PAUSE_MS = 30_000;
 const LOSS_MS = 60_000;
 const LOSS_PERCENT = 20;
 
-const whyNot = await whyNoNamespaces();
+const skipReason = await namespacesUnavailableReason();
 
 /** Clusters start sequentially so that they do not starve each other. The scenarios then run concurrently. */
 let lastStart: Promise<unknown> = Promise.resolve();
@@ -43,7 +43,7 @@ async function play({ servers, transport, run }: Scenario): Promise<void> {
 
 /** Both directions between the servers at `a` and `b`. */
 function between(cluster: NamespaceCluster, a: number, b: number): LinkRule[] {
-  const address = (index: number) => cluster.lab.places[index].address;
+  const address = (index: number) => cluster.lab.hosts[index].address;
   return [{ from: address(a), to: address(b) }, { from: address(b), to: address(a) }];
 }
 
@@ -54,7 +54,7 @@ async function shows(
 ): Promise<void> {
   const [by, zone] = [observer, subject].map((index) => cluster.servers[index].settings.zone);
   await until(`${by} shows ${key} "${value}" for ${zone}`, TIMEOUT_MS, async () => {
-    const seen = (await cluster.seenBy(observer)).get(zone);
+    const seen = (await cluster.membersSeenBy(observer)).get(zone);
     if (seen?.metadata[key] !== value) throw new Error(JSON.stringify(seen));
     return true;
   });
@@ -80,7 +80,7 @@ async function allOrFirstFailure(tasks: ReadonlyArray<Promise<unknown>>): Promis
 
 /** Cuts the link between the first and the last of three servers. */
 async function brokenLink(cluster: NamespaceCluster): Promise<void> {
-  const mark = cluster.mark();
+  const logPositions = cluster.logPositions();
   const { transport } = cluster.servers[0].settings.cluster!;
   await cluster.lab.drop(between(cluster, 0, 2));
   const watch = throughout("All are alive everywhere", WATCH_MS, () => cluster.assertAllAlive());
@@ -96,12 +96,12 @@ async function brokenLink(cluster: NamespaceCluster): Promise<void> {
   await shows(cluster, { observer: 0, subject: 2, key: "relayed", value: "false" });
   await shows(cluster, { observer: 2, subject: 0, key: "relayed", value: "false" });
   await cluster.assertAllAlive();
-  assert.deepEqual(cluster.changesSince(mark), []);
+  assert.deepEqual(cluster.changesSince(logPositions), []);
 }
 
 async function blockedPackets(cluster: NamespaceCluster): Promise<void> {
-  const mark = cluster.mark();
-  const [{ address: a }, { address: b }] = cluster.lab.places;
+  const logPositions = cluster.logPositions();
+  const [{ address: a }, { address: b }] = cluster.lab.hosts;
   const blocked = (observer: number, subject: number, value: string) =>
     shows(cluster, { observer, subject, key: "packets_blocked", value });
 
@@ -121,7 +121,7 @@ async function blockedPackets(cluster: NamespaceCluster): Promise<void> {
   await blocked(2, 1, "false");
   await cluster.lab.heal();
   await Promise.all([blocked(0, 1, "false"), blocked(1, 0, "false")]);
-  assert.deepEqual(cluster.changesSince(mark), []);
+  assert.deepEqual(cluster.changesSince(logPositions), []);
 }
 
 async function blockedStreams(cluster: NamespaceCluster): Promise<void> {
@@ -138,7 +138,7 @@ async function blockedStreams(cluster: NamespaceCluster): Promise<void> {
 }
 
 /** Pauses the process during a probe, so that its deadline has passed when it resumes. */
-async function pauseWhileItProbes({ lab }: NamespaceCluster, { process, place: { address } }: NamespaceServer) {
+async function pauseWhileItProbes({ lab }: NamespaceCluster, { process, labHost: { address } }: NamespaceServer) {
   // It receives nothing, so its next datagram must be a probe.
   await lab.drop([{ from: address, protocol: "udp" }, { to: address }]);
   await until("It sends a probe", TIMEOUT_MS, async () => (await lab.dropped())[0] > 0);
@@ -150,7 +150,7 @@ async function pausedProcess(cluster: NamespaceCluster): Promise<void> {
   const sleeper = cluster.servers.at(-1)!;
   const { zone } = sleeper.settings;
   const others = cluster.servers.slice(0, -1);
-  const mark = cluster.mark();
+  const logPositions = cluster.logPositions();
   await pauseWhileItProbes(cluster, sleeper);
   const paused = performance.now();
   try {
@@ -159,7 +159,7 @@ async function pausedProcess(cluster: NamespaceCluster): Promise<void> {
         until(
           `${other.settings.zone} calls the paused server dead`,
           PAUSE_MS,
-          async () => (await cluster.seenBy(index)).get(zone)?.state === "Dead",
+          async () => (await cluster.membersSeenBy(index)).get(zone)?.state === "Dead",
         )
       ),
     );
@@ -172,7 +172,7 @@ async function pausedProcess(cluster: NamespaceCluster): Promise<void> {
   console.log(`All were alive everywhere ${elapsedMs} ms after the paused server woke`);
   recordTiming("rejoin after a pause", elapsedMs);
   await throughout("All stay alive", 5_000, () => cluster.assertAllAlive());
-  const changes = cluster.changesSince(mark);
+  const changes = cluster.changesSince(logPositions);
   assert.deepEqual(changes.filter((change) => change.zone !== zone), []);
   for (const { settings } of others) {
     assert.ok(changes.some(({ by, state }) => by === settings.zone && state === "dead"), "The logs report a death");
@@ -180,15 +180,15 @@ async function pausedProcess(cluster: NamespaceCluster): Promise<void> {
 }
 
 async function lossyLinks(cluster: NamespaceCluster): Promise<void> {
-  const mark = cluster.mark();
+  const logPositions = cluster.logPositions();
   await cluster.lab.drop([{ lossPercent: LOSS_PERCENT }]);
   await throughout("No member is declared dead", LOSS_MS, () => {
-    const deaths = cluster.changesSince(mark).filter(({ state }) => state === "dead");
+    const deaths = cluster.changesSince(logPositions).filter(({ state }) => state === "dead");
     assert.deepEqual(deaths, []);
   });
   const [lost] = await cluster.lab.dropped();
   assert.ok(lost > 0, "Packets must have been lost");
-  const suspicions = cluster.changesSince(mark).filter(({ state }) => state === "suspect");
+  const suspicions = cluster.changesSince(logPositions).filter(({ state }) => state === "suspect");
   console.log(`${LOSS_PERCENT} % loss for ${LOSS_MS / 1_000} s: ${suspicions.length} suspicions, no death`);
   await writeSeenAfterMs(cluster, "through_loss", 0, 3);
 }
@@ -209,8 +209,10 @@ const SCENARIOS: readonly Scenario[] = [
 ];
 
 Deno.test({
-  name: `servers in network namespaces withstand bad networks${whyNot === undefined ? "" : ` (skipped: ${whyNot})`}`,
-  ignore: whyNot !== undefined,
+  name: `servers in network namespaces withstand bad networks${
+    skipReason === undefined ? "" : ` (skipped: ${skipReason})`
+  }`,
+  ignore: skipReason !== undefined,
   // The scenarios run side by side.
   sanitizeOps: false,
   sanitizeResources: false,

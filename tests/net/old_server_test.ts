@@ -21,7 +21,7 @@ Deno.test("a clock that was temporarily a year ahead causes no lasting damage", 
   prepared(3, async (cluster) => {
     const [right, ahead, late] = cluster.servers;
     await Promise.all([right.start(), ahead.spawn([], { entry: "tests/support/year_ahead.ts" })]);
-    await ahead.answers();
+    await ahead.untilResponding();
     await cluster.setUp();
     await Promise.all([right.ready(), ahead.ready()]);
     const { email, password } = cluster.admin;

@@ -7,7 +7,7 @@ import { createSshSpace, importImage, untilState } from "../support/engines/ssh_
 Deno.test("OpenSSH reaches a host that can only dial out, and through a relay", async (t) => {
   await using engine = await startEngine("docker");
   await using cluster = await NamespaceCluster.start({ servers: 3, transport: "udp" });
-  const [near, far, host] = cluster.servers.map(({ place }) => place);
+  const [near, far, host] = cluster.servers.map(({ labHost }) => labHost);
   await cluster.servers[2].stop();
   await cluster.servers[2].spawn(["--docker-host", engine.host]);
   await createSshSpace(cluster.admins[0], "dev", await importImage(engine, "glibc"));

@@ -1,22 +1,22 @@
 import assert from "node:assert/strict";
 import { until } from "../support/mod.ts";
-import { NamespaceCluster, whyNoNamespaces } from "../support/netns/mod.ts";
+import { NamespaceCluster, namespacesUnavailableReason } from "../support/netns/mod.ts";
 
 /** The minimum IPv6 MTU, which mesh networks also use. */
 const TUNNEL_BYTES = 1_280;
 const TIMEOUT_MS = 10_000;
 
-const whyNot = await whyNoNamespaces();
+const skipReason = await namespacesUnavailableReason();
 
 Deno.test({
   name: `servers in a tunnel with an MTU of ${TUNNEL_BYTES} exchange unfragmented datagrams${
-    whyNot ? ` (skipped: ${whyNot})` : ""
+    skipReason ? ` (skipped: ${skipReason})` : ""
   }`,
-  ignore: whyNot !== undefined,
+  ignore: skipReason !== undefined,
   async fn() {
     await using cluster = await NamespaceCluster.start({ servers: 3, transport: "udp" });
     const before = await cluster.lab.fragments();
-    await cluster.lab.narrow(TUNNEL_BYTES);
+    await cluster.lab.setMtu(TUNNEL_BYTES);
     for (let length = 100; length <= 1_500; length += 50) {
       const name = `of_${length}`;
       // Random letters, because compressible data would not fill a packet.
@@ -27,7 +27,7 @@ Deno.test({
       }
     }
     assert.equal(await cluster.lab.fragments(), before);
-    for (const { state, metadata } of (await cluster.seenBy(0)).values()) {
+    for (const { state, metadata } of (await cluster.membersSeenBy(0)).values()) {
       assert.deepEqual([state, metadata.packets_blocked], ["Alive", "false"]);
     }
   },

@@ -34,7 +34,9 @@ async function openSessions(stack: AsyncDisposableStack, machine: Workstation, e
     const [[echo]] = await Promise.all([
       once(socket, "message", { signal: AbortSignal.timeout(2 * DEADLINE_MS) }),
       // The counter shows that it is the same shell, and that no input was repeated.
-      ...shells.map((one) => one.type("echo round-$((n += 1))\n").then(() => one.prints(new RegExp(`round-${round}`)))),
+      ...shells.map((one) =>
+        one.type("echo round-$((n += 1))\n").then(() => one.waitForOutput(new RegExp(`round-${round}`)))
+      ),
     ]);
     assert.equal(String(echo), String(round));
   };

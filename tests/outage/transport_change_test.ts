@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type ApiClient, type Cluster, clusterTest, type ClusterTransport, releaseBinary } from "../support/mod.ts";
 import { clusterAddress } from "../../tools/local_cluster/server.ts";
-import type { MemberSeen } from "../support/netns/mod.ts";
+import type { ObservedMember } from "../support/netns/mod.ts";
 import { untilReplicated, writeUntil } from "../support/steady_writes.ts";
 
 /** Restarts a server with the current version, and with the address of another transport. */
@@ -17,7 +17,7 @@ async function changeTransport({ servers }: Cluster, index: number, transport: C
 /** Waits until a server shows the given path to each peer, by host name. */
 async function untilPaths(cluster: Cluster, admin: ApiClient, pathTo: (hostname: string) => RegExp): Promise<void> {
   await cluster.until(`${admin.url} shows its real paths`, async () => {
-    const members: MemberSeen[] = await admin.get("/api/cluster-info");
+    const members: ObservedMember[] = await admin.get("/api/cluster-info");
     const peers = members.filter(({ metadata }) => metadata.self !== "true");
     for (const { metadata } of peers) assert.match(metadata.transport, pathTo(metadata.hostname), metadata.hostname);
     return peers.length === cluster.servers.length - 1;

@@ -8,7 +8,7 @@ import { Zone } from "./zone.ts";
 
 Deno.test(`${SCHEDULER}: a rollback with --adopt-workloads brings a deleted space back with its files`, async () => {
   await using zone = await Zone.start();
-  const { servers, folder: directory } = zone.cluster, host = servers[1];
+  const { servers, directory } = zone.cluster, host = servers[1];
   const admin = async (...args: string[]): Promise<void> => {
     const { code, stderr } = await knot(["admin", ...args, "--data-dir", host.dataDir]);
     assert.equal(code, 0, stderr);

@@ -29,14 +29,14 @@ function curl(url: string): string {
 const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
   async "terminal, logs and usage work"({ zone, machine }) {
     await using terminal = machine.start("script -qec 'stty cols 91 rows 31; knot spaces shell web' /dev/null");
-    await terminal.prints(/# /);
+    await terminal.waitForOutput(/# /);
     await terminal.type("stty size; echo kept >/root/index.html; echo lost >/tmp/file; exit\n");
-    await terminal.prints(/31 91/);
+    await terminal.waitForOutput(/31 91/);
     await terminal.finished;
     await using logs = machine.start("knot spaces logs --follow web");
-    await logs.prints(/hello/);
+    await logs.waitForOutput(/hello/);
     await shell(zone.entry, "web", "echo later >/proc/1/fd/2");
-    await logs.prints(/^hello\nlater\n$/);
+    await logs.waitForOutput(/^hello\nlater\n$/);
     assert.ok((await zone.entry.get("/api/spaces/web/usage/current")).memory_used_bytes > 0);
   },
 

@@ -5,13 +5,15 @@ import type { SimulatedServer } from "./simulated_server.ts";
 import { settledCluster, setUp } from "./settled_cluster.ts";
 import { Simulation } from "./simulation.ts";
 
-function seenBy(observer: SimulatedServer, subject: SimulatedServer) {
+function membersSeenBy(observer: SimulatedServer, subject: SimulatedServer) {
   return observer.node!.status().members.find(({ id }) => id === subject.nodeId);
 }
 
 /** Checks that all other running servers see `subject` in `state`. Undefined means unknown. */
 function allSee(simulation: Simulation, subject: SimulatedServer, state: MemberState | undefined): boolean {
-  return simulation.running.every((observer) => observer === subject || seenBy(observer, subject)?.state === state);
+  return simulation.running.every((observer) =>
+    observer === subject || membersSeenBy(observer, subject)?.state === state
+  );
 }
 
 /** Drops datagrams, but not streams, from one server to another. */
@@ -89,14 +91,14 @@ Deno.test("all members discover a server that restarts at a new address", async 
   simulation.move(moving);
   await simulation.start(moving);
   await simulation.until("the server is rediscovered", () => disagreement(servers) === undefined, 5_000);
-  for (const observer of servers) assert.equal(seenBy(observer, moving)?.metadata?.address, moving.address);
+  for (const observer of servers) assert.equal(membersSeenBy(observer, moving)?.metadata?.address, moving.address);
   await simulation.end();
 });
 
 for (const websocket of [false, true]) {
-  for (const apartMs of [0, 3_000, 8_000]) {
+  for (const partitionMs of [0, 3_000, 8_000]) {
     for (const first of ["the copy", "the original"] as const) {
-      const when = `${first} ${apartMs / 1_000} s earlier, over ${websocket ? "websockets" : "UDP and TCP"}`;
+      const when = `${first} ${partitionMs / 1_000} s earlier, over ${websocket ? "websockets" : "UDP and TCP"}`;
       Deno.test(`the later of two servers with the same ID stops with a reason: ${when}`, async () => {
         const { simulation, servers } = await settledCluster({ seed: 5, count: 4, websocket });
         const original = servers[2];
@@ -107,11 +109,11 @@ for (const websocket of [false, true]) {
         await simulation.clock.run(2_000);
         const [earlier, later] = first === "the copy" ? [copy, original] : [original, copy];
         await simulation.start(earlier);
-        await simulation.clock.run(apartMs);
+        await simulation.clock.run(partitionMs);
         await simulation.start(later);
         const expelled = () => original.expelled ?? copy.expelled;
         await simulation.until("one duplicate is expelled", () => expelled() !== undefined, 20_000);
-        if (apartMs > 0) assert.equal(later.expelled, expelled());
+        if (partitionMs > 0) assert.equal(later.expelled, expelled());
         assert.match(expelled()!, /runs with this server's id and keeps it, since it started earlier/);
         const [gone, kept] = original.expelled === undefined ? [copy, original] : [original, copy];
         simulation.crash(gone);
@@ -136,7 +138,7 @@ for (const count of [3, 12]) {
     }
     await simulation.until(
       "the isolated server considers all others dead",
-      () => others.every((other) => seenBy(lone, other)?.state === "dead"),
+      () => others.every((other) => membersSeenBy(lone, other)?.state === "dead"),
       60_000,
       { lookMs: 100 },
     );
@@ -163,9 +165,9 @@ for (const { way: direction, both } of [{ way: "one way", both: false }, { way: 
     }
     await simulation.clock.run(90_000);
     for (const other of others) {
-      assert.equal(seenBy(other, blocked)?.state, "alive");
-      assert(seenBy(other, blocked)?.packetsBlocked, `${other.name} does not report that datagrams are blocked`);
-      assert(!seenBy(other, others[0])?.packetsBlocked);
+      assert.equal(membersSeenBy(other, blocked)?.state, "alive");
+      assert(membersSeenBy(other, blocked)?.packetsBlocked, `${other.name} does not report that datagrams are blocked`);
+      assert(!membersSeenBy(other, others[0])?.packetsBlocked);
     }
     assert.equal(deaths(), 0);
     await simulation.end();
@@ -237,7 +239,11 @@ Deno.test("a removal reaches members that missed it, and the removed server when
   assert.equal(first.node!.forget(lost.nodeId), "forgotten");
   await simulation.until("the member is removed", () => allSee(simulation, lost, undefined), 5_000);
   await simulation.start(second);
-  await simulation.until("the removal reaches the restarted server", () => seenBy(second, lost) === undefined, 5_000);
+  await simulation.until(
+    "the removal reaches the restarted server",
+    () => membersSeenBy(second, lost) === undefined,
+    5_000,
+  );
   await simulation.start(lost);
   await simulation.until("the removed server is expelled", () => lost.expelled !== undefined, 20_000);
   assert.match(lost.expelled!, /was removed from the cluster/);

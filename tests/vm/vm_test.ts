@@ -56,14 +56,14 @@ async function typeLine({ api, id }: HostedSpace, line: string): Promise<string>
     marker = crypto.randomUUID();
   let output = "";
   socket.on("message", (data) => output += data).on("error", (error) => output += error);
-  const prints = (text: string) =>
+  const waitForOutput = (text: string) =>
     until(`the terminal prints ${text}`, GUEST_TIMEOUT_MS, () => {
       if (socket.readyState === WebSocket.CLOSED) throw new FatalCheckError(output);
       return output.includes(text);
     });
-  await prints("# ");
+  await waitForOutput("# ");
   socket.send(`${line}; echo ${marker}-$((6 * 7))\n`);
-  await prints(`${marker}-42`);
+  await waitForOutput(`${marker}-42`);
   socket.terminate();
   return output;
 }

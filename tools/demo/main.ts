@@ -54,12 +54,12 @@ async function demo(options: DemoOptions, stop: AbortSignal): Promise<number> {
       onStep: steps.say,
       onFailure,
     });
-    const admin = await cluster.whileAllRun(() => fillEverywhere(cluster, steps), stop).catch((error) => {
+    const admin = await cluster.withAllRunning(() => fillEverywhere(cluster, steps), stop).catch((error) => {
       onFailure(cluster, error);
       throw error;
     });
     if (engine !== undefined) steps.say(`starting a space on ${engine.name}`);
-    const space = await cluster.whileAllRun(() => startDemoSpace(cluster, admin, { ...options, engine }), stop);
+    const space = await cluster.withAllRunning(() => startDemoSpace(cluster, admin, { ...options, engine }), stop);
     await writeWrapper(cluster, admin, options);
     steps.say("ready");
     printSummary(cluster, options, space);

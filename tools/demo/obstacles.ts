@@ -63,8 +63,8 @@ async function noRoom(servers: number): Promise<string | undefined> {
     file = await Deno.makeTempFile({ prefix: "knot-cluster-" });
     await Deno.writeFile(file, new Uint8Array(servers * BYTES_PER_SERVER));
   } catch (error) {
-    const folder = Deno.env.get("TMPDIR") ?? "the temporary directory";
-    return `Cannot write the servers' data to ${folder}: ${(error as Error).message}. ` +
+    const directory = Deno.env.get("TMPDIR") ?? "the temporary directory";
+    return `Cannot write the servers' data to ${directory}: ${(error as Error).message}. ` +
       "Free some space, or choose another directory: `TMPDIR=/var/tmp deno task demo`";
   } finally {
     if (file !== undefined) await Deno.remove(file);

@@ -1,5 +1,5 @@
 import { join, relative } from "node:path";
-import { ADMIN, type ApiClient, type Cluster, knotWords, type Server } from "../local_cluster/mod.ts";
+import { ADMIN, type ApiClient, type Cluster, knotCommandLine, type Server } from "../local_cluster/mod.ts";
 import type { DemoOptions } from "./options.ts";
 import type { DemoSpace } from "./space.ts";
 
@@ -11,16 +11,16 @@ export async function writeWrapper(cluster: Cluster, admin: ApiClient, { binary 
     `export KNOT_SERVER=${admin.url} KNOT_TOKEN=${quote(admin.token!)}${
       caFile ? ` KNOT_CA_FILE=${quote(caFile)}` : ""
     }`,
-    `exec ${knotWords(binary)} "$@"\n`,
+    `exec ${knotCommandLine(binary)} "$@"\n`,
   ];
-  await Deno.writeTextFile(join(cluster.folder, "knot"), lines.join("\n"), { mode: 0o700 });
+  await Deno.writeTextFile(join(cluster.directory, "knot"), lines.join("\n"), { mode: 0o700 });
 }
 
 /** Prints the servers, commands to try, the credentials and the space's links. */
 export function printSummary(cluster: Cluster, { transport }: DemoOptions, space: DemoSpace): void {
-  const { servers, folder, admin } = cluster;
+  const { servers, directory, admin } = cluster;
   const first = servers[0], last = servers.at(-1)!;
-  const config = ({ configFile }: Server) => `--config ${relative(folder, configFile)}`;
+  const config = ({ configFile }: Server) => `--config ${relative(directory, configFile)}`;
   const rows = servers.map(({ settings, url, process }) => [
     settings.zone,
     url,
@@ -32,7 +32,7 @@ export function printSummary(cluster: Cluster, { transport }: DemoOptions, space
     ...rows,
   ]);
   printSection("Try in another terminal:", [
-    [`cd ${quote(folder)}`],
+    [`cd ${quote(directory)}`],
     [`./knot cluster members ${config(first)}`],
     ...space.kind === "running" ? [[`./knot spaces shell ${space.name}`]] : [],
     [`kill ${last.process.pid}`, `# stop server ${last.settings.zone}`],

@@ -27,7 +27,7 @@ const AGREEMENT_STALLED_MS = 20_000;
 const START_ATTEMPTS_MAX = 3;
 
 /** Time to wait after a failed request for the server's exit, which gives a better error. */
-const ENDING_MS_MAX = 500;
+const EXIT_WAIT_MS = 500;
 
 export interface ClusterOptions {
   /** How many servers, 1 to 9. */
@@ -59,7 +59,7 @@ export interface ClusterOptions {
 interface ClusterDeps {
   readonly servers: readonly Server[];
   readonly key: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly admin: Admin;
   readonly httpClient?: Deno.HttpClient;
   readonly progress: ProgressWatch;
@@ -69,7 +69,7 @@ interface ClusterDeps {
 export class Cluster implements AsyncDisposable {
   readonly servers: readonly Server[];
   readonly key: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly admin: Admin;
   readonly #httpClient: Deno.HttpClient | undefined;
   readonly #progress: ProgressWatch;
@@ -77,7 +77,7 @@ export class Cluster implements AsyncDisposable {
   private constructor(parts: ClusterDeps) {
     this.servers = parts.servers;
     this.key = parts.key;
-    this.folder = parts.folder;
+    this.directory = parts.directory;
     this.admin = parts.admin;
     this.#httpClient = parts.httpClient;
     this.#progress = parts.progress;
@@ -85,20 +85,20 @@ export class Cluster implements AsyncDisposable {
 
   /** Prepares servers that all name each other as peers; none is started. */
   static async prepare(options: ClusterOptions): Promise<Cluster> {
-    const folder = await Deno.makeTempDir({ prefix: "knot-cluster-" });
+    const directory = await Deno.makeTempDir({ prefix: "knot-cluster-" });
     try {
-      return await Cluster.#prepareIn(folder, options);
+      return await Cluster.#prepareIn(directory, options);
     } catch (error) {
-      await Deno.remove(folder, { recursive: true });
+      await Deno.remove(directory, { recursive: true });
       throw error;
     }
   }
 
-  static async #prepareIn(folder: string, options: ClusterOptions): Promise<Cluster> {
+  static async #prepareIn(directory: string, options: ClusterOptions): Promise<Cluster> {
     const { servers: count, transport, binary, admin = ADMIN, progress = new ProgressWatch() } = options;
     options.onStep?.(transport === "wss" ? "preparing a key and certificates" : "preparing a key");
     const key = await clusterKey(options);
-    const certificates = transport === "wss" || options.tls ? await makeCertificates(folder) : undefined;
+    const certificates = transport === "wss" || options.tls ? await makeCertificates(directory) : undefined;
     const httpClient = certificates === undefined
       ? undefined
       : Deno.createHttpClient({ caCerts: [await Deno.readTextFile(certificates.caFile)] });
@@ -110,7 +110,7 @@ export class Cluster implements AsyncDisposable {
       new Server({
         zone,
         hostname: `knot${index + 1}`,
-        folder: join(folder, `${zone}-${index + 1}`),
+        directory: join(directory, `${zone}-${index + 1}`),
         port: at(index).port,
         cluster: { transport, clusterPort: at(index).clusterPort, key, peers },
         certificates,
@@ -121,7 +121,7 @@ export class Cluster implements AsyncDisposable {
         args: options.serverArgs?.(index, at(index).port),
       })
     );
-    return new Cluster({ servers, key, folder, admin, httpClient, progress });
+    return new Cluster({ servers, key, directory, admin, httpClient, progress });
   }
 
   /** Starts all servers, sets the first one up, and waits until all serve and know each other. */
@@ -146,8 +146,8 @@ export class Cluster implements AsyncDisposable {
     signal?.throwIfAborted();
     onStep(`starting ${this.servers.length} ${this.servers.length === 1 ? "server" : "servers"}`);
     await Promise.all(this.servers.map((server) => server.spawn()));
-    await this.whileAllRun(async () => {
-      await this.each((server) => server.answers(), { done: "responds", onStep });
+    await this.withAllRunning(async () => {
+      await this.each((server) => server.untilResponding(), { done: "responds", onStep });
       await this.setUp();
       onStep(`${this.servers[0].settings.zone} has the first admin`);
       await this.each((server) => server.ready(), { done: "has joined", onStep });
@@ -172,16 +172,16 @@ export class Cluster implements AsyncDisposable {
    * @throws {FatalCheckError} with its log tail as soon as a server exits
    * @throws the reason of `signal` if it aborts
    */
-  async whileAllRun<T>(task: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  async withAllRunning<T>(task: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     const { promise: broken, reject } = Promise.withResolvers<never>();
     const abort = () => reject(signal?.reason);
     signal?.addEventListener("abort", abort);
     if (signal?.aborted) abort();
-    for (const server of this.servers) void server.process.finished.then(() => reject(server.ending()));
+    for (const server of this.servers) void server.process.finished.then(() => reject(server.exitError()));
     try {
       return await Promise.race([broken, task()]);
     } catch (error) {
-      await Promise.race([broken, new Promise((resolve) => setTimeout(resolve, ENDING_MS_MAX))]);
+      await Promise.race([broken, new Promise((resolve) => setTimeout(resolve, EXIT_WAIT_MS))]);
       throw error;
     } finally {
       signal?.removeEventListener("abort", abort);
@@ -247,7 +247,7 @@ export class Cluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.servers.map((server) => server.kill()));
     this.#httpClient?.close();
-    await Deno.remove(this.folder, { recursive: true });
+    await Deno.remove(this.directory, { recursive: true });
   }
 }
 

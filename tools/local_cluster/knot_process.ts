@@ -104,7 +104,7 @@ export class KnotProcess {
 const TICK_MS = 10;
 
 /** Returns the CPU milliseconds used so far, by PID. Empty on systems other than Linux. */
-export async function processorTimes(pids: readonly number[]): Promise<Map<number, number>> {
+export async function cpuTimes(pids: readonly number[]): Promise<Map<number, number>> {
   if (Deno.build.os !== "linux" || pids.length === 0) return new Map();
   try {
     // Deno requires --allow-all to read /proc. Exited processes are missing from the output.
@@ -138,7 +138,7 @@ export async function knot(args: readonly string[], options: KnotOptions = {}): 
 }
 
 /** Returns the command line with which a user can run this `knot` from any directory. */
-export function knotWords(binary = Deno.env.get("KNOT_BINARY")): string {
+export function knotCommandLine(binary = Deno.env.get("KNOT_BINARY")): string {
   const words = binary ? [resolve(ROOT, binary)] : [Deno.execPath(), ...sourceArguments()];
   return words.map((word) => /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`).join(" ");
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { until } from "./deadline.ts";
-import { isRunning, KnotProcess, processorTimes } from "./knot_process.ts";
+import { cpuTimes, isRunning, KnotProcess } from "./knot_process.ts";
 
 Deno.test("an exited process is not signaled while its output is still being read", async () => {
   const directory = await Deno.makeTempDir({ prefix: "knot-process-test-" });
@@ -22,13 +22,13 @@ Deno.test("an exited process is not signaled while its output is still being rea
 });
 
 Deno.test({
-  name: "processorTimes() grows with CPU use and omits exited processes",
+  name: "cpuTimes() grows with CPU use and omits exited processes",
   ignore: Deno.build.os !== "linux",
   fn: async () => {
     const ended = new Deno.Command("true").spawn();
     await ended.status;
-    const first = (await processorTimes([Deno.pid, ended.pid])).get(Deno.pid)!;
-    for (let now = first; now < first + 20; now = (await processorTimes([Deno.pid])).get(Deno.pid)!);
-    assert.deepEqual([...(await processorTimes([Deno.pid, ended.pid])).keys()], [Deno.pid]);
+    const first = (await cpuTimes([Deno.pid, ended.pid])).get(Deno.pid)!;
+    for (let now = first; now < first + 20; now = (await cpuTimes([Deno.pid])).get(Deno.pid)!);
+    assert.deepEqual([...(await cpuTimes([Deno.pid, ended.pid])).keys()], [Deno.pid]);
   },
 });

@@ -7,7 +7,15 @@ export { renewCertificate, serialAt } from "./certificates.ts";
 export { ADMIN, Cluster, type ClusterOptions, ZONES } from "./cluster.ts";
 export { FatalCheckError, timed, until } from "./deadline.ts";
 export { freePorts } from "./free_ports.ts";
-export { denoDir, type Finished, knot, knotCommand, type KnotOptions, KnotProcess, knotWords } from "./knot_process.ts";
+export {
+  denoDir,
+  type Finished,
+  knot,
+  knotCommand,
+  knotCommandLine,
+  type KnotOptions,
+  KnotProcess,
+} from "./knot_process.ts";
 export { ProgressWatch, Stalled } from "./progress_watch.ts";
 export { type ClusterTransport, Server, STOP_TIMEOUT_MS } from "./server.ts";
 export { withServer } from "./single_server.ts";

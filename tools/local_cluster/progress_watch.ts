@@ -1,5 +1,5 @@
 import { type Check, poll } from "./deadline.ts";
-import { type KnotProcess, processorTimes } from "./knot_process.ts";
+import { cpuTimes, type KnotProcess } from "./knot_process.ts";
 import { type ActivitySample, StallCounter } from "./stall_counter.ts";
 
 /** Consecutive samples without progress after which a wait fails. A pause of the test process counts as one. */
@@ -19,7 +19,7 @@ export class Stalled extends Error {
 }
 
 /** The description and stall timeout of a wait. */
-export interface Awaited {
+export interface WaitOptions {
   /** A clause that follows "until" in messages. */
   readonly what: string;
   /** Maximum time without progress. */
@@ -32,7 +32,7 @@ export interface ProgressOptions {
   /** Receives the awaited condition six times per stall timeout. */
   readonly onWait?: (what: string) => void;
   /** The source of CPU times. Defaults to the OS. */
-  readonly processorTimes?: typeof processorTimes;
+  readonly cpuTimes?: typeof cpuTimes;
 }
 
 /** The observed properties of a process. */
@@ -64,7 +64,7 @@ export class ProgressWatch {
    * @throws {Stalled} after too long without progress, with the check's last error
    * @throws {FatalCheckError} immediately if `check` does
    */
-  async until<T>({ what, stalledAfterMs }: Awaited, check: Check<T>): Promise<T> {
+  async until<T>({ what, stalledAfterMs }: WaitOptions, check: Check<T>): Promise<T> {
     let last = "";
     const whatNow = () => last === "" ? what : `${what} (last: ${last})`;
     return await this.#during(whatNow, stalledAfterMs, (signal) =>
@@ -80,7 +80,7 @@ export class ProgressWatch {
    *
    * @throws {Stalled} after too long without progress
    */
-  async during<T>({ what, stalledAfterMs }: Awaited, task: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  async during<T>({ what, stalledAfterMs }: WaitOptions, task: (signal: AbortSignal) => Promise<T>): Promise<T> {
     return await this.#during(() => what, stalledAfterMs, task);
   }
 
@@ -130,8 +130,8 @@ export class ProgressWatch {
       else this.#processes.delete(process);
     }
     const processes = [...this.#processes.keys()];
-    const processorMs = await (this.#options.processorTimes ?? processorTimes)(processes.map(({ pid }) => pid));
+    const cpuMs = await (this.#options.cpuTimes ?? cpuTimes)(processes.map(({ pid }) => pid));
     const loading = new Set(processes.filter(({ lineCount }) => lineCount === 0).map(({ pid }) => pid));
-    return { texts: this.#texts.size, processorMs, loading };
+    return { texts: this.#texts.size, cpuMs, loading };
   }
 }

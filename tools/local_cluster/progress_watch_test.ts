@@ -39,7 +39,7 @@ Deno.test("a wait continues only while a process uses CPU", async () => {
   let usedMs = 0;
   let works = true;
   const watch = new ProgressWatch({
-    processorTimes: () => {
+    cpuTimes: () => {
       works = performance.now() - started < 5 * STALLED_AFTER_MS;
       return Promise.resolve(new Map([[1, works ? ++usedMs : usedMs]]));
     },
@@ -50,7 +50,7 @@ Deno.test("a wait continues only while a process uses CPU", async () => {
 });
 
 Deno.test("new log lines count as progress, but repeated ones do not", async () => {
-  const watch = new ProgressWatch({ processorTimes: () => Promise.resolve(times) });
+  const watch = new ProgressWatch({ cpuTimes: () => Promise.resolve(times) });
   const server = process();
   watch.follow(server);
   await assert.rejects(

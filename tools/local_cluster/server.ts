@@ -22,7 +22,7 @@ export interface ServerSettings {
   /** Default: this machine's name. */
   readonly hostname?: string;
   /** The directory for its knot.toml and data. */
-  readonly folder: string;
+  readonly directory: string;
   readonly port: number;
   /** Absent: a server without cluster mode. */
   readonly cluster?: {
@@ -79,16 +79,16 @@ export class Server {
 
   /** Its knot.toml, from the first start on. */
   get configFile(): string {
-    return join(this.settings.folder, "knot.toml");
+    return join(this.settings.directory, "knot.toml");
   }
 
   get dataDir(): string {
-    return join(this.settings.folder, "data");
+    return join(this.settings.directory, "data");
   }
 
   /** Starts the process without waiting for anything; `flags` are for this start alone. */
   async spawn(flags: readonly string[] = [], { entry }: Pick<KnotOptions, "entry"> = {}): Promise<void> {
-    await Deno.mkdir(this.settings.folder, { recursive: true });
+    await Deno.mkdir(this.settings.directory, { recursive: true });
     await Deno.writeTextFile(this.configFile, this.toml(), { mode: 0o600 }); // The file contains the cluster key.
     const args = ["server", "--config", this.configFile, ...this.settings.args ?? [], ...flags];
     this.#process = new KnotProcess(args, { binary: this.binary, entry, env: this.settings.env });
@@ -98,10 +98,10 @@ export class Server {
   /** Starts the process and waits for any HTTP response. */
   async start(): Promise<void> {
     await this.spawn();
-    await this.answers();
+    await this.untilResponding();
   }
 
-  async answers(): Promise<void> {
+  async untilResponding(): Promise<void> {
     await this.#until("responds", async () => (await this.api.request("GET", "/healthz")).status === 200);
   }
 
@@ -170,13 +170,13 @@ export class Server {
   async #until<T>(what: string, check: Check<T>): Promise<T> {
     const awaited = { what: `server ${this.settings.zone} at ${this.url} ${what}`, stalledAfterMs: START_STALLED_MS };
     return await this.#progress.until(awaited, () => {
-      if (this.process.ended !== undefined) throw this.ending();
+      if (this.process.ended !== undefined) throw this.exitError();
       return check();
     });
   }
 
   /** Creates an error with the server's exit status and log tail. */
-  ending(): FatalCheckError {
+  exitError(): FatalCheckError {
     const { ended, lines } = this.process;
     const how = ended?.signal ? `was ended by ${ended.signal}` : `ended with code ${ended?.code}`;
     const output = lines.length === 0 ? "It logged nothing." : lines.slice(-LAST_LINES).join("\n");

@@ -7,8 +7,8 @@ export async function withServer(
   body: (server: Server) => Promise<void>,
   settings: Pick<ServerSettings, "args" | "binary" | "env" | "progress"> = {},
 ): Promise<void> {
-  const folder = await Deno.makeTempDir({ prefix: "knot-server-" });
-  const server = new Server({ zone: "au", folder, port: freePorts(1)[0], ...settings });
+  const directory = await Deno.makeTempDir({ prefix: "knot-server-" });
+  const server = new Server({ zone: "au", directory, port: freePorts(1)[0], ...settings });
   try {
     await server.start();
     await server.api.create("/api/setup", { token: await server.setupToken(), ...ADMIN });
@@ -19,6 +19,6 @@ export async function withServer(
     throw error;
   } finally {
     await server.kill();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 }

@@ -9,7 +9,7 @@ export interface ActivitySample {
   /** Number of distinct log lines and responses so far. */
   readonly texts: number;
   /** CPU time by PID. */
-  readonly processorMs: ReadonlyMap<number, number>;
+  readonly cpuMs: ReadonlyMap<number, number>;
   /** Processes without output so far. They are still loading, so any CPU use is progress. */
   readonly loading: ReadonlySet<number>;
 }
@@ -50,10 +50,10 @@ export class StallCounter {
 
 /** Returns the highest CPU time that any process used between two samples. */
 function mostWorkMs(before: ActivitySample, now: ActivitySample): number {
-  return Math.max(0, ...[...now.processorMs.keys()].map((pid) => workMs(before, now, pid)));
+  return Math.max(0, ...[...now.cpuMs.keys()].map((pid) => workMs(before, now, pid)));
 }
 
 /** Returns a process's CPU time between two samples, or its total if it is new. */
 function workMs(before: ActivitySample, now: ActivitySample, pid: number): number {
-  return (now.processorMs.get(pid) ?? 0) - (before.processorMs.get(pid) ?? 0);
+  return (now.cpuMs.get(pid) ?? 0) - (before.cpuMs.get(pid) ?? 0);
 }

@@ -3,10 +3,10 @@ import { type ActivitySample, StallCounter } from "./stall_counter.ts";
 
 const LIMIT_MS = 60_000;
 
-function signs(texts: number, processorMs: Record<number, number>, loading: number[] = []): ActivitySample {
+function signs(texts: number, cpuMs: Record<number, number>, loading: number[] = []): ActivitySample {
   return {
     texts,
-    processorMs: new Map(Object.entries(processorMs).map(([pid, ms]) => [Number(pid), ms])),
+    cpuMs: new Map(Object.entries(cpuMs).map(([pid, ms]) => [Number(pid), ms])),
     loading: new Set(loading),
   };
 }

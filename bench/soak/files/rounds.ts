@@ -77,7 +77,7 @@ export const FAULTS = {
 
   async partition({ cluster: { lab }, victim, begin }: Round) {
     await begin();
-    await lab.drop(isolate(lab.places[victim]));
+    await lab.drop(isolate(lab.hosts[victim]));
     await pause(systemClock, FAULT_DURATION_MS);
     await lab.heal();
   },

@@ -43,8 +43,8 @@ export type WithAdmin = (
 export type WithServer = (command: Command, task: AdminTask) => Promise<void>;
 
 /** Formats one error per field: `Cannot create user "ann": email is taken`. */
-export function invalidFields(tried: string, fields: Readonly<Record<string, string>>): string[] {
-  return Object.entries(fields).map(([field, why]) => `${tried}: ${field} ${why}`);
+export function invalidFields(errorPrefix: string, fields: Readonly<Record<string, string>>): string[] {
+  return Object.entries(fields).map(([field, why]) => `${errorPrefix}: ${field} ${why}`);
 }
 
 /** Creates the error for a directory without a database. */

@@ -38,17 +38,17 @@ Examples:
   pass show knot/ann | knot admin create-user ann ann@example.com --role Developer`;
 
 async function create(admin: Admin, user: NewUser): Promise<string> {
-  const tried = `Cannot create user "${user.username}"`;
+  const errorPrefix = `Cannot create user "${user.username}"`;
   const outcome = await admin.createUser(user);
   switch (outcome.kind) {
     case "created":
       return `Created ${outcome.admin ? "admin" : "user"} ${user.username}, who signs in as ${user.email}.`;
     case "invalid":
     case "name_taken":
-      throw new CommandFailure(invalidFields(tried, outcome.fields));
+      throw new CommandFailure(invalidFields(errorPrefix, outcome.fields));
     case "joining":
-      throw new CommandFailure(`${tried}: the server has no data yet and is still joining its cluster`);
+      throw new CommandFailure(`${errorPrefix}: the server has no data yet and is still joining its cluster`);
     case "failed":
-      throw new CommandFailure(`${tried}: ${outcome.reason}`);
+      throw new CommandFailure(`${errorPrefix}: ${outcome.reason}`);
   }
 }

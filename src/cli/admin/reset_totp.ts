@@ -13,14 +13,14 @@ export function adminResetTotpCommand(withAdmin: WithAdmin): Command {
 }
 
 async function resetTotp(admin: Admin, user: string): Promise<string> {
-  const tried = `Cannot reset two-factor authentication for "${user}"`;
+  const errorPrefix = `Cannot reset two-factor authentication for "${user}"`;
   const outcome = await admin.resetTotp(user);
   switch (outcome.kind) {
     case "updated":
       return `Reset two-factor authentication for ${outcome.username}. The next sign-in shows a new secret.`;
     case "not_found":
-      throw new CommandFailure(`${tried}: no user has this email or username`);
+      throw new CommandFailure(`${errorPrefix}: no user has this email or username`);
     case "failed":
-      throw new CommandFailure(`${tried}: ${outcome.reason}`);
+      throw new CommandFailure(`${errorPrefix}: ${outcome.reason}`);
   }
 }

@@ -21,16 +21,16 @@ export function adminSetPasswordCommand(io: Io, withAdmin: WithAdmin): Command {
 }
 
 async function setPassword(admin: Admin, change: { user: string; password: string }): Promise<string> {
-  const tried = `Cannot set the password of "${change.user}"`;
+  const errorPrefix = `Cannot set the password of "${change.user}"`;
   const outcome = await admin.setPassword(change);
   switch (outcome.kind) {
     case "updated":
       return `Set the password of ${outcome.username} and revoked existing sessions.`;
     case "not_found":
-      throw new CommandFailure(`${tried}: no user has this email or username`);
+      throw new CommandFailure(`${errorPrefix}: no user has this email or username`);
     case "invalid":
-      throw new CommandFailure(invalidFields(tried, outcome.fields));
+      throw new CommandFailure(invalidFields(errorPrefix, outcome.fields));
     case "failed":
-      throw new CommandFailure(`${tried}: ${outcome.reason}`);
+      throw new CommandFailure(`${errorPrefix}: ${outcome.reason}`);
   }
 }

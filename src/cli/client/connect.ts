@@ -3,7 +3,7 @@ import { isLoopback, printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
-import { type Connection, readCaFile, saveConnection, savedConnection, serverIn } from "./connection.ts";
+import { type Connection, normalizeServerUrl, readCaFile, saveConnection, savedConnection } from "./connection.ts";
 import { readText } from "../records/given_fields.ts";
 import { Members } from "./members.ts";
 import { remoteOf } from "./remote.ts";
@@ -33,21 +33,21 @@ export function connectCommand(io: Io): Command {
     .option("--json", "print the server, email and token file as JSON")
     .addHelpText("after", HELP)
     .action(async (url: string, { email, browser, caFile = io.env.KNOT_CA_FILE, json }: ConnectOptions) => {
-      const server = serverIn(url);
+      const server = normalizeServerUrl(url);
       const ca = caFile ? readCaFile(io, caFile) : undefined;
-      const tried = `Cannot connect to ${server}`;
+      const errorPrefix = `Cannot connect to ${server}`;
       const anonymous = remoteOf(io, { server, ca });
       const { using_totp: usesCodes, using_sso: usesSso } = await anonymous.read({
         path: "/api/auth/using-totp",
-        tried,
+        errorPrefix,
       });
       if (isUnencrypted(server)) {
         io.stderr(`knot: warning: ${server} does not use TLS, so your password is sent unencrypted\n`);
       }
       const useBrowser = browser || (usesSso === true && email === undefined && io.stdinIsTerminal);
       const connected = useBrowser
-        ? await connectWithBrowser(io, { server, ca }, tried)
-        : await connectWithPassword(io, { server, ca }, { email, usesCodes: usesCodes === true, tried });
+        ? await connectWithBrowser(io, { server, ca }, errorPrefix)
+        : await connectWithPassword(io, { server, ca }, { email, usesCodes: usesCodes === true, errorPrefix });
       if (json) printJson(io, { server, ...connected });
       else io.stdout(`Connected to ${server} as ${printable(connected.email)}. Token saved to "${connected.file}"\n`);
     });
@@ -69,24 +69,24 @@ interface Connected {
   readonly file: string;
 }
 
-async function connectWithBrowser(io: Io, endpoint: Endpoint, tried: string): Promise<Connected> {
+async function connectWithBrowser(io: Io, endpoint: Endpoint, errorPrefix: string): Promise<Connected> {
   const { token, email } = await signInWithBrowser(io, endpoint);
-  return { email, file: await saveToken(io, { ...endpoint, token }, tried) };
+  return { email, file: await saveToken(io, { ...endpoint, token }, errorPrefix) };
 }
 
 /** Signs in, exchanges the session for an API token, and signs out. */
 async function connectWithPassword(
   io: Io,
   endpoint: Endpoint,
-  options: { email?: string; usesCodes: boolean; tried: string },
+  options: { email?: string; usesCodes: boolean; errorPrefix: string },
 ): Promise<Connected> {
-  const { tried } = options;
+  const { errorPrefix } = options;
   const credentials = await readCredentials(io, options);
   const session = await remoteOf(io, endpoint).read<{ token: string; totp_secret?: string }>({
     method: "POST",
     path: "/api/auth",
     json: credentials,
-    tried,
+    errorPrefix,
   });
   if (session.totp_secret) {
     io.stderr(
@@ -100,23 +100,24 @@ async function connectWithPassword(
       method: "POST",
       path: "/api/tokens",
       json,
-      tried,
+      errorPrefix,
     });
-    return { email: credentials.email, file: await saveToken(io, { ...endpoint, token }, tried) };
+    return { email: credentials.email, file: await saveToken(io, { ...endpoint, token }, errorPrefix) };
   } finally {
-    await signedIn.call({ method: "POST", path: "/api/auth/logout", tried }).catch(() => {}); // It also expires.
+    await signedIn.call({ method: "POST", path: "/api/auth/logout", errorPrefix }).catch(() => {}); // It also expires.
   }
 }
 
 /** Saves a new token and the cluster's members, and revokes the previous token. Returns the file's path. */
-async function saveToken(io: Io, connection: Connection, tried: string): Promise<string> {
+async function saveToken(io: Io, connection: Connection, errorPrefix: string): Promise<string> {
   // A token that cannot be revoked expires 14 days after its last use.
   const revoke = (token: string) =>
-    remoteOf(io, connection).call({ method: "DELETE", path: `/api/tokens/${encodeURIComponent(token)}`, tried }).catch(
-      () => {},
-    );
+    remoteOf(io, connection).call({ method: "DELETE", path: `/api/tokens/${encodeURIComponent(token)}`, errorPrefix })
+      .catch(
+        () => {},
+      );
   try {
-    const previous = earlierToken(io, connection.server);
+    const previous = previousToken(io, connection.server);
     const file = saveConnection(io, connection);
     const members = new Members(io, connection, { isPinned: false });
     members.cache.clear();
@@ -129,10 +130,10 @@ async function saveToken(io: Io, connection: Connection, tried: string): Promise
   }
 }
 
-function earlierToken(io: Io, server: string): string | undefined {
+function previousToken(io: Io, server: string): string | undefined {
   try {
-    const kept = savedConnection(io);
-    return kept?.server === server ? kept.token : undefined;
+    const saved = savedConnection(io);
+    return saved?.server === server ? saved.token : undefined;
   } catch {
     return undefined; // A corrupt file will be overwritten.
   }
@@ -140,23 +141,26 @@ function earlierToken(io: Io, server: string): string | undefined {
 
 async function readCredentials(
   io: Io,
-  { email, usesCodes, tried }: { email?: string; usesCodes: boolean; tried: string },
+  { email, usesCodes, errorPrefix }: { email?: string; usesCodes: boolean; errorPrefix: string },
 ): Promise<Credentials> {
   if (!io.stdinIsTerminal) {
-    const lines = (await readText(io, "-", tried)).split(/\r?\n/);
+    const lines = (await readText(io, "-", errorPrefix)).split(/\r?\n/);
     const [address, password = "", code = ""] = email === undefined ? lines : [email, ...lines];
     if (address && password) return { email: address, password, totp_code: code.trim() };
-    throw new CommandFailure(`${tried}: standard input must contain the email and password, one per line`, "usage");
+    throw new CommandFailure(
+      `${errorPrefix}: standard input must contain the email and password, one per line`,
+      "usage",
+    );
   }
-  const address = email ?? await ask(io, "Email: ");
+  const address = email ?? await prompt(io, "Email: ");
   const password = await io.readSecret("Password: ");
   if (!address || !password) throw new CommandFailure("Not connected: email and password are required");
-  const code = usesCodes ? await ask(io, "One-time code (empty if you have no authenticator yet): ") : "";
+  const code = usesCodes ? await prompt(io, "One-time code (empty if you have no authenticator yet): ") : "";
   return { email: address, password, totp_code: code };
 }
 
-async function ask(io: Io, question: string): Promise<string> {
-  io.stderr(question);
+async function prompt(io: Io, label: string): Promise<string> {
+  io.stderr(label);
   return (await io.readLine() ?? "").trim();
 }
 

@@ -24,9 +24,9 @@ Deno.test("knot connect stores a token, ends its session and revokes the previou
   assert.equal(code, 0);
   assert.match(stdout, /^Connected to http:\/\/127\.0\.0\.1:3000 as ann@example\.com\. Token saved to /);
   assert.deepEqual(prompts, ["Password: "]);
-  assert.equal((await ann.bench.send("GET", "/api/users", { as: first.token })).status, 401);
-  assert.equal((await ann.bench.send("GET", "/api/tokens", { as: kept().token })).body.length, 1);
-  assert.deepEqual((await ann.bench.send("GET", "/api/sessions", { as: kept().token })).body, []);
+  assert.equal((await ann.server.send("GET", "/api/users", { as: first.token })).status, 401);
+  assert.equal((await ann.server.send("GET", "/api/tokens", { as: kept().token })).body.length, 1);
+  assert.deepEqual((await ann.server.send("GET", "/api/sessions", { as: kept().token })).body, []);
 });
 
 Deno.test("knot connect shows a new TOTP secret, and prompts for a code afterwards", async () => {
@@ -41,7 +41,7 @@ Deno.test("knot connect shows a new TOTP secret, and prompts for a code afterwar
     first.stderr,
   )!;
   assert.equal((await connect("")).code, 1);
-  const code = new TOTP({ secret: Secret.fromBase32(secret) }).generate({ timestamp: ann.bench.clock.wallMs() });
+  const code = new TOTP({ secret: Secret.fromBase32(secret) }).generate({ timestamp: ann.server.clock.wallMs() });
   assert.equal((await connect(code)).code, 0);
 });
 
@@ -56,28 +56,28 @@ Deno.test("scripts can supply their own token, including a scoped one", async ()
 
 Deno.test("commands suggest a remedy if the connection is missing or invalid", async () => {
   await using ann = await cliFixture({ connected: false });
-  const says = async (args: string[], expected: number, line: RegExp, more = {}, input?: string) => {
+  const expectOutput = async (args: string[], expected: number, line: RegExp, more = {}, input?: string) => {
     const { code, stderr } = await ann.run(args, input, more);
     assert.equal(code, expected, stderr);
     assert.match(stderr, line);
   };
-  await says(["users", "list"], 2, /Not connected: run knot connect URL, or set KNOT_SERVER and KNOT_TOKEN/);
-  await says(["connect", URL], 1, /invalid email, password or TOTP code/, {}, "ann@example.com\nwrong\n");
-  await says(["connect", URL], 2, /must contain the email and password, one per line/, {}, "ann@example.com\n");
-  await says(["connect", "knot1:3000"], 2, /must be a URL/);
+  await expectOutput(["users", "list"], 2, /Not connected: run knot connect URL, or set KNOT_SERVER and KNOT_TOKEN/);
+  await expectOutput(["connect", URL], 1, /invalid email, password or TOTP code/, {}, "ann@example.com\nwrong\n");
+  await expectOutput(["connect", URL], 2, /must contain the email and password, one per line/, {}, "ann@example.com\n");
+  await expectOutput(["connect", "knot1:3000"], 2, /must be a URL/);
   ann.files.set(CONNECTION, JSON.stringify({ server: URL, token: "knot_old" }));
-  await says(["users", "list"], 1, /no longer accepts the token\. Run knot connect http/);
-  await says(["users", "list"], 2, /No token for https:\/\/other/, { env: { KNOT_SERVER: "https://other" } });
-  assert.equal(ann.asked.some(({ call }) => call.includes("other")), false);
+  await expectOutput(["users", "list"], 1, /no longer accepts the token\. Run knot connect http/);
+  await expectOutput(["users", "list"], 2, /No token for https:\/\/other/, { env: { KNOT_SERVER: "https://other" } });
+  assert.equal(ann.requests.some(({ call }) => call.includes("other")), false);
 });
 
 Deno.test("a redirect is reported with its target", async () => {
   await using ann = await cliFixture();
-  await using door = Deno.serve(
+  await using proxy = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
     (request) => Response.redirect(request.url.replace(/^http:..[^/]+/, "https://knot.example"), 301),
   );
-  const server = `http://127.0.0.1:${door.addr.port}`;
+  const server = `http://127.0.0.1:${proxy.addr.port}`;
   const env = { KNOT_SERVER: server, KNOT_TOKEN: "knot_x" };
   for (const args of [["connect", server], ["groups", "create", "devs"], ["ping"]]) {
     const { code, stderr } = await ann.run(args, "", { env, fetch: systemIo().fetch });

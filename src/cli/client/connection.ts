@@ -45,7 +45,9 @@ export function savedConnection(io: Io): Connection | undefined {
   }
   try {
     const { server, token, ca } = JSON.parse(text) as Partial<Connection>;
-    if (typeof server === "string" && typeof token === "string") return { server: serverIn(server), token, ca };
+    if (typeof server === "string" && typeof token === "string") {
+      return { server: normalizeServerUrl(server), token, ca };
+    }
   } catch { // Reported below as a corrupt file.
   }
   throw new CommandFailure(`Cannot read "${file}": the file is corrupt. Run knot connect URL to recreate it`);
@@ -59,19 +61,19 @@ export function savedConnection(io: Io): Connection | undefined {
  */
 export function currentConnection(io: Io): Connection {
   const { KNOT_SERVER, KNOT_TOKEN: token, KNOT_CA_FILE: caFile } = io.env;
-  const server = KNOT_SERVER && serverIn(KNOT_SERVER);
+  const server = KNOT_SERVER && normalizeServerUrl(KNOT_SERVER);
   if (server && token) return { server, token, ca: caFile ? readCaFile(io, caFile) : undefined };
-  const kept = savedConnection(io);
-  if (kept === undefined) {
+  const saved = savedConnection(io);
+  if (saved === undefined) {
     throw new CommandFailure("Not connected: run knot connect URL, or set KNOT_SERVER and KNOT_TOKEN", "usage");
   }
-  if (server && server !== kept.server) {
+  if (server && server !== saved.server) {
     throw new CommandFailure(
       `No token for ${server} (from KNOT_SERVER): run knot connect ${server}, or set KNOT_TOKEN`,
       "usage",
     );
   }
-  return token ? { ...kept, token } : kept;
+  return token ? { ...saved, token } : saved;
 }
 
 /** Reads a PEM CA file. Throws a `CommandFailure` if it is unreadable. */
@@ -84,7 +86,7 @@ export function readCaFile(io: Io, file: string): string {
 }
 
 /** Normalizes a server URL, which users often copy from a page of the web UI. */
-export function serverIn(address: string): string {
+export function normalizeServerUrl(address: string): string {
   const { protocol, origin } = URL.parse(address) ?? {};
   return protocol === "http:" || protocol === "https:" ? origin! : address;
 }

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { Command } from "commander";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { bearer, byProxy, RESPONSE_TIMEOUT_MS, sendRequest } from "./request.ts";
+import { bearer, proxyHint, RESPONSE_TIMEOUT_MS, sendRequest } from "./request.ts";
 import { addConfigOptions, flagsOf, readConfig } from "../settings.ts";
 
 interface PingOptions {
@@ -19,19 +19,19 @@ export function pingCommand(io: Io): Command {
     .addHelpText("after", "\nExamples:\n  knot ping\n  knot ping --server https://knot1.example.com");
   addConfigOptions(command, ["server.tls.ca_file"]);
   return command.action(async (options: PingOptions) => {
-    const named = options.server ?? (io.env.KNOT_SERVER || undefined);
-    const { url, caFile } = configured(command, io, { isServerNamed: named !== undefined });
-    const server = (named ?? url).replace(/\/+$/, "");
+    const explicitUrl = options.server ?? (io.env.KNOT_SERVER || undefined);
+    const { url, caFile } = readServerSettings(command, io, { isServerNamed: explicitUrl !== undefined });
+    const server = (explicitUrl ?? url).replace(/\/+$/, "");
     const token = options.token ?? io.env.KNOT_TOKEN;
-    const ask = asker(io, server, caFile === "" ? [] : [io.readFile(resolve(io.cwd, caFile))]);
-    await ask("/healthz");
-    const about = token ? aboutOf(await ask("/api/ping", token)) : "";
-    io.stdout(`${server} is healthy\n${about}`);
+    const get = createGetter(io, server, caFile === "" ? [] : [io.readFile(resolve(io.cwd, caFile))]);
+    await get("/healthz");
+    const details = token ? formatDetails(await get("/api/ping", token)) : "";
+    io.stdout(`${server} is healthy\n${details}`);
   });
 }
 
 /** Reads the configuration if possible. Monitoring users often lack access to it. */
-function configured(command: Command, io: Io, { isServerNamed }: { isServerNamed: boolean }) {
+function readServerSettings(command: Command, io: Io, { isServerNamed }: { isServerNamed: boolean }) {
   try {
     const { url, tls } = readConfig(command, io).config.server;
     return { url, caFile: tls.caFile };
@@ -42,7 +42,7 @@ function configured(command: Command, io: Io, { isServerNamed }: { isServerNamed
   }
 }
 
-function asker(io: Io, server: string, caCerts: readonly string[]) {
+function createGetter(io: Io, server: string, caCerts: readonly string[]) {
   return async (path: string, token?: string): Promise<string> => {
     const headers: Record<string, string> = { Accept: "application/json" };
     if (token) headers.Authorization = bearer(token);
@@ -53,13 +53,13 @@ function asker(io: Io, server: string, caCerts: readonly string[]) {
     );
     if (response.status === 401) throw new CommandFailure(`${server} rejected the token`);
     if (!response.ok) {
-      throw new CommandFailure(`${server} is unhealthy: ${path} returned ${response.status}${byProxy(io, server)}`);
+      throw new CommandFailure(`${server} is unhealthy: ${path} returned ${response.status}${proxyHint(io, server)}`);
     }
     return await response.text();
   };
 }
 
-function aboutOf(body: string): string {
+function formatDetails(body: string): string {
   try {
     const { version, zone } = JSON.parse(body) as Record<string, unknown>;
     return `Version: ${oneLine(version)}\nZone: ${oneLine(zone)}\n`;

@@ -5,29 +5,29 @@ import { runIn } from "../run_fixture.ts";
 
 /** Fakes a server that responds by path, and records its requests. */
 function network(responses: Record<string, () => Response>) {
-  const asked: Array<{ url: string; authorization?: string; caCerts?: readonly string[] }> = [];
+  const requests: Array<{ url: string; authorization?: string; caCerts?: readonly string[] }> = [];
   const fetch: Io["fetch"] = (url, { headers, caCerts }) => {
-    asked.push({ url, authorization: headers?.Authorization, caCerts });
+    requests.push({ url, authorization: headers?.Authorization, caCerts });
     return Promise.resolve(responses[new URL(url).pathname]?.() ?? new Response(null, { status: 404 }));
   };
-  return { asked, fetch };
+  return { requests, fetch };
 }
 
 const healthy = { "/healthz": () => new Response("OK") };
 
 Deno.test("knot ping contacts the configured server", async () => {
-  const { asked, fetch } = network(healthy);
+  const { requests, fetch } = network(healthy);
   const ran = await runIn({ io: { fetch, env: { KNOT_URL: "https://knot.internal" } } }, "ping");
   assert.deepEqual(ran, { code: 0, stdout: "https://knot.internal is healthy\n", stderr: "" });
-  assert.deepEqual(asked, [{ url: "https://knot.internal/healthz", authorization: undefined, caCerts: [] }]);
+  assert.deepEqual(requests, [{ url: "https://knot.internal/healthz", authorization: undefined, caCerts: [] }]);
 });
 
 Deno.test("knot ping with a token shows version and zone", async () => {
-  const about = () => Response.json({ status: true, version: "0.1.0", zone: "au\u001b[2J" });
-  const { asked, fetch } = network({ ...healthy, "/api/ping": about });
+  const details = () => Response.json({ status: true, version: "0.1.0", zone: "au\u001b[2J" });
+  const { requests, fetch } = network({ ...healthy, "/api/ping": details });
   const ran = await runIn({ io: { fetch } }, "ping", "--server", "http://127.0.0.1:4000/", "--token", "t0ken");
   assert.equal(ran.stdout, "http://127.0.0.1:4000 is healthy\nVersion: 0.1.0\nZone: au?[2J\n");
-  assert.equal(asked[1].authorization, "Bearer t0ken");
+  assert.equal(requests[1].authorization, "Bearer t0ken");
 });
 
 Deno.test("knot ping contacts an explicit server even if the configuration is unreadable", async () => {
@@ -46,9 +46,9 @@ Deno.test("knot ping contacts an explicit server even if the configuration is un
 
 Deno.test("knot ping trusts the configured private CA", async () => {
   const pem = (await makeCertificate())!.ca;
-  const { asked, fetch } = network(healthy);
+  const { requests, fetch } = network(healthy);
   await runIn({ io: { fetch }, files: { "/work/ca.pem": pem } }, "ping", "--ca-file", "ca.pem");
-  assert.deepEqual(asked[0].caCerts, [pem]);
+  assert.deepEqual(requests[0].caCerts, [pem]);
 });
 
 Deno.test("knot ping reports the cause of a failure in one line", async () => {
@@ -70,10 +70,10 @@ Deno.test("knot ping reports the cause of a failure in one line", async () => {
   assert.match(await ping(() => Promise.reject(selfSigned)), /issue a server certificate signed by that CA\n$/);
   const late = new DOMException("Signal timed out.", "TimeoutError");
   assert.equal(await ping(() => Promise.reject(late)), "knot: Cannot reach http://h: no response within 10 s\n");
-  const { fetch: ill } = network({ "/healthz": () => new Response(null, { status: 503 }) });
-  assert.equal(await ping(ill), "knot: http://h is unhealthy: /healthz returned 503\n");
-  const { fetch: strange } = network({ ...healthy, "/api/ping": () => new Response(null, { status: 401 }) });
-  assert.equal(await ping(strange, "--token", "t"), "knot: http://h rejected the token\n");
+  const { fetch: unhealthy } = network({ "/healthz": () => new Response(null, { status: 503 }) });
+  assert.equal(await ping(unhealthy), "knot: http://h is unhealthy: /healthz returned 503\n");
+  const { fetch: unauthorized } = network({ ...healthy, "/api/ping": () => new Response(null, { status: 401 }) });
+  assert.equal(await ping(unauthorized, "--token", "t"), "knot: http://h rejected the token\n");
   const { fetch: other } = network({ ...healthy, "/api/ping": () => new Response("<html>") });
   assert.match(await ping(other, "--token", "t"), /is not JSON/);
 });

@@ -18,10 +18,10 @@ for (const variable of ["HTTP_PROXY", "http_proxy", "ALL_PROXY"]) {
 Deno.test("knot ping mentions the proxy that it used", async () => {
   const ping = async (env: Record<string, string>, response: () => Promise<Response>) =>
     (await runIn({ io: { env, fetch: response } }, "ping", "--server", "https://knot1.internal")).stderr;
-  const refused = () => Promise.resolve(new Response(null, { status: 502 }));
+  const badGateway = () => Promise.resolve(new Response(null, { status: 502 }));
   const through = /via proxy proxy:3128 from HTTPS_PROXY; to bypass it, set NO_PROXY=knot1\.internal/;
-  assert.match(await ping({ HTTPS_PROXY: "http://ann:secret@proxy:3128" }, refused), through);
+  assert.match(await ping({ HTTPS_PROXY: "http://ann:secret@proxy:3128" }, badGateway), through);
   assert.match(await ping({ HTTPS_PROXY: "proxy:3128" }, () => Promise.reject(new TypeError("x: refused"))), through);
-  assert.doesNotMatch(await ping({ HTTPS_PROXY: "http://proxy", NO_PROXY: ".internal" }, refused), /proxy/);
-  assert.doesNotMatch(await ping({ HTTP_PROXY: "http://proxy" }, refused), /proxy/);
+  assert.doesNotMatch(await ping({ HTTPS_PROXY: "http://proxy", NO_PROXY: ".internal" }, badGateway), /proxy/);
+  assert.doesNotMatch(await ping({ HTTP_PROXY: "http://proxy" }, badGateway), /proxy/);
 });

@@ -13,7 +13,7 @@ export interface Call {
   readonly method?: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   readonly path: string;
   /** Error message prefix: `Cannot show user "ann"`. */
-  readonly tried: string;
+  readonly errorPrefix: string;
   /** Sent as JSON. */
   readonly json?: unknown;
   /** Raw YAML body. */
@@ -26,11 +26,11 @@ export interface Call {
      * A preflight request to the same server. Rejecting the upload itself would lose both the error response and any
      * consumed standard input.
      */
-    readonly first: Omit<Call, "bytes" | "tried">;
+    readonly first: Omit<Call, "bytes" | "errorPrefix">;
   };
   readonly headers?: Readonly<Record<string, string>>;
   /** Hint to append to a 404 error. */
-  readonly ifMissing?: string;
+  readonly notFoundHint?: string;
   /** Streams the response without a timeout. */
   readonly isStream?: true;
   /** Cancels a streamed request. */
@@ -57,11 +57,11 @@ export interface Remote {
   /** Sends a request and parses the JSON response. */
   read<T = Fields>(call: Call): Promise<T>;
   /** Like `read`, but also returns the status and headers. */
-  readWhole<T = Fields>(call: Call): Promise<{ readonly body: T; readonly response: Response }>;
+  readWithResponse<T = Fields>(call: Call): Promise<{ readonly body: T; readonly response: Response }>;
 }
 
 /** Matches empty, "." and ".." path segments, which would address a different route. */
-const NO_NAME = /\/\.{0,2}(?:\/|$)/;
+const INVALID_SEGMENT = /\/\.{0,2}(?:\/|$)/;
 
 /** A server, with a token unless the requests are anonymous. */
 type Endpoint = Omit<Connection, "token"> & { readonly token?: string };
@@ -74,48 +74,50 @@ type Endpoint = Omit<Connection, "token"> & { readonly token?: string };
 export function remoteOf(io: Io, fixed?: Endpoint): Remote {
   const failover = fixed ? undefined : failoverOf(io);
   const endpoint = fixed ?? failoverOf(io).members.connection;
-  const { server: home, token } = endpoint;
-  const route = async (asked: Call, only?: string): Promise<Reply> => {
+  const { server: configuredServer, token } = endpoint;
+  const route = async (request: Call, pinnedServer?: string): Promise<Reply> => {
     const send = (server: string, headers = {}) =>
-      sendCall(io, { ...endpoint, server }, { ...asked, headers: { ...headers, ...asked.headers } });
-    if (failover && only === undefined) return await failover.send({ send, isWrite: isWrite(asked) });
-    const server = only ?? home;
+      sendCall(io, { ...endpoint, server }, { ...request, headers: { ...headers, ...request.headers } });
+    if (failover && pinnedServer === undefined) return await failover.send({ send, isWrite: isWrite(request) });
+    const server = pinnedServer ?? configuredServer;
     return { server, response: await send(server) };
   };
-  const ask = async (asked: Call, only?: string): Promise<Reply> => {
-    const { path, tried, ifMissing } = asked;
-    if (NO_NAME.test(path.split("?")[0])) {
-      throw new CommandFailure(`${tried}: the name cannot be used in a URL: use the ID`, "usage");
+  const sendChecked = async (request: Call, pinnedServer?: string): Promise<Reply> => {
+    const { path, errorPrefix, notFoundHint } = request;
+    if (INVALID_SEGMENT.test(path.split("?")[0])) {
+      throw new CommandFailure(`${errorPrefix}: the name cannot be used in a URL: use the ID`, "usage");
     }
-    const { response, server } = await route(asked, only);
+    const { response, server } = await route(request, pinnedServer);
     printWarnings(io, response);
     if (response.ok) return { response, server };
-    const host = safeOrigin(response.headers.get("Knot-Server") ?? "", { from: home });
-    if (response.status === 421 && failover && only === undefined && host !== undefined) {
-      return await ask(asked, await failover.verified(host));
+    const host = safeOrigin(response.headers.get("Knot-Server") ?? "", { from: configuredServer });
+    if (response.status === 421 && failover && pinnedServer === undefined && host !== undefined) {
+      return await sendChecked(request, await failover.verified(host));
     }
-    const lines = await refusal(response, { server, hasToken: token !== undefined, tried, ifMissing });
+    const lines = await errorLines(response, { server, hasToken: token !== undefined, errorPrefix, notFoundHint });
     throw new ApiFailure(response, lines);
   };
-  const call = async (asked: Call) => {
-    const { bytes, tried } = asked;
-    if (bytes === undefined) return (await ask(asked)).response;
-    const { response, server } = await ask({ ...bytes.first, tried });
+  const call = async (request: Call) => {
+    const { bytes, errorPrefix } = request;
+    if (bytes === undefined) return (await sendChecked(request)).response;
+    const { response, server } = await sendChecked({ ...bytes.first, errorPrefix });
     await response.body?.cancel();
-    return (await ask(asked, server)).response;
+    return (await sendChecked(request, server)).response;
   };
-  const readWhole = async <T>(asked: Call) => {
-    const response = await call(asked);
+  const readWithResponse = async <T>(request: Call) => {
+    const response = await call(request);
     try {
       return { response, body: await response.json() as T };
     } catch {
-      throw new CommandFailure(`${asked.tried}: the response from ${home} is not JSON. Is this a knot server?`);
+      throw new CommandFailure(
+        `${request.errorPrefix}: the response from ${configuredServer} is not JSON. Is this a knot server?`,
+      );
     }
   };
   return {
     call,
-    read: async <T>(asked: Call) => (await readWhole<T>(asked)).body,
-    readWhole,
+    read: async <T>(request: Call) => (await readWithResponse<T>(request)).body,
+    readWithResponse,
   };
 }
 
@@ -136,7 +138,7 @@ async function sendCall(io: Io, { server, token, ca }: Endpoint, call: Call): Pr
   const headers = {
     Accept: "application/json",
     ...(authorization !== undefined && { Authorization: authorization }),
-    ...(body !== undefined && { "Content-Type": typeOf(call) }),
+    ...(body !== undefined && { "Content-Type": contentTypeOf(call) }),
     ...call.headers,
   };
   const caCerts = ca === undefined ? [] : [ca], timeoutMs = isStream || bytes ? undefined : RESPONSE_TIMEOUT_MS;
@@ -156,32 +158,37 @@ function isWrite({ method = "GET" }: Call): boolean {
   return method !== "GET" && method !== "HEAD";
 }
 
-function typeOf({ yaml, bytes }: Call): string {
+function contentTypeOf({ yaml, bytes }: Call): string {
   return bytes?.type ?? (yaml === undefined ? "application/json" : "application/yaml");
 }
 
-interface Told {
+interface ErrorContext {
   readonly server: string;
   readonly hasToken: boolean;
-  readonly tried: string;
-  readonly ifMissing?: string;
+  readonly errorPrefix: string;
+  readonly notFoundHint?: string;
 }
 
 /** Converts an error response to a failure with one line per invalid field. */
-async function refusal(response: Response, { server, hasToken, tried, ifMissing }: Told): Promise<string[]> {
+async function errorLines(
+  response: Response,
+  { server, hasToken, errorPrefix, notFoundHint }: ErrorContext,
+): Promise<string[]> {
   const { status, headers } = response;
   const { error, fields } = await response.json().catch(() => ({})) as { error?: unknown; fields?: object };
-  if (typeof error !== "string") return [`${tried}: ${server} returned ${status}. Is this a knot server?`];
+  if (typeof error !== "string") return [`${errorPrefix}: ${server} returned ${status}. Is this a knot server?`];
   if (status === 401 && hasToken && !Object.hasOwn(fields ?? {}, "single_sign_on")) {
-    return [`${tried}: ${server} no longer accepts the token. Run knot connect ${server}`];
+    return [`${errorPrefix}: ${server} no longer accepts the token. Run knot connect ${server}`];
   }
   if (status === 400 && fields) {
-    return Object.entries(fields).map(([field, why]) => printable(`${tried}: ${field} ${why}${remedyFor(field)}`));
+    return Object.entries(fields).map(([field, reason]) =>
+      printable(`${errorPrefix}: ${field} ${reason}${remedyFor(field)}`)
+    );
   }
-  const contested = status === 412 && fields ? ` (${Object.keys(fields).join(", ")})` : "";
+  const conflicts = status === 412 && fields ? ` (${Object.keys(fields).join(", ")})` : "";
   const wait = headers.get("Retry-After");
-  const next = status === 404 && ifMissing ? `. ${ifMissing}` : wait ? `. Try again in ${wait} s` : "";
-  return [printable(`${tried}: ${error}${contested}${next}`)];
+  const hint = status === 404 && notFoundHint ? `. ${notFoundHint}` : wait ? `. Try again in ${wait} s` : "";
+  return [printable(`${errorPrefix}: ${error}${conflicts}${hint}`)];
 }
 
 /** Returns a hint for `current_password`, which users rarely expect. */
@@ -190,8 +197,8 @@ function remedyFor(field: string): string {
 }
 
 /** Extracts the records from a list response, which may be a bare array or an object. */
-export function rowsOf(answer: unknown): readonly Fields[] {
-  const rows = Array.isArray(answer) ? answer : Object.values(Object(answer)).find(Array.isArray);
+export function rowsOf(body: unknown): readonly Fields[] {
+  const rows = Array.isArray(body) ? body : Object.values(Object(body)).find(Array.isArray);
   return (rows ?? []) as readonly Fields[];
 }
 

@@ -15,7 +15,7 @@ const CERTIFICATE_PROBLEMS = [
 ] as const;
 
 /** Matches a failure to read a local file that is being uploaded. */
-const UNREAD_FILE = /^E[A-Z]+: ([^,]+), \w+ '(.+)'$/;
+const FILE_READ_ERROR = /^E[A-Z]+: ([^,]+), \w+ '(.+)'$/;
 
 /** Returns the `Authorization` value. Validates the token first, because the runtime's error would print it. */
 export function bearer(token: string): string {
@@ -32,7 +32,7 @@ export async function sendRequest(io: Io, server: string, request: () => Promise
   if (!/^https?:\/\//i.test(server) || !URL.canParse(server)) {
     throw new CommandFailure(`Invalid server "${server}": must be a URL that starts with http:// or https://`, "usage");
   }
-  const response = await answerTo(io, server, request);
+  const response = await sendOrExplain(io, server, request);
   const next = URL.parse(response.headers.get("Location") ?? "", server);
   if (response.status < 300 || response.status >= 400 || next === null) return response;
   throw new CommandFailure(
@@ -45,21 +45,21 @@ export function wasNeverSent(failure: Error): boolean {
   return readable(innermost(failure.cause)).includes("client error (Connect)");
 }
 
-async function answerTo(io: Io, server: string, request: () => Promise<Response>): Promise<Response> {
+async function sendOrExplain(io: Io, server: string, request: () => Promise<Response>): Promise<Response> {
   try {
     return await request();
   } catch (error) {
-    const [, reason, file] = UNREAD_FILE.exec(readable(innermost(error))) ?? [];
+    const [, reason, file] = FILE_READ_ERROR.exec(readable(innermost(error))) ?? [];
     if (file !== undefined) throw new CommandFailure(`Cannot read "${file}": ${reason}`, "failed", { cause: error });
     const cause = causeOf(error);
-    const meant = /^http:/i.test(server) && /invalid HTTP version/i.test(cause)
+    const likelyScheme = /^http:/i.test(server) && /invalid HTTP version/i.test(cause)
       ? "https://"
       : /^https:/i.test(server) && /InvalidContentType/.test(cause)
       ? "http://"
       : undefined;
-    const hint = meant === undefined ? "" : ` (did you mean ${meant}?)`;
-    const place = byProxy(io, server) || await resolutionHint(io, server);
-    throw new CommandFailure(`Cannot reach ${server}: ${cause}${hint}${place}`, "failed", { cause: error });
+    const hint = likelyScheme === undefined ? "" : ` (did you mean ${likelyScheme}?)`;
+    const routeHint = proxyHint(io, server) || await resolutionHint(io, server);
+    throw new CommandFailure(`Cannot reach ${server}: ${cause}${hint}${routeHint}`, "failed", { cause: error });
   }
 }
 
@@ -75,7 +75,7 @@ async function resolutionHint(io: Io, server: string): Promise<string> {
 }
 
 /** Describes the proxy in use, if any, since it may have caused the error. */
-export function byProxy(io: Io, server: string): string {
+export function proxyHint(io: Io, server: string): string {
   const proxy = proxyFor(server, io.env);
   if (proxy === undefined) return "";
   const { hostname } = new URL(server);

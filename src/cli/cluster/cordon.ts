@@ -20,7 +20,7 @@ export function clusterCordonCommand(io: Io, connector: AdminConnector, verb: ke
   return command.action(async (server: string, { json }: { json?: true }) => {
     await using client = await openMaintenance({ io, connector, command }, {
       server,
-      tried: `Cannot ${verb} "${server}"`,
+      errorPrefix: `Cannot ${verb} "${server}"`,
     });
     const report = await client.setCordon({ isCordoned: verb === "cordon" }), { hostname, spaces, full_disk } = report;
     if (json) return printJson(io, report);

@@ -52,7 +52,7 @@ export function clusterDrainCommand(io: Io, connector: AdminConnector): Command 
     const action = status ? "get the drain status of" : cancel ? "cancel the drain of" : "drain";
     await using client = await openMaintenance({ io, connector, command }, {
       server,
-      tried: `Cannot ${action} "${server}"`,
+      errorPrefix: `Cannot ${action} "${server}"`,
     });
     const first = status || cancel ? await client.drainStatus({ cancel }) : await start(io, client, options);
     const report = wait && !status ? await follow(io, client, first) : first;

@@ -6,7 +6,7 @@ import { generateKey } from "../server/genkey.ts";
 import type { Io } from "../io/io.ts";
 import { confirmRemoval } from "./affected.ts";
 
-type Forgetting = Awaited<ReturnType<Admin["forgetMember"]>>;
+type ForgetResult = Awaited<ReturnType<Admin["forgetMember"]>>;
 type Removed = Extract<Awaited<ReturnType<Admin["removeStolen"]>>, { kind: "removed" }>;
 
 interface ForgetOptions {
@@ -48,7 +48,7 @@ async function removeStolen(
   { node, endSessions }: { node: string; endSessions: boolean },
 ): Promise<string> {
   const outcome = await admin.removeStolen({ member: node, key: generateKey(), endSessions });
-  if (outcome.kind !== "removed") throw refusal(`Cannot remove "${node}"`, outcome);
+  if (outcome.kind !== "removed") throw failureFor(`Cannot remove "${node}"`, outcome);
   return [
     `Removed ${forgotten(outcome)} and rotated the cluster key`,
     ...describeRollout(outcome.stillTrusting),
@@ -92,24 +92,26 @@ function exposed({ passwords, oneTimeCodes, servicePasswords, variables }: Remov
 async function forget(admin: Admin, node: string): Promise<string> {
   const outcome = await admin.forgetMember(node);
   if (outcome.kind === "forgotten") return `Forgot ${forgotten(outcome)}${sparedNote(outcome)}`;
-  throw refusal(`Cannot forget "${node}"`, outcome);
+  throw failureFor(`Cannot forget "${node}"`, outcome);
 }
 
-function refusal(tried: string, outcome: Exclude<Forgetting, { kind: "forgotten" }>): CommandFailure {
+function failureFor(errorPrefix: string, outcome: Exclude<ForgetResult, { kind: "forgotten" }>): CommandFailure {
   switch (outcome.kind) {
     case "not_found":
       return new CommandFailure(
-        `${tried}: no server has this ID, address, hostname or zone (see knot cluster members)`,
+        `${errorPrefix}: no server has this ID, address, hostname or zone (see knot cluster members)`,
       );
     case "ambiguous":
-      return new CommandFailure(`${tried}: multiple servers match; specify one by ID: ${outcome.nodeIds.join(", ")}`);
+      return new CommandFailure(
+        `${errorPrefix}: multiple servers match; specify one by ID: ${outcome.nodeIds.join(", ")}`,
+      );
     case "alive":
       return new CommandFailure(
-        `${tried}: the server is alive or was seen recently. Run knot cluster leave on it, or stop it and retry ` +
+        `${errorPrefix}: the server is alive or was seen recently. Run knot cluster leave on it, or stop it and retry ` +
           "once it is marked dead",
       );
     case "failed":
-      return new CommandFailure(`${tried}: ${outcome.reason}`);
+      return new CommandFailure(`${errorPrefix}: ${outcome.reason}`);
   }
 }
 

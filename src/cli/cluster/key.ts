@@ -51,12 +51,12 @@ async function rotate(io: Io, admin: Admin): Promise<string> {
 
 /** Prints each member as it confirms the key, and returns those that did not. */
 async function showProgress(io: Io, admin: Admin, clusterKeyId: string): Promise<Member[]> {
-  const told = new Set<string>();
+  const reported = new Set<string>();
   for (const untilMs = io.nowMs() + PROGRESS_MS_MAX;;) {
     const { members } = await admin.members();
     const has = (member: Member) => member.metadata?.clusterKeyId === clusterKeyId;
-    for (const member of members.filter((one) => has(one) && !told.has(one.id))) {
-      told.add(member.id);
+    for (const member of members.filter((one) => has(one) && !reported.has(one.id))) {
+      reported.add(member.id);
       io.stdout(`${nameOf(member)} has the new key\n`);
     }
     const waiting = members.filter((member) => !has(member));

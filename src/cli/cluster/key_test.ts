@@ -42,11 +42,11 @@ Deno.test("knot cluster key prints only the key", async () => {
 });
 
 Deno.test("knot cluster forget --stolen rotates the key and lists the exposed secrets", async () => {
-  const asked: unknown[] = [];
+  const calls: unknown[] = [];
   const admin = connector({
     previewRemoval: () => Promise.resolve({ kind: "failed", reason: "No single server has this name" }),
     removeStolen({ key, ...options }) {
-      asked.push(options);
+      calls.push(options);
       assert.match(key, /^[A-Za-z0-9]{32}$/);
       const exposure = { passwords: 12, oneTimeCodes: 3, servicePasswords: 0, variables: ["db", "smtp"] };
       const removed = { kind: "removed", nodeId: "n1", address: "a:3100", exposure } as const;
@@ -61,6 +61,6 @@ Deno.test("knot cluster forget --stolen rotates the key and lists the exposed se
   }
   assert.ok(!stdout.includes("service passwords"));
   assert.match((await runIn({ admin }, "cluster", "forget", "gb", "--stolen", "--end-sessions")).stdout, /Revoked 40/);
-  assert.deepEqual(asked, [{ member: "gb", endSessions: false }, { member: "gb", endSessions: true }]);
+  assert.deepEqual(calls, [{ member: "gb", endSessions: false }, { member: "gb", endSessions: true }]);
   assert.equal((await runIn({ admin }, "cluster", "forget", "gb", "--end-sessions")).code, 1);
 });

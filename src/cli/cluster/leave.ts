@@ -29,17 +29,17 @@ export function clusterLeaveCommand(io: Io, atServer: WithServer): Command {
   );
 }
 
-type Leaving = Extract<Awaited<ReturnType<Admin["leaveCluster"]>>, { kind: "leaving" }>;
+type LeaveResult = Extract<Awaited<ReturnType<Admin["leaveCluster"]>>, { kind: "leaving" }>;
 
 /** Describes which peers were notified. */
-function leavingText({ nodeId, reached, others }: Leaving): string {
+function leavingText({ nodeId, reached, others }: LeaveResult): string {
   const leaves = "The server is leaving the cluster and stopping";
   if (others === 0) return `${leaves}; it was the only member`;
   if (reached === 0) {
     return `${leaves}, but no peer was reachable: run knot cluster forget ${nodeId} on another server`;
   }
-  const told = reached === 1 ? "notified 1 peer" : `notified ${reached} peers`;
+  const summary = reached === 1 ? "notified 1 peer" : `notified ${reached} peers`;
   return reached === others
-    ? `${leaves}; ${told}`
-    : `${leaves}; ${told}, which will inform the remaining ${others - reached}`;
+    ? `${leaves}; ${summary}`
+    : `${leaves}; ${summary}, which will inform the remaining ${others - reached}`;
 }

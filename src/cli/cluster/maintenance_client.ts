@@ -21,7 +21,7 @@ export interface MaintenanceClient extends AsyncDisposable {
 /** The server to operate on, and the start of error messages. */
 interface Subject {
   readonly server: string;
-  readonly tried: string;
+  readonly errorPrefix: string;
 }
 
 /** Opens a client. A command that names a data directory or configuration never uses the API. */
@@ -37,7 +37,7 @@ export async function openMaintenance(
       [Symbol.asyncDispose]: () => connection[Symbol.asyncDispose](),
     };
   }
-  const noServer = `${subject.tried}: no server is running with data directory "${dataDir}" (see --data-dir)`;
+  const noServer = `${subject.errorPrefix}: no server is running with data directory "${dataDir}" (see --data-dir)`;
   if (flags["data-dir"] ?? flags.config ?? io.env.KNOT_DATA_DIR ?? io.env.KNOT_CONFIG) {
     throw new CommandFailure(noServer);
   }
@@ -50,11 +50,11 @@ export async function openMaintenance(
 
 type Operations = Omit<MaintenanceClient, typeof Symbol.asyncDispose>;
 
-function localClient(admin: Admin, { server, tried }: Subject): Operations {
+function localClient(admin: Admin, { server, errorPrefix }: Subject): Operations {
   const valueOf = <T>(outcome: { kind: "ok"; value: T | null } | { kind: "failed"; reason: string }): T => {
     if (outcome.kind === "ok" && outcome.value !== null) return outcome.value;
     const reason = outcome.kind === "failed" ? outcome.reason : "the server has not been drained since it last started";
-    throw new CommandFailure(printable(`${tried}: ${reason}`));
+    throw new CommandFailure(printable(`${errorPrefix}: ${reason}`));
   };
   return {
     describe: async () => valueOf(await admin.describeServer(server)),
@@ -64,13 +64,13 @@ function localClient(admin: Admin, { server, tried }: Subject): Operations {
   };
 }
 
-function remoteClient(remote: Remote, { server, tried }: Subject): Operations {
+function remoteClient(remote: Remote, { server, errorPrefix }: Subject): Operations {
   const path = `/api/servers/${encodeURIComponent(server)}`;
   return {
-    describe: () => remote.read({ path, tried }),
+    describe: () => remote.read({ path, errorPrefix }),
     setCordon: ({ isCordoned }) =>
-      remote.read({ method: "POST", path: `${path}/${isCordoned ? "cordon" : "uncordon"}`, tried }),
-    drain: (json) => remote.read({ method: "POST", path: `${path}/drain`, json, tried }),
-    drainStatus: ({ cancel }) => remote.read({ method: cancel ? "DELETE" : "GET", path: `${path}/drain`, tried }),
+      remote.read({ method: "POST", path: `${path}/${isCordoned ? "cordon" : "uncordon"}`, errorPrefix }),
+    drain: (json) => remote.read({ method: "POST", path: `${path}/drain`, json, errorPrefix }),
+    drainStatus: ({ cancel }) => remote.read({ method: cancel ? "DELETE" : "GET", path: `${path}/drain`, errorPrefix }),
   };
 }

@@ -20,6 +20,6 @@ function cellOf(held: readonly PeerView[], observer: Member, { id, metadata }: M
   if (view === undefined) return "unknown";
   if (view.state !== "alive") return view.state;
   if (view.path === "relayed") return "alive, indirect";
-  const how = view.path === "stream" && shareUdp(observer.metadata, metadata) ? ", TCP only" : "";
-  return view.roundTripMs === undefined ? `alive${how}` : `alive ${view.roundTripMs.toFixed(1)} ms${how}`;
+  const pathNote = view.path === "stream" && shareUdp(observer.metadata, metadata) ? ", TCP only" : "";
+  return view.roundTripMs === undefined ? `alive${pathNote}` : `alive ${view.roundTripMs.toFixed(1)} ms${pathNote}`;
 }

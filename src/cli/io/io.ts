@@ -20,14 +20,14 @@ export interface Io {
   readonly hasNoReader: () => boolean;
   /** Streams standard input. */
   readonly inputBytes: () => ReadableStream<Uint8Array>;
-  readonly isFolder: (path: string) => boolean;
+  readonly isDirectory: (path: string) => boolean;
   /** Streams a file or directory as a tar archive rooted at `name`. Throws `NotFound` if it is missing. */
   readonly packFiles: (path: string, name: string) => ReadableStream<Uint8Array>;
   /**
    * Extracts a tar archive. `name` replaces the first segment of each path. Returns the symbolic links that could
    * not be created.
    */
-  readonly unpackFiles: (archive: ReadableStream<Uint8Array>, folder: string, name?: string) => Promise<string[]>;
+  readonly unpackFiles: (archive: ReadableStream<Uint8Array>, directory: string, name?: string) => Promise<string[]>;
   readonly openFile: (path: string) => ReadableStream<Uint8Array>;
   /** Atomically writes a stream to a file with mode 600. */
   readonly saveFile: (path: string, bytes: ReadableStream<Uint8Array>) => Promise<void>;

@@ -25,7 +25,7 @@ export function systemIo(): Io {
     sendOutput,
     hasNoReader: () => readerHasGone,
     inputBytes: () => inputInPieces(Deno.stdin),
-    isFolder: (path) => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false,
+    isDirectory: (path) => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false,
     packFiles,
     unpackFiles,
     openFile: (path) => {

@@ -6,35 +6,40 @@ import { sendRequest } from "../client/request.ts";
 import { systemIo } from "./system_io.ts";
 
 Deno.test("packing follows a symbolic link and excludes a device", async () => {
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
-    await Deno.writeTextFile(`${folder}/notes.txt`, "milk");
-    await Deno.symlink("notes.txt", `${folder}/link`);
+    await Deno.writeTextFile(`${directory}/notes.txt`, "milk");
+    await Deno.symlink("notes.txt", `${directory}/link`);
     const { packFiles } = systemIo();
-    assert.match(await new Response(packFiles(`${folder}/link`, "list") as BodyInit).text(), /^list\0[^]*milk/);
+    assert.match(await new Response(packFiles(`${directory}/link`, "list") as BodyInit).text(), /^list\0[^]*milk/);
     assert.throws(() => packFiles("/dev/null", "list"), /neither a file nor a directory/);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
 Deno.test("saving writes through a symbolic link or to a device without replacing it", async () => {
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
     const { saveFile } = systemIo();
     const bytes = () => new Blob(["milk"]).stream();
-    await Deno.writeTextFile(`${folder}/list`, "old");
+    await Deno.writeTextFile(`${directory}/list`, "old");
     for (const [name, to] of [["link", "list"], ["device", "/dev/null"]]) {
-      await Deno.symlink(to, `${folder}/${name}`);
-      await saveFile(`${folder}/${name}`, bytes());
-      assert.equal(await Deno.readLink(`${folder}/${name}`), to);
+      await Deno.symlink(to, `${directory}/${name}`);
+      await saveFile(`${directory}/${name}`, bytes());
+      assert.equal(await Deno.readLink(`${directory}/${name}`), to);
     }
-    assert.equal(await Deno.readTextFile(`${folder}/list`), "milk");
-    await saveFile(`${folder}/new`, bytes());
-    assert.equal(await Deno.readTextFile(`${folder}/new`), "milk");
-    assert.deepEqual([...Deno.readDirSync(folder)].map(({ name }) => name).sort(), ["device", "link", "list", "new"]);
+    assert.equal(await Deno.readTextFile(`${directory}/list`), "milk");
+    await saveFile(`${directory}/new`, bytes());
+    assert.equal(await Deno.readTextFile(`${directory}/new`), "milk");
+    assert.deepEqual([...Deno.readDirSync(directory)].map(({ name }) => name).sort(), [
+      "device",
+      "link",
+      "list",
+      "new",
+    ]);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 
@@ -58,18 +63,18 @@ Deno.test("a read error during an upload names the file rather than the server",
 });
 
 Deno.test("a directory is copied completely under a new name, even if it is read-only", async () => {
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
     const readOnly = { header: { name: "dist/", size: 0, type: "directory", mode: 0o555 } } as const;
     const file = { header: { name: "dist/a", size: 3 }, body: "new" };
     const link = { header: { name: "dist/b", size: 0, type: "link", linkname: "dist/a" } } as const;
     const archive = new Blob([(await packTar([readOnly, file, link])).slice()]).stream();
-    await Deno.mkdir(`${folder}/dist`);
-    await Deno.writeTextFile(`${folder}/dist/a`, "existing");
-    await systemIo().unpackFiles(archive, folder, "copy");
-    assert.equal(await Deno.readTextFile(`${folder}/copy/b`), "new");
-    assert.equal((await Deno.stat(`${folder}/copy`)).mode! & 0o777, 0o755);
+    await Deno.mkdir(`${directory}/dist`);
+    await Deno.writeTextFile(`${directory}/dist/a`, "existing");
+    await systemIo().unpackFiles(archive, directory, "copy");
+    assert.equal(await Deno.readTextFile(`${directory}/copy/b`), "new");
+    assert.equal((await Deno.stat(`${directory}/copy`)).mode! & 0o777, 0o755);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });

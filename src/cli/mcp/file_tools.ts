@@ -71,14 +71,16 @@ export const FILE_TOOLS: readonly Tool[] = [
     input: { space, path, old_text: z.string().min(1), new_text: z.string(), replace_all: z.boolean().default(false) },
     run: ({ old_text, new_text, replace_all, ...file }, context) =>
       writes.run(async () => {
-        const tried = `Cannot edit "${file.path}"`;
+        const errorPrefix = `Cannot edit "${file.path}"`;
         const { content } = await readText(file, context);
         // The API replaces invalid bytes with this character, so writing the text back would change them.
-        if (content.includes("\uFFFD")) throw new CommandFailure(`${tried}: it is not valid UTF-8. Use run_command`);
+        if (content.includes("\uFFFD")) {
+          throw new CommandFailure(`${errorPrefix}: it is not valid UTF-8. Use run_command`);
+        }
         const parts = content.split(old_text), matches = parts.length - 1;
-        if (matches === 0) throw new CommandFailure(`${tried}: old_text was not found. Read the file again`);
+        if (matches === 0) throw new CommandFailure(`${errorPrefix}: old_text was not found. Read the file again`);
         if (matches > 1 && !replace_all) {
-          throw new CommandFailure(`${tried}: old_text occurs ${matches} times. Add context, or set replace_all`);
+          throw new CommandFailure(`${errorPrefix}: old_text occurs ${matches} times. Add context, or set replace_all`);
         }
         await callFiles("write", { ...file, content: parts.join(new_text) }, context);
         context.output.append(`Edited ${file.path}`);
@@ -97,8 +99,8 @@ async function callFiles(
   { space, ...json }: FileRequest,
   { remote, signal }: ToolContext,
 ): Promise<FileResponse> {
-  const path = `${addressOf(space)}/files/${operation}`, tried = `Cannot ${operation} "${json.path}"`;
-  const response = await remote.read<FileResponse>({ method: "POST", path, json, tried, isStream: true, signal });
-  if (!response.success) throw new CommandFailure(`${tried}: ${response.error}`);
+  const path = `${addressOf(space)}/files/${operation}`, errorPrefix = `Cannot ${operation} "${json.path}"`;
+  const response = await remote.read<FileResponse>({ method: "POST", path, json, errorPrefix, isStream: true, signal });
+  if (!response.success) throw new CommandFailure(`${errorPrefix}: ${response.error}`);
   return response;
 }

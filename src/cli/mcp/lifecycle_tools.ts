@@ -24,7 +24,7 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
     reach: "account",
     input: {},
     async run(_input, { remote, output }) {
-      const templates = rowsOf(await remote.read({ path: "/api/templates", tried: "Cannot list templates" }));
+      const templates = rowsOf(await remote.read({ path: "/api/templates", errorPrefix: "Cannot list templates" }));
       output.append(JSON.stringify(templates.filter(({ active }) => active).map((one) => pick(one, TEMPLATE_FIELDS))));
     },
   }),
@@ -35,10 +35,10 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
     reach: "account",
     input: { search: z.string().default("").describe("Text in the name, description or repository") },
     async run({ search }, { remote, output }) {
-      const tried = "Cannot list spaces";
-      const { user_id } = await remote.read({ path: "/api/users/whoami", tried });
+      const errorPrefix = "Cannot list spaces";
+      const { user_id } = await remote.read({ path: "/api/users/whoami", errorPrefix });
       const query = new URLSearchParams({ all_zones: "true", user_id: String(user_id), q: search });
-      const spaces = rowsOf(await remote.read({ path: `/api/spaces?${query}`, tried }));
+      const spaces = rowsOf(await remote.read({ path: `/api/spaces?${query}`, errorPrefix }));
       output.append(JSON.stringify(spaces.map((one) => pick(one, LISTED_FIELDS))));
     },
   }),
@@ -64,15 +64,18 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
       custom_fields: z.record(z.string(), z.string()).default({}).describe("Values of the template's custom fields"),
     },
     async run({ template, custom_fields, ...fields }, context) {
-      const { io, remote } = context, tried = `Cannot create space "${fields.name}"`;
-      const { template_id } = await remote.read({ path: `/api/templates/${encodeURIComponent(template)}`, tried });
+      const { io, remote } = context, errorPrefix = `Cannot create space "${fields.name}"`;
+      const { template_id } = await remote.read({
+        path: `/api/templates/${encodeURIComponent(template)}`,
+        errorPrefix,
+      });
       const json = {
         ...fields,
         template_id,
         zone: await chooseZone(io, template, fields.zone),
         custom_fields: Object.entries(custom_fields).map(([name, value]) => ({ name, value })),
       };
-      await remote.call({ method: "POST", path: "/api/spaces", json, tried });
+      await remote.call({ method: "POST", path: "/api/spaces", json, errorPrefix });
       await act(fields.name, "start", context).catch((error: Error) => {
         throw new CommandFailure([error.message, "The space was created. Retry with start_space"]);
       });
@@ -85,14 +88,14 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
     reach: "account",
     input: { space, name },
     async run({ space, name }, context) {
-      const tried = `Cannot fork space "${space}"`;
+      const errorPrefix = `Cannot fork space "${space}"`;
       await context.remote.call({
         method: "POST",
         path: `${addressOf(space)}/fork`,
         json: { name, start: true },
-        tried,
+        errorPrefix,
       });
-      if (await reportState(name, context) === "failed") throw new CommandFailure(tried);
+      if (await reportState(name, context) === "failed") throw new CommandFailure(errorPrefix);
     },
   }),
   defineTool({
@@ -118,21 +121,21 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
     reach: "account",
     input: { space },
     async run({ space }, { remote, output }) {
-      await remote.call({ method: "DELETE", path: addressOf(space), tried: `Cannot delete space "${space}"` });
+      await remote.call({ method: "DELETE", path: addressOf(space), errorPrefix: `Cannot delete space "${space}"` });
       output.append(`Deleted space "${space}"`);
     },
   }),
 ];
 
 async function act(space: string, action: "start" | "stop", context: ToolContext): Promise<void> {
-  const tried = `Cannot ${action} space "${space}"`;
-  await context.remote.call({ method: "POST", path: `${addressOf(space)}/${action}`, tried });
-  if (await reportState(space, context) === "failed") throw new CommandFailure(tried);
+  const errorPrefix = `Cannot ${action} space "${space}"`;
+  await context.remote.call({ method: "POST", path: `${addressOf(space)}/${action}`, errorPrefix });
+  if (await reportState(space, context) === "failed") throw new CommandFailure(errorPrefix);
 }
 
 /** Waits a limited time for the space to settle, then outputs its details and returns its state. */
 async function reportState(space: string, { io, remote, output, signal }: ToolContext): Promise<unknown> {
-  const read = () => remote.read({ path: addressOf(space), tried: `Cannot show space "${space}"` });
+  const read = () => remote.read({ path: addressOf(space), errorPrefix: `Cannot show space "${space}"` });
   const endMs = io.nowMs() + MAX_WAIT_MS;
   let details = await read();
   while (isBusy(details) && io.nowMs() < endMs && !signal.aborted) {

@@ -41,9 +41,11 @@ export const PROCESS_TOOLS: readonly Tool[] = [
     },
     async run({ space, source, lines }, { remote, output, signal }) {
       const path = `${addressOf(space)}/logs?tail=${lines}${source === "setup" ? "&source=setup" : ""}`;
-      const tried = `Cannot read the log of space "${space}"`;
-      const response = await remote.call({ path, tried, isStream: true, signal });
-      for await (const { text, partial } of jsonLines(response, tried)) output.append(`${text}${partial ? "" : "\n"}`);
+      const errorPrefix = `Cannot read the log of space "${space}"`;
+      const response = await remote.call({ path, errorPrefix, isStream: true, signal });
+      for await (const { text, partial } of jsonLines(response, errorPrefix)) {
+        output.append(`${text}${partial ? "" : "\n"}`);
+      }
     },
   }),
   defineTool({
@@ -53,9 +55,9 @@ export const PROCESS_TOOLS: readonly Tool[] = [
     reach: "space",
     input: { space },
     async run({ space }, { remote, output, signal }) {
-      const tried = `Cannot list the ports of space "${space}"`;
+      const errorPrefix = `Cannot list the ports of space "${space}"`;
       const { ports, discovery_error } = await remote
-        .read({ path: `${addressOf(space)}/ports`, tried, isStream: true, signal });
+        .read({ path: `${addressOf(space)}/ports`, errorPrefix, isStream: true, signal });
       output.append(JSON.stringify(ports));
       if (discovery_error) throw new CommandFailure(`Cannot detect listening ports: ${discovery_error}`);
     },
@@ -67,17 +69,17 @@ async function runCommand(
   { space, command, workdir }: Record<"space" | "command" | "workdir", string>,
   { remote, output, signal }: ToolContext,
 ): Promise<void> {
-  const path = `${addressOf(space)}/exec`, tried = `Cannot run the command in space "${space}"`;
+  const path = `${addressOf(space)}/exec`, errorPrefix = `Cannot run the command in space "${space}"`;
   // Models write Bash, whichever shell the user prefers.
   const json = { command: ["sh", "-c", 'exec "$(command -v bash || echo sh)" -c "$1"', "knot", command], workdir };
-  const response = await remote.call({ method: "POST", path, json, tried, isStream: true, signal });
+  const response = await remote.call({ method: "POST", path, json, errorPrefix, isStream: true, signal });
   const decoders = Object.entries({ stdout: new TextDecoder(), stderr: new TextDecoder() });
-  for await (const line of jsonLines(response, tried)) {
+  for await (const line of jsonLines(response, errorPrefix)) {
     for (const [stream, decoder] of decoders) {
       if (line[stream]) output.append(decoder.decode(Buffer.from(String(line[stream]), "base64"), { stream: true }));
     }
     if (line.exit_code === 0) return output.appendLine("Exit code 0");
     if (line.exit_code !== undefined) throw new CommandFailure(`Exit code ${line.exit_code}`);
   }
-  throw new CommandFailure(`${tried}: the server closed the connection`);
+  throw new CommandFailure(`${errorPrefix}: the server closed the connection`);
 }

@@ -32,7 +32,7 @@ export async function serveMcp(io: Io, { isReadOnly, space: name }: McpOptions):
   // By ID, so that a later space of the same name stays out of reach.
   const space = name === undefined
     ? undefined
-    : String((await remote.read({ path: addressOf(name), tried: `Cannot use space "${name}"` })).space_id);
+    : String((await remote.read({ path: addressOf(name), errorPrefix: `Cannot use space "${name}"` })).space_id);
   const input = Readable.from(io.inputBytes(), { objectMode: false });
   const output = new Writable({
     write(chunk: Uint8Array, _encoding, done) {

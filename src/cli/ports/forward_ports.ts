@@ -21,9 +21,9 @@ export function forwardPortsCommand(io: Io): Command {
 }
 
 async function forwardPorts(io: Io, options: { space: string; allowsAll: boolean }): Promise<void> {
-  const { space } = options, path = addressOf(space), tried = `Cannot list the ports of space "${space}"`;
+  const { space } = options, path = addressOf(space), errorPrefix = `Cannot list the ports of space "${space}"`;
   const remote = remoteOf(io);
-  const { state } = await remote.read({ path, tried });
+  const { state } = await remote.read({ path, errorPrefix });
   const note = state === "running" ? "" : `, which is ${printable(String(state))}`;
   io.stdout(`Watching the ports of space "${space}"${note}. Press Ctrl-C to stop.\n`);
   using mirror = new PortMirror(io, options);
@@ -36,8 +36,8 @@ async function forwardPorts(io: Io, options: { space: string; allowsAll: boolean
   const poll = async (): Promise<string | undefined> => {
     try {
       const { ports, discovery_error } = await remote
-        .read<{ ports: RemotePort[]; discovery_error: string }>({ path: `${path}/ports`, tried });
-      if (discovery_error) return printable(`${tried}: ${discovery_error}`);
+        .read<{ ports: RemotePort[]; discovery_error: string }>({ path: `${path}/ports`, errorPrefix });
+      if (discovery_error) return printable(`${errorPrefix}: ${discovery_error}`);
       if (!signal.aborted) await mirror.update(ports);
     } catch (error) {
       if (error instanceof ApiFailure && FINAL_STATUSES.includes(error.status)) throw error;

@@ -54,7 +54,7 @@ export function auditCommand(io: Io): Command {
         if (allServers) query.set("scope", "cluster");
         const remote = allServers ? remoteOf(io) : await remoteAt(io);
         const { items, missing_servers } = await remote
-          .read<AuditPage>({ path: `/api/audit-logs?${query}`, tried: "Cannot show the audit log" });
+          .read<AuditPage>({ path: `/api/audit-logs?${query}`, errorPrefix: "Cannot show the audit log" });
         if (allServers && !missing_servers) {
           io.stderr("Warning: the server is older than knot 0.3 and returns only its own entries\n");
         }

@@ -46,7 +46,7 @@ function listCommand(io: Io, kind: Kind): Command {
     )
     .action(async ({ json }: Output) => {
       const remote = remoteOf(io);
-      const rows = rowsOf(await remote.read({ path, tried: `Cannot list ${command}` }));
+      const rows = rowsOf(await remote.read({ path, errorPrefix: `Cannot list ${command}` }));
       if (json) return printJson(io, rows);
       const names = new Names(remote);
       const columns = [nameField, ...kind.columns];
@@ -75,7 +75,7 @@ function showCommand(io: Io, kind: Kind): Command {
     )
     .action(async (name: string, { json }: Output) => {
       const remote = remoteOf(io);
-      const { record } = await find(remote, kind, { name, tried: `Cannot show ${one} "${name}"` });
+      const { record } = await find(remote, kind, { name, errorPrefix: `Cannot show ${one} "${name}"` });
       if (json) return printJson(io, record);
       const told = [idName, kind.nameField, ...kind.columns, "in_conflict"].filter((field) => field in record);
       const fields = { ...pick(record, told), ...await editable(kind, record, new Names(remote)) };
@@ -93,11 +93,11 @@ function deleteCommand(io: Io, kind: Kind): Command {
     .option("--json", "print the ID as JSON")
     .addHelpText("after", `\nExample:\n  knot ${command} delete ${example.name}`)
     .action(async (name: string, { json }: Output) => {
-      const tried = `Cannot delete ${one} "${name}"`;
+      const errorPrefix = `Cannot delete ${one} "${name}"`;
       const remote = remoteOf(io);
-      const { record } = await find(remote, kind, { name, tried });
+      const { record } = await find(remote, kind, { name, errorPrefix });
       const id = String(record[idName]);
-      await remote.call({ method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, tried });
+      await remote.call({ method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, errorPrefix });
       if (json) printJson(io, { [idName]: id });
       else io.stdout(`Deleted ${one} "${name}"\n`);
     });

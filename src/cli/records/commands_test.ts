@@ -35,7 +35,7 @@ for (const kind of KINDS) {
   const { command, one, nameField, idName } = kind;
   Deno.test(`knot ${command} creates, lists, shows, edits and deletes a ${one}`, async () => {
     await using ann = await cliFixture();
-    await ann.bench.group("dev");
+    await ann.server.group("dev");
     const { create, input, edit, shows } = TASKS[command];
     assert.match(await succeed(ann, [command, "create", "bob", ...create], input), new RegExp(`^Created ${one} "bob"`));
     assert.match(await succeed(ann, [command, "list"]), /^[A-Z ]+\n(.*\n)*bob /);
@@ -77,7 +77,7 @@ Deno.test("invalid fields exit with code 2 before any request is sent", async ()
     assert.deepEqual([code, stdout], [2, ""], stderr);
     assert.match(stderr, line);
   };
-  await ann.bench.group("dev");
+  await ann.server.group("dev");
   const edit = ["groups", "edit", "dev"];
   await refuses(edit, /specify changes with --set, --file or --secret/);
   await refuses([...edit, "--set", "max_space=1"], /unknown field "max_space": did you mean max_spaces\?/);
@@ -92,7 +92,7 @@ Deno.test("invalid fields exit with code 2 before any request is sent", async ()
     /arguments are visible to other users/,
   );
   await refuses(["variables", "create", "ab", "--set", "value=1"], /Use --secret value/);
-  assert.deepEqual(ann.asked.filter(({ call }) => /^(PUT|POST) .*(users|groups|vars)/.test(call)), []);
+  assert.deepEqual(ann.requests.filter(({ call }) => /^(PUT|POST) .*(users|groups|vars)/.test(call)), []);
 });
 
 Deno.test("server errors are printed per field, with exit code 1", async () => {
@@ -103,7 +103,7 @@ Deno.test("server errors are printed per field, with exit code 1", async () => {
     stderr,
     /^knot: Cannot create user "b": username must be .*\nknot: .*: email must be an email address\n/,
   );
-  assert.match(ann.asked.at(-1)!.body!, /"password":"0815"/); // Stays a string.
+  assert.match(ann.requests.at(-1)!.body!, /"password":"0815"/); // Stays a string.
 
   const own = await ann.run(["users", "edit", "ann", "--secret", "password"], "a new password\n");
   assert.match(own.stderr, /current_password is required for this change: add --secret current_password/);

@@ -11,10 +11,10 @@ import { remoteOf } from "../client/remote.ts";
 
 /** `knot KIND create NAME`. */
 export function createCommand(io: Io, kind: Kind): Command {
-  const { command, one, path, idName, nameField, columns, example, asked } = kind;
+  const { command, one, path, idName, nameField, columns, example, prompted } = kind;
   /** Read-only fields that appear in the output of `show`. */
   const shownOnly = [idName, "in_conflict", ...columns].filter((field) => !Object.hasOwn(kind.fields, field));
-  const secrets = asked.length === 0 ? "" : `; reads the ${asked.join(" and ")} from a prompt or standard input`;
+  const secrets = prompted.length === 0 ? "" : `; reads the ${prompted.join(" and ")} from a prompt or standard input`;
   return withFieldOptions(new Command("create"))
     .description(`create a ${one}${secrets}`)
     .argument("<NAME>")
@@ -24,16 +24,16 @@ export function createCommand(io: Io, kind: Kind): Command {
       `\nExample:\n  knot ${command} create ${example.name} ${example.create}\n${fieldHelp(kind, "create")}`,
     )
     .action(async (name: string, { json, ...options }: FieldOptions & { json?: true }) => {
-      const tried = `Cannot create ${one} "${name}"`;
+      const errorPrefix = `Cannot create ${one} "${name}"`;
       const remote = remoteOf(io);
-      const task = { kind, task: "create", tried } as const;
+      const task = { kind, task: "create", errorPrefix } as const;
       const fields = Object.entries(await givenFields(io, options, task)).filter(([field]) =>
         !shownOnly.includes(field)
       );
       const given = { ...Object.fromEntries(fields), [nameField]: name };
       for (const field of Object.keys(given)) known(field, task);
-      const body = await sendable(kind, given, { names: new Names(remote), tried });
-      const answer = await remote.read({ method: "POST", path, json: body, tried });
+      const body = await sendable(kind, given, { names: new Names(remote), errorPrefix });
+      const answer = await remote.read({ method: "POST", path, json: body, errorPrefix });
       if (json) return printJson(io, answer);
       const id = printable(String(answer[idName]));
       io.stdout(

@@ -22,20 +22,20 @@ export function editCommand(io: Io, kind: Kind): Command {
         fieldHelp(kind, "edit"),
     )
     .action(async (name: string, { json, ...options }: FieldOptions & { json?: true }) => {
-      const tried = `Cannot edit ${one} "${name}"`;
+      const errorPrefix = `Cannot edit ${one} "${name}"`;
       const isGiven = Object.keys(options).length > 0;
       if (!isGiven && !io.stdinIsTerminal) {
-        throw new CommandFailure(`${tried}: specify changes with --set, --file or --secret`, "usage");
+        throw new CommandFailure(`${errorPrefix}: specify changes with --set, --file or --secret`, "usage");
       }
-      const given = isGiven ? await givenFields(io, options, { kind, task: "edit", tried }) : undefined;
-      const record = await openRecord(remoteOf(io), kind, { name, tried });
+      const given = isGiven ? await givenFields(io, options, { kind, task: "edit", errorPrefix }) : undefined;
+      const record = await openRecord(remoteOf(io), kind, { name, errorPrefix });
       const changes = given === undefined
         ? await editText(io, {
           one,
           name,
           command: `knot ${command} edit ${shellWord(name)}`,
           fields: record.fields,
-          changesIn: (text) => record.changesIn(fieldsIn(text, { kind, tried, source: "the edited file" })),
+          changesIn: (text) => record.changesIn(fieldsIn(text, { kind, errorPrefix, source: "the edited file" })),
           send: record.send,
         })
         : record.changesIn(given);

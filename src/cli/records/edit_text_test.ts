@@ -29,7 +29,7 @@ Deno.test("knot templates edit sends only what changed in the editor", async () 
     text.replace("description: old", "description: new").replace("job: ''", "job: |\n  image: x");
   const { code, stdout, stderr } = await ann.run(EDIT, "", editor(ann, change));
   assert.deepEqual([code, stdout], [0, 'Updated template "debian": description, job\n'], stderr);
-  assert.deepEqual(JSON.parse(ann.asked.at(-1)!.body!), { description: "new", job: "image: x\n" });
+  assert.deepEqual(JSON.parse(ann.requests.at(-1)!.body!), { description: "new", job: "image: x\n" });
   assert.deepEqual(unsent(ann), []);
   assert.equal((await ann.run(EDIT, "", editor(ann))).stdout, "Nothing changed\n");
   assert.deepEqual(unsent(ann), []);

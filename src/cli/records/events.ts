@@ -25,13 +25,13 @@ export function eventsCommand(io: Io): Command {
     .addHelpText("after", "\nExamples:\n  knot events --follow\n  knot events --follow --json | jq -r .type")
     .action(async ({ follow, json }: { follow?: true; json?: true }) => {
       const server = await failoverOf(io).server();
-      const tried = "Cannot stream events";
-      const call = remoteOf(io).call({ path: "/api/events", tried, isStream: true });
+      const errorPrefix = "Cannot stream events";
+      const call = remoteOf(io).call({ path: "/api/events", errorPrefix, isStream: true });
       const response = await readWithTimeout(server, call);
       for await (const change of changesIn(response.body!, server)) {
         if (change.type === "auth:required") {
           throw new CommandFailure(
-            `${tried}: ${server} no longer accepts the token. Run knot connect ${server}`,
+            `${errorPrefix}: ${server} no longer accepts the token. Run knot connect ${server}`,
           );
         }
         io.stdout(

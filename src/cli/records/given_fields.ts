@@ -20,7 +20,7 @@ export interface FieldOptions {
 interface Task {
   readonly kind: Kind;
   readonly task: "create" | "edit";
-  readonly tried: string;
+  readonly errorPrefix: string;
 }
 
 /**
@@ -32,15 +32,15 @@ export async function givenFields(io: Io, options: FieldOptions, task: Task): Pr
   const { set = [], file, secret = [] } = options;
   const inFile = file === undefined
     ? {}
-    : fieldsIn(await readText(io, file, task.tried), { ...task, source: `"${file}"` });
+    : fieldsIn(await readText(io, file, task.errorPrefix), { ...task, source: `"${file}"` });
   const inArguments = Object.fromEntries(set.map((given) => argumentField(given, task)));
   const given = { ...inFile, ...inArguments };
-  const asked = task.task === "create" ? task.kind.asked.filter((name) => !(name in given)) : [];
-  const secrets = [...new Set([...asked, ...secret])];
+  const prompted = task.task === "create" ? task.kind.prompted.filter((name) => !(name in given)) : [];
+  const secrets = [...new Set([...prompted, ...secret])];
   for (const name of secrets) known(name, task);
   if (secrets.length > 0 && file === "-") {
     throw new CommandFailure(
-      `${task.tried}: standard input is already used by --file: include ${secrets[0]} in that input`,
+      `${task.errorPrefix}: standard input is already used by --file: include ${secrets[0]} in that input`,
       "usage",
     );
   }
@@ -48,26 +48,31 @@ export async function givenFields(io: Io, options: FieldOptions, task: Task): Pr
 }
 
 /** Reads a file, or standard input for `-`. */
-export async function readText(io: Io, file: string, tried: string): Promise<string> {
+export async function readText(io: Io, file: string, errorPrefix: string): Promise<string> {
   try {
     return file === "-" ? await io.readInput() : io.readFile(resolve(io.cwd, file));
   } catch (error) {
     const source = file === "-" ? "standard input" : `"${file}"`;
-    throw new CommandFailure(`${tried}: cannot read ${source}: ${readable(error)}`, "usage", { cause: error });
+    throw new CommandFailure(`${errorPrefix}: cannot read ${source}: ${readable(error)}`, "usage", { cause: error });
   }
 }
 
 /** Parses YAML or JSON fields. String fields stay strings, so the password `0815` is not a number. */
-export function fieldsIn(yaml: string, { kind, tried, source }: { kind: Kind; tried: string; source: string }): Fields {
+export function fieldsIn(
+  yaml: string,
+  { kind, errorPrefix, source }: { kind: Kind; errorPrefix: string; source: string },
+): Fields {
   let values: unknown, texts: unknown;
   try {
     values = load(yaml);
     texts = load(yaml, { schema: FAILSAFE_SCHEMA });
   } catch (error) {
-    throw new CommandFailure(`${tried}: ${source} is not valid YAML: ${readable(error)}`, "usage", { cause: error });
+    throw new CommandFailure(`${errorPrefix}: ${source} is not valid YAML: ${readable(error)}`, "usage", {
+      cause: error,
+    });
   }
   if (typeof values !== "object" || values === null || Array.isArray(values)) {
-    throw new CommandFailure(`${tried}: ${source} must be a mapping, such as "${kind.nameField}: …"`, "usage");
+    throw new CommandFailure(`${errorPrefix}: ${source} must be a mapping, such as "${kind.nameField}: …"`, "usage");
   }
   const written = withoutSection(texts);
   return Object.fromEntries(
@@ -75,7 +80,7 @@ export function fieldsIn(yaml: string, { kind, tried, source }: { kind: Kind; tr
       const field = name === kind.nameField ? "text" : kind.fields[name];
       if (isReference(field) || field === "texts" || field === "objects") return [name, value ?? []];
       const isWord = (field === "number" || field === "yes_no") && value !== null;
-      if (isWord) return [name, valueOf(String(written[name]), field, `${tried}: ${name}`)];
+      if (isWord) return [name, valueOf(String(written[name]), field, `${errorPrefix}: ${name}`)];
       const isText = field === "text" || field === "secret" || field === "private_text";
       return [name, isText && typeof value !== "string" ? written[name] : value];
     }),
@@ -89,32 +94,34 @@ function withoutSection(parsed: unknown): Fields {
 }
 
 /** Returns a field's type. Throws a `CommandFailure` with a suggestion if it is unknown. */
-export function known(name: string, { kind, task, tried }: Task): Field {
+export function known(name: string, { kind, task, errorPrefix }: Task): Field {
   const fields = kind.fieldsFor(task);
   const field = fields.get(name);
   if (field !== undefined) return field;
   if (Object.hasOwn(kind.fields, name)) {
     const way = task === "create" ? "can only be set after creation, with edit" : "cannot be changed after creation";
-    throw new CommandFailure(`${tried}: ${name} ${way}`, "usage");
+    throw new CommandFailure(`${errorPrefix}: ${name} ${way}`, "usage");
   }
   const meant = closestMatch(name, fields.keys());
   const hint = meant === undefined ? `valid fields are ${[...fields.keys()].join(", ")}` : `did you mean ${meant}?`;
-  throw new CommandFailure(`${tried}: unknown field "${name}": ${hint}`, "usage");
+  throw new CommandFailure(`${errorPrefix}: unknown field "${name}": ${hint}`, "usage");
 }
 
 function argumentField(given: string, task: Task): [string, unknown] {
-  const { tried } = task;
+  const { errorPrefix } = task;
   const [, name, text] = /^([^=]+)=(.*)$/s.exec(given) ?? [];
-  if (name === undefined) throw new CommandFailure(`${tried}: --set expects field=value, not "${given}"`, "usage");
+  if (name === undefined) {
+    throw new CommandFailure(`${errorPrefix}: --set expects field=value, not "${given}"`, "usage");
+  }
   const field = known(name, task);
   if (field === "secret" || field === "private_text") {
     throw new CommandFailure(
-      `${tried}: ${name} may be secret, and command-line arguments are visible to other users. Use --secret ` +
+      `${errorPrefix}: ${name} may be secret, and command-line arguments are visible to other users. Use --secret ` +
         `${name} to read it from a prompt or standard input`,
       "usage",
     );
   }
-  return [name, valueOf(text, field, `${tried}: ${name}`)];
+  return [name, valueOf(text, field, `${errorPrefix}: ${name}`)];
 }
 
 const YES_NO: Readonly<Record<string, boolean>> = {
@@ -147,18 +154,18 @@ function valueOf(text: string, field: Field, subject: string): unknown {
 }
 
 /** Reads secrets. A single piped secret may span lines; multiple secrets take one line each. */
-async function readSecrets(io: Io, names: readonly string[], { tried }: Task): Promise<Fields> {
+async function readSecrets(io: Io, names: readonly string[], { errorPrefix }: Task): Promise<Fields> {
   if (names.length === 0) return {};
   if (io.stdinIsTerminal) {
     const secrets: Record<string, string> = {};
     for (const name of names) secrets[name] = await typedSecret(io, name);
     return secrets;
   }
-  const text = (await readText(io, "-", tried)).replace(/\r?\n$/, "");
+  const text = (await readText(io, "-", errorPrefix)).replace(/\r?\n$/, "");
   const parts = names.length === 1 ? [text] : text.split(/\r?\n/);
   const missing = names.find((_, index) => !parts[index]);
   if (missing === undefined) return Object.fromEntries(names.map((name, index) => [name, parts[index]]));
-  throw new CommandFailure(`${tried}: no ${missing} on standard input: pipe it in or use --file`, "usage");
+  throw new CommandFailure(`${errorPrefix}: no ${missing} on standard input: pipe it in or use --file`, "usage");
 }
 
 async function typedSecret(io: Io, name: string): Promise<string> {

@@ -27,7 +27,7 @@ export interface Kind extends Pick<Defined, "one" | "columns" | "nameField" | "e
   /** Fields besides the name that can be written. */
   readonly fields: Readonly<Record<string, Field>>;
   /** Secrets that `create` prompts for unless a file supplies them. */
-  readonly asked: readonly string[];
+  readonly prompted: readonly string[];
   /** A per-user kind: records are looked up through the list, and creation returns a one-time secret. */
   readonly isOwned: boolean;
   /** Returns the writable fields, name first. */
@@ -75,7 +75,7 @@ function commandsOf(kind: Defined): Kind {
     ),
     example,
     fields,
-    asked: [...definedFor(kind, "create")].filter(([, { isPrompted }]) => isPrompted).map(([name]) => name),
+    prompted: [...definedFor(kind, "create")].filter(([, { isPrompted }]) => isPrompted).map(([name]) => name),
     isOwned: permission === undefined,
     fieldsFor,
   };

@@ -23,7 +23,11 @@ export class Names {
    *
    * @throws {CommandFailure} for any other unknown name
    */
-  async idsOf(reference: Reference, names: unknown, { tried, present }: { tried: string; present: unknown }) {
+  async idsOf(
+    reference: Reference,
+    names: unknown,
+    { errorPrefix, present }: { errorPrefix: string; present: unknown },
+  ) {
     const rows = await this.#rows(reference);
     return listed(names).map((name) => {
       const text = String(name);
@@ -32,13 +36,15 @@ export class Names {
       const id = row ? row[reference.idName] : listed(present).find((id) => String(id) === text);
       if (id !== undefined) return id;
       const known = rows.map((row) => row.name).join(", ");
-      throw new CommandFailure(`${tried}: "${text}" not found; available: ${known || "none"}`, "usage");
+      throw new CommandFailure(`${errorPrefix}: "${text}" not found; available: ${known || "none"}`, "usage");
     });
   }
 
   #rows(reference: Reference): Promise<readonly Fields[]> {
     const rows = this.#lists.get(reference) ??
-      this.#remote.read({ path: reference.path, tried: `Cannot look up names at ${reference.path}` }).then(rowsOf);
+      this.#remote.read({ path: reference.path, errorPrefix: `Cannot look up names at ${reference.path}` }).then(
+        rowsOf,
+      );
     this.#lists.set(reference, rows);
     return rows;
   }

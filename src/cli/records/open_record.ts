@@ -19,9 +19,9 @@ export interface OpenRecord {
 export async function openRecord(
   remote: Remote,
   kind: Kind,
-  { name, tried }: { name: string; tried: string },
+  { name, errorPrefix }: { name: string; errorPrefix: string },
 ): Promise<OpenRecord> {
-  const { record, etag } = await find(remote, kind, { name, tried });
+  const { record, etag } = await find(remote, kind, { name, errorPrefix });
   const names = new Names(remote);
   const fields = await editable(kind, record, names);
   const id = String(record[kind.idName]);
@@ -32,13 +32,13 @@ export async function openRecord(
       const changes = Object.entries(wanted).filter(([field, value]) =>
         !isSame(value, fields[field]) && !isSame(value, record[field])
       );
-      for (const [field] of changes) known(field, { kind, task: "edit", tried });
+      for (const [field] of changes) known(field, { kind, task: "edit", errorPrefix });
       return Object.fromEntries(changes);
     },
     async send(changes) {
-      const json = await sendable(kind, changes, { names, tried, record });
+      const json = await sendable(kind, changes, { names, errorPrefix, record });
       const headers = etag === undefined ? undefined : { "If-Match": etag };
-      await remote.call({ method: "PUT", path: `${kind.path}/${encodeURIComponent(id)}`, json, headers, tried });
+      await remote.call({ method: "PUT", path: `${kind.path}/${encodeURIComponent(id)}`, json, headers, errorPrefix });
     },
   };
 }

@@ -10,21 +10,21 @@ export interface Found {
 }
 
 /** Looks a record up by name or id. @throws {CommandFailure} where there is none, or several have the name */
-export async function find(remote: Remote, kind: Kind, { name, tried }: { name: string; tried: string }) {
-  const ifMissing = `See knot ${kind.command} list`;
+export async function find(remote: Remote, kind: Kind, { name, errorPrefix }: { name: string; errorPrefix: string }) {
+  const notFoundHint = `See knot ${kind.command} list`;
   if (!kind.isOwned) {
-    const { response, body: record } = await remote.readWhole({
+    const { response, body: record } = await remote.readWithResponse({
       path: `${kind.path}/${encodeURIComponent(name)}`,
-      tried,
-      ifMissing,
+      errorPrefix,
+      notFoundHint,
     });
     return { record, etag: response.headers.get("ETag") ?? undefined };
   }
-  const rows = rowsOf(await remote.read({ path: kind.path, tried }));
+  const rows = rowsOf(await remote.read({ path: kind.path, errorPrefix }));
   const found = rows.filter((row) => row[kind.idName] === name || row[kind.nameField] === name);
   if (found.length === 1) return { record: found[0] };
   const problem = found.length === 0 ? "not found" : `${found.length} records have this name: use the ID`;
-  throw new CommandFailure(`${tried}: ${problem}. ${ifMissing}`);
+  throw new CommandFailure(`${errorPrefix}: ${problem}. ${notFoundHint}`);
 }
 
 /** Returns the editable fields, with references as names and without secrets. */
@@ -41,12 +41,12 @@ export async function editable(kind: Kind, record: Fields, names: Names): Promis
 export async function sendable(
   kind: Kind,
   fields: Fields,
-  { names, tried, record = {} }: { names: Names; tried: string; record?: Fields },
+  { names, errorPrefix, record = {} }: { names: Names; errorPrefix: string; record?: Fields },
 ): Promise<Fields> {
   const sent: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(fields)) {
     const field = kind.fields[name];
-    sent[name] = isReference(field) ? await names.idsOf(field, value, { tried, present: record[name] }) : value;
+    sent[name] = isReference(field) ? await names.idsOf(field, value, { errorPrefix, present: record[name] }) : value;
   }
   return sent;
 }

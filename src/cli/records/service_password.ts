@@ -16,8 +16,8 @@ export function servicePasswordCommand(io: Io): Command {
       const { service_password } = await remoteOf(io).read<{ service_password: string }>({
         method: generate ? "POST" : "GET",
         path: "/api/users/whoami/service-password",
-        tried: `Cannot ${generate ? "generate" : "get"} your service password`,
-        ifMissing: "The server needs knot 0.4 or later",
+        errorPrefix: `Cannot ${generate ? "generate" : "get"} your service password`,
+        notFoundHint: "The server needs knot 0.4 or later",
       });
       if (json) return printJson(io, { service_password });
       if (service_password === "") {

@@ -29,8 +29,8 @@ function exportCommand(io: Io, { path }: Kind): Command {
       const response = await remoteOf(io).call({
         path: `${path}/${encodeURIComponent(name)}/export`,
         headers: { Accept: "application/yaml, application/json;q=0.5" },
-        tried: `Cannot export template "${name}"`,
-        ifMissing: "See knot templates list",
+        errorPrefix: `Cannot export template "${name}"`,
+        notFoundHint: "See knot templates list",
       });
       const yaml = await response.text();
       if (json) printJson(io, load(yaml));
@@ -45,10 +45,10 @@ function importCommand(io: Io, { path }: Kind): Command {
     .option("--json", "print the API response as JSON")
     .addHelpText("after", "\nExample:\n  knot templates import debian.yaml")
     .action(async (file: string, { json }: { json?: true }) => {
-      const tried = `Cannot import "${file}"`;
-      const yaml = await readText(io, file, tried);
+      const errorPrefix = `Cannot import "${file}"`;
+      const yaml = await readText(io, file, errorPrefix);
       const { response, body: result } = await remoteOf(io)
-        .readWhole({ method: "POST", path: `${path}/import`, yaml, tried });
+        .readWithResponse({ method: "POST", path: `${path}/import`, yaml, errorPrefix });
       printWarnings(io, file, result.warnings);
       if (json) return printJson(io, result);
       const done = response.status === 201 ? "Created" : "Updated";
@@ -63,12 +63,12 @@ function validateCommand(io: Io, kind: Kind): Command {
     .option("--json", "print the API response as JSON")
     .addHelpText("after", "\nExample:\n  knot templates validate debian.yaml")
     .action(async (file: string, { json }: { json?: true }) => {
-      const tried = `Cannot validate "${file}"`;
-      const text = await readText(io, file, tried);
+      const errorPrefix = `Cannot validate "${file}"`;
+      const text = await readText(io, file, errorPrefix);
       // Servers of version 0.2 ignore `file` and validate these three fields.
       const { platform, job = "", volumes = "" } = fieldsIn(text, {
         kind,
-        tried,
+        errorPrefix,
         source: "the file",
       });
       const result = await remoteOf(io).read<{ valid: boolean; errors: readonly Issue[]; warnings?: readonly Issue[] }>(
@@ -76,7 +76,7 @@ function validateCommand(io: Io, kind: Kind): Command {
           method: "POST",
           path: `${kind.path}/validate`,
           json: { platform, job, volumes, file: text },
-          tried,
+          errorPrefix,
         },
       );
       if (json) printJson(io, result);

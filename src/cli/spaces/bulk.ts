@@ -111,13 +111,13 @@ function selectionOf(action: BulkAction, names: readonly string[], options: Bulk
 }
 
 async function send(remote: Remote, json: { readonly action: BulkAction } & Fields): Promise<Result[]> {
-  const tried = `Cannot ${json.action} spaces`;
+  const errorPrefix = `Cannot ${json.action} spaces`;
   try {
-    return (await remote.read<{ results: Result[] }>({ method: "POST", path: "/api/spaces/bulk", json, tried }))
+    return (await remote.read<{ results: Result[] }>({ method: "POST", path: "/api/spaces/bulk", json, errorPrefix }))
       .results;
   } catch (error) {
     if (!(error instanceof ApiFailure) || ![404, 405].includes(error.status)) throw error;
-    throw new CommandFailure(`${tried}: the server needs knot 0.4 or later to ${json.action} several spaces`);
+    throw new CommandFailure(`${errorPrefix}: the server needs knot 0.4 or later to ${json.action} several spaces`);
   }
 }
 
@@ -138,7 +138,7 @@ async function askToProceed(io: Io, action: BulkAction, planned: readonly Result
 async function awaitResults(io: Io, remote: Remote, action: BulkAction, sent: readonly Result[]): Promise<Result[]> {
   const results = [...sent], pending = new Set([...results.keys()].filter((at) => results[at].result === "requested"));
   const total = pending.size, endMs = io.nowMs() + WAIT_MS_MAX;
-  const call = { path: "/api/spaces?all_zones=true", tried: "Cannot follow the requests, which continue" };
+  const call = { path: "/api/spaces?all_zones=true", errorPrefix: "Cannot follow the requests, which continue" };
   for (let seenMs = io.nowMs(), reportedMs = seenMs; pending.size > 0 && io.nowMs() < endMs;) {
     await io.pause(POLL_MS);
     const list = await remote.read(call).catch((error: Error) => {

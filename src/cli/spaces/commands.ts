@@ -149,7 +149,7 @@ function showCommand(io: Io): Command {
     .action(async (name: string, { json }: Output) => {
       const space = await remoteOf(io).read({
         path: addressOf(name),
-        tried: `Cannot show space "${name}"`,
+        errorPrefix: `Cannot show space "${name}"`,
       });
       if (json) return printJson(io, space);
       warnOfVolumeLoss(io, space);
@@ -215,15 +215,15 @@ function createCommand(io: Io): Command {
     .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set size=large --start")
     .action(async (name: string, { template, set = [], start, json, ...given }: CreateOptions) => {
       const remote = remoteOf(io);
-      const tried = `Cannot create space "${name}"`;
+      const errorPrefix = `Cannot create space "${name}"`;
       const fields = {
         name,
-        template_id: await templateIdOf(remote, { name: template, tried }),
+        template_id: await templateIdOf(remote, { name: template, errorPrefix }),
         ...given,
         zone: await chooseZone(io, template, given.zone),
         custom_fields: set.map((text) => parseCustomField(text)),
       };
-      const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, tried });
+      const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, errorPrefix });
       if (start) await startNewSpace(remote, io, { id: String(space_id), name });
       if (json) printJson(io, { space_id });
       if (start) await followSetup(remote, io, { name, print: io.stderr });
@@ -264,7 +264,7 @@ function actionCommand(io: Io, action: "start" | "restart", description: string)
 /** Asks on a terminal whether to update a space, if `error` is the rejection of its start for that reason. */
 async function confirmRequiredUpdate(remote: Remote, io: Io, name: string, error: unknown): Promise<boolean> {
   if (!(error instanceof ApiFailure) || error.status !== 423 || !io.stdinIsTerminal) return false;
-  const space = await remote.read({ path: addressOf(name), tried: `Cannot show space "${name}"` });
+  const space = await remote.read({ path: addressOf(name), errorPrefix: `Cannot show space "${name}"` });
   if (!space.update_required || !error.message.includes("requires an update")) return false;
   io.stderr("The template requires an update before the next start. Files outside volumes are discarded.\n");
   return await confirm(io, `Update and start space "${name}"?`);
@@ -288,14 +288,14 @@ async function act(
   io: Io,
   { name, shown, action, wait = true }: { name: string; shown: string; action: string; wait?: boolean },
 ): Promise<void> {
-  const tried = `Cannot ${action} space "${shown}"`;
-  await remote.call({ method: "POST", path: `${addressOf(name)}/${action}`, tried });
+  const errorPrefix = `Cannot ${action} space "${shown}"`;
+  await remote.call({ method: "POST", path: `${addressOf(name)}/${action}`, errorPrefix });
   if (!wait) return;
-  const space = await settled(remote, io, { name, tried, state: action === "stop" ? "stopped" : "running" });
+  const space = await settled(remote, io, { name, errorPrefix, state: action === "stop" ? "stopped" : "running" });
   warnOfVolumeLoss(io, space);
   if (action !== "update" || !space.update_failed) return;
   throw new CommandFailure([
-    printable(`${tried}: ${space.update_failed}`),
+    printable(`${errorPrefix}: ${space.update_failed}`),
     "The space is still running its previous version",
   ]);
 }
@@ -313,30 +313,33 @@ function editCommand(io: Io): Command {
     .action(
       async (name: string, { set = [], template, ...given }: EditOptions) => {
         const remote = remoteOf(io);
-        const tried = `Cannot edit space "${name}"`;
-        const space = await remote.read({ path: addressOf(name), tried });
+        const errorPrefix = `Cannot edit space "${name}"`;
+        const space = await remote.read({ path: addressOf(name), errorPrefix });
         const before = new Map((space.custom_fields as ReadonlyArray<Fields>).map((field) => [field.name, field]));
         for (const field of set.map((text) => parseCustomField(text))) before.set(field.name, field);
         const json = {
           ...given,
-          ...(template !== undefined && { template_id: await templateIdOf(remote, { name: template, tried }) }),
+          ...(template !== undefined && { template_id: await templateIdOf(remote, { name: template, errorPrefix }) }),
           ...(set.length > 0 && { custom_fields: [...before.values()] }),
         };
         if (Object.keys(json).length === 0) {
           throw new CommandFailure(
-            `${tried}: specify --name, --description, --template, --repo, --branch or --set`,
+            `${errorPrefix}: specify --name, --description, --template, --repo, --branch or --set`,
             "usage",
           );
         }
-        await remote.call({ method: "PUT", path: addressOf(String(space.space_id)), json, tried });
+        await remote.call({ method: "PUT", path: addressOf(String(space.space_id)), json, errorPrefix });
         io.stdout(`Updated space "${given.name ?? name}"\n`);
       },
     );
 }
 
-async function templateIdOf(remote: Remote, { name, tried }: { name: string; tried: string }): Promise<unknown> {
+async function templateIdOf(
+  remote: Remote,
+  { name, errorPrefix }: { name: string; errorPrefix: string },
+): Promise<unknown> {
   const templates = { path: "/api/templates", idName: "template_id" };
-  return (await new Names(remote).idsOf(templates, name, { tried, present: [] }))[0];
+  return (await new Names(remote).idsOf(templates, name, { errorPrefix, present: [] }))[0];
 }
 
 function deleteCommand(io: Io): Command {
@@ -344,10 +347,10 @@ function deleteCommand(io: Io): Command {
     .description("delete a stopped space; its volumes are kept for 7 days")
     .argument("<NAME>", "name or ID")
     .action(async (name: string) => {
-      const tried = `Cannot delete space "${name}"`;
+      const errorPrefix = `Cannot delete space "${name}"`;
       const remote = remoteOf(io);
-      const { has_ever_started, host_state } = await remote.read({ path: addressOf(name), tried });
-      await remote.call({ method: "DELETE", path: addressOf(name), tried });
+      const { has_ever_started, host_state } = await remote.read({ path: addressOf(name), errorPrefix });
+      await remote.call({ method: "DELETE", path: addressOf(name), errorPrefix });
       const canUndelete = has_ever_started && host_state !== "removed"; // Only its host can restore a space.
       const hint = canUndelete ? `. Restore it within 7 days with knot spaces undelete ${name}` : "";
       io.stdout(`Deleted space "${name}"${hint}\n`);

@@ -86,7 +86,7 @@ Deno.test("cp names a downloaded directory after its source path", async () => {
   for (const path of ["/srv/data/", "/srv/data/.", "/"]) {
     await ann.run(["spaces", "cp", `web:${path}`, "."], "", {
       fetch: responding({}),
-      isFolder: () => true,
+      isDirectory: () => true,
       unpackFiles: (_archive, _directory, name) => {
         names.push(name);
         return Promise.resolve([]);
@@ -132,13 +132,13 @@ Deno.test("delete does not offer undelete if the space's host was removed", asyn
 
 Deno.test("list shows the ID of a space whose owner was deleted", async () => {
   await using ann = await cliFixture();
-  await ann.bench.node.write([{ op: "create", kind: "space", id: "s1", fields: { name: "web", user_id: "gone" } }]);
+  await ann.server.node.write([{ op: "create", kind: "space", id: "s1", fields: { name: "web", user_id: "gone" } }]);
   assert.match((await ann.run(["spaces", "list", "--all-users"])).stdout, /^s1 .* Space "web" of a deleted user$/m);
 });
 
 Deno.test("edit switches the template by name", async () => {
   await using ann = await cliFixture();
-  const { node } = ann.bench;
+  const { node } = ann.server;
   const user_id = node.findByName("user", "username", "ann")!.id;
   const { nodeId } = node.status();
   await node.write([

@@ -25,7 +25,7 @@ interface SpacePath {
 interface Copy {
   readonly io: Io;
   readonly remote: Remote;
-  readonly tried: string;
+  readonly errorPrefix: string;
   readonly archive?: true;
   readonly followLink?: true;
 }
@@ -43,22 +43,24 @@ export function copyCommand(io: Io): Command {
       "\nExamples:\n  knot spaces cp notes.txt web-shop:/home/\n  knot spaces cp web-shop:/home/dist .",
     )
     .action(async (from: string, to: string, options: Pick<Copy, "archive" | "followLink">) => {
-      const source = parseSpacePath(from), target = parseSpacePath(to), tried = `Cannot copy "${from}" to "${to}"`;
+      const source = parseSpacePath(from),
+        target = parseSpacePath(to),
+        errorPrefix = `Cannot copy "${from}" to "${to}"`;
       if ((source === undefined) === (target === undefined)) {
-        throw new CommandFailure(`${tried}: exactly one of them must be in a space, as NAME:PATH`, "usage");
+        throw new CommandFailure(`${errorPrefix}: exactly one of them must be in a space, as NAME:PATH`, "usage");
       }
-      const copy = { ...options, io, remote: await remoteNear(io, (source ?? target)!.space), tried };
+      const copy = { ...options, io, remote: await remoteNear(io, (source ?? target)!.space), errorPrefix };
       try {
         await (target === undefined ? download(copy, source!, to) : upload(copy, from, target));
       } catch (error) {
         if (error instanceof CommandFailure || error instanceof RemoteExit) throw error;
-        throw new CommandFailure(`${tried}: ${readable(error)}`);
+        throw new CommandFailure(`${errorPrefix}: ${readable(error)}`);
       }
     });
 }
 
 /** Builds a request that extracts an archive. An empty one goes first, so that a rejection consumes no input. */
-export function extractRequest(path: string, open: () => ReadableStream<Uint8Array>): Omit<Call, "tried"> {
+export function extractRequest(path: string, open: () => ReadableStream<Uint8Array>): Omit<Call, "errorPrefix"> {
   const pieces = () => open().pipeThrough(inPieces());
   return { method: "PUT", path, bytes: { type: "application/x-tar", open: pieces, first: { method: "PUT", path } } };
 }
@@ -78,15 +80,15 @@ function filesUrl({ space, path }: SpacePath): string {
 }
 
 /** Returns undefined if the request fails. Its response has no body, so the copy itself reports the cause. */
-async function isDirectory({ remote, tried }: Copy, path: SpacePath): Promise<boolean | undefined> {
-  const response = await remote.call({ method: "HEAD", path: filesUrl(path), tried }).catch(() => undefined);
+async function isDirectory({ remote, errorPrefix }: Copy, path: SpacePath): Promise<boolean | undefined> {
+  const response = await remote.call({ method: "HEAD", path: filesUrl(path), errorPrefix }).catch(() => undefined);
   return response && response.headers.get("Knot-Folder") === "true";
 }
 
 async function upload(copy: Copy, from: string, to: SpacePath): Promise<void> {
-  const { io, remote, tried } = copy, source = resolve(io.cwd, from);
+  const { io, remote, errorPrefix } = copy, source = resolve(io.cwd, from);
   const isExisting = await isDirectory(copy, to) !== false;
-  const needsDirectory = from === "-" || (DIRECTORY.test(to.path) && !io.isFolder(source));
+  const needsDirectory = from === "-" || (DIRECTORY.test(to.path) && !io.isDirectory(source));
   const path = isExisting || needsDirectory ? to.path : posix.dirname(posix.normalize(to.path));
   // Podman would create missing directories.
   if (!isExisting && (needsDirectory || await isDirectory(copy, { ...to, path }) === false)) {
@@ -94,16 +96,19 @@ async function upload(copy: Copy, from: string, to: SpacePath): Promise<void> {
   }
   const name = !isExisting ? posix.basename(posix.normalize(to.path)) : CONTENTS.test(from) ? "." : basename(source);
   const url = filesUrl({ ...to, path }) + (copy.archive ? "" : "&owner=folder");
-  await remote.call({ ...extractRequest(url, from === "-" ? io.inputBytes : () => io.packFiles(source, name)), tried });
+  await remote.call({
+    ...extractRequest(url, from === "-" ? io.inputBytes : () => io.packFiles(source, name)),
+    errorPrefix,
+  });
 }
 
 async function download(copy: Copy, from: SpacePath, to: string): Promise<void> {
   const { io } = copy;
   const source = copy.followLink ? await followLinks(copy, from) : from;
   if (to === "-") return await printBytes(io, await readArchive(copy, source));
-  const target = resolve(io.cwd, to), isExisting = io.isFolder(target);
+  const target = resolve(io.cwd, to), isExisting = io.isDirectory(target);
   const directory = isExisting ? target : dirname(target);
-  if (!io.isFolder(directory)) throw new Error(`there is no directory "${directory}"`);
+  if (!io.isDirectory(directory)) throw new Error(`there is no directory "${directory}"`);
   if (!isExisting && DIRECTORY.test(to) && await isDirectory(copy, source) === false) {
     throw new Error(`there is no directory "${to}"`);
   }
@@ -115,8 +120,8 @@ async function download(copy: Copy, from: SpacePath, to: string): Promise<void> 
   }
 }
 
-async function readArchive({ remote, tried }: Copy, path: SpacePath): Promise<ReadableStream<Uint8Array>> {
-  return (await remote.call({ path: filesUrl(path), tried, isStream: true })).body!;
+async function readArchive({ remote, errorPrefix }: Copy, path: SpacePath): Promise<ReadableStream<Uint8Array>> {
+  return (await remote.call({ path: filesUrl(path), errorPrefix, isStream: true })).body!;
 }
 
 async function followLinks(copy: Copy, { space, path }: SpacePath): Promise<SpacePath> {

@@ -68,15 +68,15 @@ export function execCommand(io: Io): Command {
 function invocationOf(io: Io, options: ExecOptions & { space: string; program: string[] }): Invocation {
   const { space, service, program, workdir = "", env = [], detach, user } = options;
   const interactive = !detach && Boolean(options.interactive || options.stdin), tty = !detach && Boolean(options.tty);
-  const tried = `Cannot run "${program[0]}" in space "${space}"`;
+  const errorPrefix = `Cannot run "${program[0]}" in space "${space}"`;
   if (user !== undefined) {
     throw new CommandFailure([
-      `${tried} with --user: the template decides which user runs commands`,
+      `${errorPrefix} with --user: the template decides which user runs commands`,
       'Use sudo if the image has it, or set "user" in the template\'s job',
     ], "usage");
   }
   if (interactive && tty && !io.stdinIsTerminal) {
-    throw new CommandFailure(`${tried}: standard input is not a terminal. Use -i without -t`, "usage");
+    throw new CommandFailure(`${errorPrefix}: standard input is not a terminal. Use -i without -t`, "usage");
   }
   const variables = env.flatMap((entry) =>
     entry.includes("=") ? entry : io.env[entry] === undefined ? [] : `${entry}=${io.env[entry]}`
@@ -86,24 +86,24 @@ function invocationOf(io: Io, options: ExecOptions & { space: string; program: s
     ...detach ? ["sh", "-c", DETACH, "knot"] : [],
     ...program,
   ];
-  return { space, service, command, workdir, interactive, tty, tried };
+  return { space, service, command, workdir, interactive, tty, errorPrefix };
 }
 
 /** Runs a command without a terminal, and returns its exit code. */
 async function execOverHttp(io: Io, invocation: Invocation): Promise<number> {
-  const { tried } = invocation;
+  const { errorPrefix } = invocation;
   const remote = await remoteNear(io, invocation.space);
-  const response = await remote.call({ ...execRequest(io, invocation), tried, isStream: true });
-  for await (const { stdout, stderr, exit_code } of jsonLines(response, tried)) {
+  const response = await remote.call({ ...execRequest(io, invocation), errorPrefix, isStream: true });
+  for await (const { stdout, stderr, exit_code } of jsonLines(response, errorPrefix)) {
     if (typeof stdout === "string") io.writeBytes("stdout", Buffer.from(stdout, "base64"));
     if (typeof stderr === "string") io.writeBytes("stderr", Buffer.from(stderr, "base64"));
     if (io.hasNoReader()) return BROKEN_PIPE;
     if (typeof exit_code === "number") return exit_code < 0 ? 1 : exit_code;
   }
-  throw new CommandFailure(`${tried}: the server closed the connection`);
+  throw new CommandFailure(`${errorPrefix}: the server closed the connection`);
 }
 
-function execRequest(io: Io, { space, service, command, workdir, interactive }: Invocation): Omit<Call, "tried"> {
+function execRequest(io: Io, { space, service, command, workdir, interactive }: Invocation): Omit<Call, "errorPrefix"> {
   const path = `${addressOf(space)}/exec`;
   if (!interactive) return { method: "POST", path, json: { command, workdir, service } };
   const query = new URLSearchParams([["workdir", workdir], ...command.map((part) => ["command", part])]);

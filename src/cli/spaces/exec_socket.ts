@@ -16,7 +16,7 @@ export interface Invocation {
   readonly interactive: boolean;
   readonly tty: boolean;
   /** Error message prefix. */
-  readonly tried: string;
+  readonly errorPrefix: string;
 }
 
 /**
@@ -26,7 +26,7 @@ export interface Invocation {
  * @throws {CommandFailure}
  */
 export async function execOverSocket(io: Io, invocation: Invocation): Promise<number | undefined> {
-  const { space, service, command, workdir, interactive, tty, tried } = invocation;
+  const { space, service, command, workdir, interactive, tty, errorPrefix } = invocation;
   using tunnel = new Tunnel(io, { space, target: "exec" });
   const size = { ...DEFAULT_SIZE, ...io.columns && { columns: io.columns } };
   using terminal = tty && interactive ? io.openTerminal() : undefined;
@@ -53,7 +53,7 @@ export async function execOverSocket(io: Io, invocation: Invocation): Promise<nu
   }
   const exitCode = await process.exitCode();
   if (exitCode !== undefined) return exitCode;
-  throw new CommandFailure(printable(`${tried}: ${(await stream.closed)?.message ?? "the connection was lost"}`));
+  throw new CommandFailure(printable(`${errorPrefix}: ${(await stream.closed)?.message ?? "the connection was lost"}`));
 }
 
 async function forwardInput(io: Io, process: Process): Promise<void> {

@@ -15,7 +15,7 @@ export function extendCommand(io: Io): Command {
         method: "POST",
         path: `${addressOf(name)}/extend`,
         json,
-        tried: `Cannot extend space "${name}"`,
+        errorPrefix: `Cannot extend space "${name}"`,
       });
       io.stdout(`Postponed the idle stop of space "${name}" for at least ${minutes} min\n`);
     });

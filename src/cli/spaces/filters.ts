@@ -44,16 +44,16 @@ export async function findSpaces(
   io: Io,
   { user, allUsers, ...options }: FilterOptions,
 ): Promise<{ user_id: unknown; spaces: readonly Fields[] }> {
-  const tried = "Cannot list spaces", filter = filterOf(options), isFiltered = Object.keys(filter).length > 0;
-  if (allUsers && user !== undefined) throw new CommandFailure(`${tried}: give --user or --all-users`, "usage");
+  const errorPrefix = "Cannot list spaces", filter = filterOf(options), isFiltered = Object.keys(filter).length > 0;
+  if (allUsers && user !== undefined) throw new CommandFailure(`${errorPrefix}: give --user or --all-users`, "usage");
   const remote = remoteOf(io);
   const path = user === undefined ? "/api/users/whoami" : `/api/users/${encodeURIComponent(user)}`;
-  const { user_id } = await remote.read({ path, tried });
+  const { user_id } = await remote.read({ path, errorPrefix });
   const list = (more: Record<string, string>) =>
-    remote.read({ path: `/api/spaces?${new URLSearchParams({ all_zones: "true", ...filter, ...more })}`, tried });
+    remote.read({ path: `/api/spaces?${new URLSearchParams({ all_zones: "true", ...filter, ...more })}`, errorPrefix });
   const spaces = rowsOf(await list(allUsers ? {} : { user_id: String(user_id) }));
   if (isFiltered && spaces.some((space) => !("last_used_at" in space))) {
-    throw new CommandFailure(`${tried}: the server needs knot 0.4 or later to apply filters`);
+    throw new CommandFailure(`${errorPrefix}: the server needs knot 0.4 or later to apply filters`);
   }
   if (isFiltered && !allUsers && user === undefined) {
     // An admin who checks a rollout must not mistake their own list for everyone's.

@@ -29,7 +29,7 @@ function listCommand(io: Io): Command {
     .action(async ({ json }: { json?: true }) => {
       const { credentials } = await remoteOf(io).read<CredentialList>({
         path: PATH,
-        tried: "Cannot list your Git credentials",
+        errorPrefix: "Cannot list your Git credentials",
       });
       if (json) return printJson(io, credentials);
       if (credentials.length === 0) {
@@ -50,10 +50,15 @@ function setCommand(io: Io): Command {
     .option("--all-spaces", "also offer it in spaces whose repository and dotfiles are on other hosts")
     .option("--no-all-spaces", "offer it only in spaces whose repository or dotfiles are on this host")
     .action(async (host: string, { username, allSpaces }: { username?: string; allSpaces?: boolean }) => {
-      const remote = remoteOf(io), tried = "Cannot store the Git credential";
+      const remote = remoteOf(io), errorPrefix = "Cannot store the Git credential";
       const token = await (io.stdinIsTerminal ? io.readSecret("Access token: ") : io.readLine());
-      if (!token) throw new CommandFailure(`${tried}: no token was entered`, "usage");
-      await remote.call({ method: "POST", path: PATH, json: { host, username, token, all_spaces: allSpaces }, tried });
+      if (!token) throw new CommandFailure(`${errorPrefix}: no token was entered`, "usage");
+      await remote.call({
+        method: "POST",
+        path: PATH,
+        json: { host, username, token, all_spaces: allSpaces },
+        errorPrefix,
+      });
       io.stdout("Stored the Git credential\n");
     });
 }
@@ -66,7 +71,7 @@ function deleteCommand(io: Io): Command {
       await remoteOf(io).call({
         method: "DELETE",
         path: `${PATH}/${encodeURIComponent(host)}`,
-        tried: `Cannot remove the Git credential for ${host}`,
+        errorPrefix: `Cannot remove the Git credential for ${host}`,
       });
       io.stdout(`Removed the Git credential for ${host}\n`);
     });

@@ -43,12 +43,12 @@ export function logsCommand(io: Io): Command {
         ...(service !== undefined && { service }),
         ...(follow && untilMs > io.nowMs() && { follow: "true" }),
       });
-      const tried = `Cannot read the log of space "${name}"`;
+      const errorPrefix = `Cannot read the log of space "${name}"`;
       const remote = await remoteNear(io, name);
-      await checkServiceSupport(io, { space: name, service, tried });
-      const response = await remote.call({ path: `${addressOf(name)}/logs?${query}`, tried, isStream: true });
+      await checkServiceSupport(io, { space: name, service, errorPrefix });
+      const response = await remote.call({ path: `${addressOf(name)}/logs?${query}`, errorPrefix, isStream: true });
       let isContinued = false;
-      for await (const { time, text, partial } of jsonLines(response, tried)) {
+      for await (const { time, text, partial } of jsonLines(response, errorPrefix)) {
         const timeMs = Date.parse(String(time));
         if (timeMs < sinceMs) continue;
         if (timeMs > untilMs) return;

@@ -45,36 +45,38 @@ export function moveCommand(io: Io): Command {
 }
 
 async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: MoveOptions): Promise<MoveReport> {
-  const tried = `Cannot move space "${name}"`;
-  if (!zone && !node) throw new CommandFailure(`${tried}: specify the target with --zone or --node`, "usage");
+  const errorPrefix = `Cannot move space "${name}"`;
+  if (!zone && !node) throw new CommandFailure(`${errorPrefix}: specify the target with --zone or --node`, "usage");
   const remote = remoteOf(io);
   const path = `${addressOf(name)}/move`;
   const plan = await remote.read<MovePlan>({
     path: `${path}/plan?${new URLSearchParams({ zone: await chooseMoveZone(io, name, zone), node_id: node })}`,
-    tried,
+    errorPrefix,
   });
   io.stderr(`${describePlan(name, plan).map(printable).join("\n")}\n`);
-  if (!yes) await confirm(io, tried);
-  const { move_id } = await remote.read({ method: "POST", path, json: { node_id: plan.to.node_id }, tried });
+  if (!yes) await confirm(io, errorPrefix);
+  const { move_id } = await remote.read({ method: "POST", path, json: { node_id: plan.to.node_id }, errorPrefix });
   if (!wait) return await readReport(io, name);
   const report = await follow(io, name);
   if (report.phase !== "done" || report.to.node_id !== plan.to.node_id) {
     const cause = report.move_id === move_id ? report.reason || report.message : "another request replaced the move";
-    const { node_hostname } = await remote.read({ path: addressOf(name), tried });
-    throw new CommandFailure([`${tried}: ${cause}`, `The space and its files are on ${node_hostname}`].map(printable));
+    const { node_hostname } = await remote.read({ path: addressOf(name), errorPrefix });
+    throw new CommandFailure(
+      [`${errorPrefix}: ${cause}`, `The space and its files are on ${node_hostname}`].map(printable),
+    );
   }
-  const { state } = await remote.read({ path: addressOf(name), tried });
+  const { state } = await remote.read({ path: addressOf(name), errorPrefix });
   if (state === "starting" || state === "failed") {
-    await settled(remote, io, { name, tried: `Space "${name}" was moved, but cannot start`, state: "running" });
+    await settled(remote, io, { name, errorPrefix: `Space "${name}" was moved, but cannot start`, state: "running" });
   }
   return report;
 }
 
 async function cancel(io: Io, name: string, { wait }: MoveOptions): Promise<MoveReport> {
-  const tried = `Cannot cancel the move of space "${name}"`;
-  await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/move`, tried });
+  const errorPrefix = `Cannot cancel the move of space "${name}"`;
+  await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/move`, errorPrefix });
   const report = await (wait ? follow : readReport)(io, name);
-  if (report.phase === "done") throw new CommandFailure(`${tried}: the move had already completed`);
+  if (report.phase === "done") throw new CommandFailure(`${errorPrefix}: the move had already completed`);
   return report;
 }
 
@@ -100,8 +102,8 @@ function describePlan(name: string, plan: MovePlan): string[] {
   ];
 }
 
-async function confirm(io: Io, tried: string): Promise<void> {
-  if (!io.stdinIsTerminal) throw new CommandFailure(`${tried}: confirm with --yes`, "usage");
+async function confirm(io: Io, errorPrefix: string): Promise<void> {
+  if (!io.stdinIsTerminal) throw new CommandFailure(`${errorPrefix}: confirm with --yes`, "usage");
   io.stderr("Move the space? [y/N] ");
   if (!/^y(es)?$/i.test((await io.readLine() ?? "").trim())) throw new CommandFailure("The space was not moved");
 }
@@ -113,6 +115,6 @@ function follow(io: Io, name: string): Promise<MoveReport> {
 function readReport(io: Io, name: string): Promise<MoveReport> {
   return remoteOf(io).read<MoveReport>({
     path: `${addressOf(name)}/move`,
-    tried: `Cannot get the move status of space "${name}"`,
+    errorPrefix: `Cannot get the move status of space "${name}"`,
   });
 }

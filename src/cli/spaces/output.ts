@@ -15,11 +15,11 @@ export async function printBytes(io: Io, bytes: ReadableStream<Uint8Array>): Pro
   }
 }
 
-/** Yields the objects of an NDJSON response. @throws {CommandFailure} starting with `tried`, for an error line */
-export async function* jsonLines(response: Response, tried: string): AsyncGenerator<Fields> {
+/** Yields the objects of an NDJSON response. @throws {CommandFailure} starting with `errorPrefix`, for an error line */
+export async function* jsonLines(response: Response, errorPrefix: string): AsyncGenerator<Fields> {
   for await (const line of linesOf(response.body!)) {
     const fields = JSON.parse(line);
-    if (typeof fields.error === "string") throw new CommandFailure(printable(`${tried}: ${fields.error}`));
+    if (typeof fields.error === "string") throw new CommandFailure(printable(`${errorPrefix}: ${fields.error}`));
     yield fields;
   }
 }

@@ -38,14 +38,14 @@ export function portsCommand(io: Io): Command {
       const remote = remoteOf(io);
       const path = `${addressOf(name)}/ports`;
       if (changed !== undefined) {
-        const tried = `Cannot configure a port of space "${name}"`;
+        const errorPrefix = `Cannot configure a port of space "${name}"`;
         if (port === undefined) {
-          throw new CommandFailure(`${tried}: --${changed.replace("_", "-")} requires a PORT`, "usage");
+          throw new CommandFailure(`${errorPrefix}: --${changed.replace("_", "-")} requires a PORT`, "usage");
         }
-        await remote.call({ method: "PUT", path: `${path}/${encodeURIComponent(port)}`, json: change, tried });
+        await remote.call({ method: "PUT", path: `${path}/${encodeURIComponent(port)}`, json: change, errorPrefix });
         if (!json && (protocol ?? hostHeader)) io.stderr(`Configured port ${printable(port)}\n`);
       }
-      const body = await remote.read({ path, tried: `Cannot list the ports of space "${name}"` });
+      const body = await remote.read({ path, errorPrefix: `Cannot list the ports of space "${name}"` });
       const ports = rowsOf(body).filter((row) => port === undefined || String(row.port) === port);
       if (body.discovery_error) io.stderr(`${printable(`Cannot detect listening ports: ${body.discovery_error}`)}\n`);
       if (json) return printJson(io, ports);

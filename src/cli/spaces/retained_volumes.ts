@@ -25,8 +25,8 @@ export function undeleteCommand(io: Io): Command {
     .option("--json", "print the list as a JSON array")
     .addHelpText("after", "\nExamples:\n  knot spaces undelete\n  knot spaces undelete web-shop")
     .action(async (name: string | undefined, { json, server }: { json?: true; server?: string }) => {
-      const tried = name === undefined ? "Cannot list deleted spaces" : `Cannot restore space "${name}"`;
-      const found = await onAllServers(io, { path: "/api/spaces/deleted", tried });
+      const errorPrefix = name === undefined ? "Cannot list deleted spaces" : `Cannot restore space "${name}"`;
+      const found = await onAllServers(io, { path: "/api/spaces/deleted", errorPrefix });
       if (name === undefined) {
         const rows = found.map(({ row }) => row);
         return json ? printJson(io, rows) : io.stdout(tableOf([
@@ -39,9 +39,9 @@ export function undeleteCommand(io: Io): Command {
         ]));
       }
       const keys = ["space_id", "name"];
-      const { row, remote } = only(found, { name, server, keys, tried, list: "knot spaces undelete" });
+      const { row, remote } = only(found, { name, server, keys, errorPrefix, list: "knot spaces undelete" });
       const id = encodeURIComponent(String(row.space_id));
-      await remote.call({ method: "POST", path: `/api/spaces/${id}/undelete`, tried });
+      await remote.call({ method: "POST", path: `/api/spaces/${id}/undelete`, errorPrefix });
       io.stdout(`Restored space "${row.name}". Start it with knot spaces start ${row.name}\n`);
     });
 }
@@ -67,7 +67,7 @@ function listCommand(io: Io): Command {
     .description("list unused volumes on all servers")
     .option("--json", "print as a JSON array")
     .action(async ({ json }: { json?: true }) => {
-      const found = await onAllServers(io, { path: UNUSED, tried: "Cannot list unused volumes" });
+      const found = await onAllServers(io, { path: UNUSED, errorPrefix: "Cannot list unused volumes" });
       const rows = found.map(({ row }) => row);
       if (json) return printJson(io, rows);
       const cells = rows.map((row) => [
@@ -88,14 +88,14 @@ function downloadCommand(io: Io): Command {
     .argument("<FILE>", "output file (overwritten), or - for standard output")
     .option(...SERVER)
     .action(async (name: string, file: string, { server }: { server?: string }) => {
-      const tried = `Cannot download volume "${name}"`;
-      const found = await onAllServers(io, { path: UNUSED, tried });
-      const { row, remote } = only(found, { name, server, keys: ["name"], tried, list: "knot spaces volumes" });
+      const errorPrefix = `Cannot download volume "${name}"`;
+      const found = await onAllServers(io, { path: UNUSED, errorPrefix });
+      const { row, remote } = only(found, { name, server, keys: ["name"], errorPrefix, list: "knot spaces volumes" });
       if (row.reason === undefined) {
-        throw new CommandFailure(printable(`${tried}: upgrade ${row.node_hostname} to knot 0.4`));
+        throw new CommandFailure(printable(`${errorPrefix}: upgrade ${row.node_hostname} to knot 0.4`));
       }
       const path = `${UNUSED}/${encodeURIComponent(name)}/download`;
-      await saveDownload(io, { path, file, tried, done: `Downloaded volume "${name}"` }, remote);
+      await saveDownload(io, { path, file, errorPrefix, done: `Downloaded volume "${name}"` }, remote);
     });
 }
 
@@ -106,24 +106,24 @@ function deleteCommand(io: Io): Command {
     .option(...SERVER)
     .option("--yes", "skip the confirmation prompt")
     .action(async (name: string, { yes, server }: { yes?: true; server?: string }) => {
-      const tried = `Cannot delete volume "${name}"`;
-      const found = await onAllServers(io, { path: UNUSED, tried });
-      const { row, remote } = only(found, { name, server, keys: ["name"], tried, list: "knot spaces volumes" });
+      const errorPrefix = `Cannot delete volume "${name}"`;
+      const found = await onAllServers(io, { path: UNUSED, errorPrefix });
+      const { row, remote } = only(found, { name, server, keys: ["name"], errorPrefix, list: "knot spaces volumes" });
       if (!yes) {
         if (!io.stdinIsTerminal) {
-          throw new CommandFailure(`${tried}: confirmation requires a terminal. Add --yes`, "usage");
+          throw new CommandFailure(`${errorPrefix}: confirmation requires a terminal. Add --yes`, "usage");
         }
         const from = `of space "${row.space_name}" on ${row.node_hostname}`;
         io.stderr(printable(`Permanently delete volume "${name}" ${from}? [y/N] `));
         if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Nothing was deleted");
       }
-      await remote.call({ method: "DELETE", path: `${UNUSED}/${encodeURIComponent(name)}`, tried });
+      await remote.call({ method: "DELETE", path: `${UNUSED}/${encodeURIComponent(name)}`, errorPrefix });
       io.stdout(`Deleted volume "${name}"\n`);
     });
 }
 
 /** Queries the connected server and the others that it lists, warning about unreachable ones. */
-async function onAllServers(io: Io, call: { readonly path: string; readonly tried: string }): Promise<Found[]> {
+async function onAllServers(io: Io, call: { readonly path: string; readonly errorPrefix: string }): Promise<Found[]> {
   const home = await remoteAt(io, await failoverOf(io).server());
   const response = await home.read(call);
   const found = rowsOf(response).map((row) => ({ row, remote: home }));
@@ -142,11 +142,11 @@ async function onAllServers(io: Io, call: { readonly path: string; readonly trie
 /** Returns the single match. Throws a `CommandFailure` for none or several. */
 function only(
   found: readonly Found[],
-  { name, server, keys, tried, list }: {
+  { name, server, keys, errorPrefix, list }: {
     name: string;
     server?: string;
     keys: readonly string[];
-    tried: string;
+    errorPrefix: string;
     list: string;
   },
 ): Found {
@@ -157,7 +157,7 @@ function only(
   const problem = matching.length === 0
     ? "not found"
     : `${matching.length} matches found. Select one ${keys.length > 1 ? "by its ID or " : ""}with --server`;
-  throw new CommandFailure(`${tried}: ${problem}. See ${list}`);
+  throw new CommandFailure(`${errorPrefix}: ${problem}. See ${list}`);
 }
 
 /** Formats the time until expiry. */

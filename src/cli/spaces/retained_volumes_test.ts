@@ -17,22 +17,22 @@ const VOLUMES = [{
 
 Deno.test("undelete restores a space by name", async () => {
   await using ann = await cliFixture();
-  const user_id = ann.bench.node.findByName("user", "username", "ann")!.id;
+  const user_id = ann.server.node.findByName("user", "username", "ann")!.id;
   const space = { name: "web", user_id };
-  await ann.bench.node.write([
+  await ann.server.node.write([
     { op: "create", kind: "kept_volume", id: "old", fields: { space, volumes: { "old-home": "old-home" } } },
   ]);
   assert.match((await ann.run(["spaces", "undelete"])).stdout, /^NAME .*\nweb +ann .*in 7 days +old\n$/);
   assert.match((await ann.run(["spaces", "undelete", "shop"])).stderr, /not found\. See knot spaces undelete/);
   const back = await ann.run(["spaces", "undelete", "web"]);
   assert.match(back.stdout, /^Restored space "web"/, back.stderr);
-  assert.equal(ann.bench.node.findByName("space", "name", "web", user_id)?.fields.name, "web");
+  assert.equal(ann.server.node.findByName("space", "name", "web", user_id)?.fields.name, "web");
 });
 
 Deno.test("unused volumes of all servers are listed, and deleted after confirmation", async () => {
   await using ann = await cliFixture();
   const far = memberStatus("gb", {});
-  ann.bench.node.setStatus({
+  ann.server.node.setStatus({
     members: [{ ...far, metadata: { ...far.metadata!, apiEndpoint: FAR, runtimes: ["docker"] } }],
   });
   const requests: string[] = [];

@@ -13,8 +13,8 @@ export function serviceRows({ services }: Fields): string[][] {
 /** Rejects `--service` on an older server, which would ignore it and use the space's own container. */
 export async function checkServiceSupport(
   io: Io,
-  { space, service, tried }: { readonly space: string; readonly service?: string; readonly tried: string },
+  { space, service, errorPrefix }: { readonly space: string; readonly service?: string; readonly errorPrefix: string },
 ): Promise<void> {
-  if (service === undefined || "services" in await remoteOf(io).read({ path: addressOf(space), tried })) return;
-  throw new CommandFailure(`${tried}: the server does not support services. Upgrade it, or use another server`);
+  if (service === undefined || "services" in await remoteOf(io).read({ path: addressOf(space), errorPrefix })) return;
+  throw new CommandFailure(`${errorPrefix}: the server does not support services. Upgrade it, or use another server`);
 }

@@ -27,7 +27,7 @@ export function setupCommand(io: Io): Command {
         await remote.call({
           method: "POST",
           path: `${addressOf(name)}/setup`,
-          tried: `Cannot retry the setup of space "${name}"`,
+          errorPrefix: `Cannot retry the setup of space "${name}"`,
         });
       }
       const status = await followSetup(remote, io, { name, after, print: io.stdout });
@@ -50,7 +50,7 @@ export function rebuildCommand(io: Io): Command {
         method: "POST",
         path: `${addressOf(name)}/rebuild`,
         json: { no_cache: !cache },
-        tried: `Cannot rebuild space "${name}"`,
+        errorPrefix: `Cannot rebuild space "${name}"`,
       });
       if (!wait) return;
       const status = await followSetup(remote, io, { name, after, print: io.stderr });
@@ -68,7 +68,7 @@ export function gitKeyCommand(io: Io): Command {
       const { public_key } = await remoteOf(io).read({
         method: rotate ? "POST" : "GET",
         path: "/api/users/whoami/git-key",
-        tried: "Cannot get your Git key",
+        errorPrefix: "Cannot get your Git key",
       });
       io.stdout(`${printable(String(public_key))}\n`);
     });
@@ -85,10 +85,10 @@ export async function followSetup(
   io: Io,
   { name, after = "", print }: { name: string; after?: string; print: (text: string) => void },
 ): Promise<string> {
-  const path = addressOf(name), tried = `Cannot read the setup of space "${name}"`;
+  const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
   const waitWhile = async (status: string) => {
     while (true) {
-      const { state, setup = { status: "none", error: "" } } = await remote.read<SpaceWithSetup>({ path, tried });
+      const { state, setup = { status: "none", error: "" } } = await remote.read<SpaceWithSetup>({ path, errorPrefix });
       if (setup.status !== status || !["starting", "running"].includes(state)) return setup;
       await io.pause(POLL_INTERVAL_MS);
     }
@@ -98,10 +98,10 @@ export async function followSetup(
   try {
     const response = await remote.call({
       path: `${path}/logs?source=setup&follow=true&tail=all`,
-      tried,
+      errorPrefix,
       isStream: true,
     });
-    for await (const { time, text } of jsonLines(response, tried)) {
+    for await (const { time, text } of jsonLines(response, errorPrefix)) {
       if (String(time) > after) print(`${safeForTerminal(String(text))}\n`);
     }
   } catch (error) {
@@ -119,10 +119,14 @@ export async function followSetup(
 
 /** Returns the timestamp of the last line of setup output, if there is one that the user can read. */
 async function lastOutputTime(remote: Remote, name: string): Promise<string | undefined> {
-  const tried = `Cannot read the setup of space "${name}"`;
+  const errorPrefix = `Cannot read the setup of space "${name}"`;
   try {
-    const response = await remote.call({ path: `${addressOf(name)}/logs?source=setup&tail=1`, tried, isStream: true });
-    return (await Array.fromAsync(jsonLines(response, tried), ({ time }) => String(time))).at(-1);
+    const response = await remote.call({
+      path: `${addressOf(name)}/logs?source=setup&tail=1`,
+      errorPrefix,
+      isStream: true,
+    });
+    return (await Array.fromAsync(jsonLines(response, errorPrefix), ({ time }) => String(time))).at(-1);
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
   }

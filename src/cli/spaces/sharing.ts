@@ -27,11 +27,11 @@ export function shareCommand(io: Io): Command {
       const remote = remoteOf(io);
       const path = `${addressOf(name)}/share`;
       if (users.length + groups.length > 0) {
-        const tried = `Cannot share space "${name}"`;
-        const { headers } = await remote.call({ method: "POST", path, json: { shares: users, groups }, tried });
+        const errorPrefix = `Cannot share space "${name}"`;
+        const { headers } = await remote.call({ method: "POST", path, json: { shares: users, groups }, errorPrefix });
         if (!headers.has("Knot-Warnings")) io.stderr(SHARE_WARNING); // Servers before 0.4 send none.
       }
-      const shares = rowsOf(await remote.read({ path, tried: `Cannot list the shares of space "${name}"` }));
+      const shares = rowsOf(await remote.read({ path, errorPrefix: `Cannot list the shares of space "${name}"` }));
       if (json) return printJson(io, shares);
       const rows = shares.map((share) => [String(share.name), String(share.kind)]);
       io.stdout(rows.length === 0 ? `Space "${name}" is not shared\n` : tableOf([["SHARED WITH", "TYPE"], ...rows]));
@@ -50,8 +50,8 @@ export function unshareCommand(io: Io): Command {
         ...users.map((user) => ["user_id", user]),
         ...groups.map((group) => ["group_id", group]),
       ]);
-      const tried = `Cannot unshare space "${name}"`;
-      await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/share?${query}`, tried });
+      const errorPrefix = `Cannot unshare space "${name}"`;
+      await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/share?${query}`, errorPrefix });
       io.stdout(`Stopped sharing space "${name}"${query.size > 0 ? ` with ${[...query.values()].join(", ")}` : ""}\n`);
     });
 }
@@ -64,18 +64,20 @@ export function transferCommand(io: Io): Command {
     .argument("<USER>", "username, email or ID of the new owner")
     .option("--yes", "skip the confirmation")
     .action(async (name: string, user: string, { yes }: { yes?: true }) => {
-      const tried = `Cannot transfer space "${name}"`;
+      const errorPrefix = `Cannot transfer space "${name}"`;
       io.stderr(TRANSFER_WARNING);
       if (!yes) {
-        if (!io.stdinIsTerminal) throw new CommandFailure(`${tried}: confirmation is required. Add --yes`, "usage");
+        if (!io.stdinIsTerminal) {
+          throw new CommandFailure(`${errorPrefix}: confirmation is required. Add --yes`, "usage");
+        }
         io.stderr(printable(`Transfer space "${name}" to ${user}? [y/N] `));
         if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Transfer cancelled");
       }
-      const remote = remoteOf(io), before = await remote.read({ path: addressOf(name), tried });
+      const remote = remoteOf(io), before = await remote.read({ path: addressOf(name), errorPrefix });
       const path = addressOf(String(before.space_id));
-      await remote.call({ method: "POST", path: `${path}/transfer`, json: { user_id: user }, tried });
+      await remote.call({ method: "POST", path: `${path}/transfer`, json: { user_id: user }, errorPrefix });
       // A former owner without Manage Spaces can no longer read the space.
-      const after = await remote.read({ path, tried }).catch(() => before);
+      const after = await remote.read({ path, errorPrefix }).catch(() => before);
       const renamed = after.name === before.name ? "" : ` as "${after.name}", because "${before.name}" is taken`;
       io.stdout(`${printable(`Transferred space "${name}" to ${user}${renamed}`)}\n`);
     });

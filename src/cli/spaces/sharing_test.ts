@@ -5,9 +5,9 @@ import { fleetFixture } from "../../../tests/support/in_process/fleet_fixture.ts
 
 Deno.test("the CLI shares with a warning, opens ports, and transfers only after confirmation", async () => {
   await using ann = await cliFixture();
-  const { node, resources: { templates, users } } = ann.bench;
-  const ben = await ann.bench.user("ben");
-  await ann.bench.group("web & design");
+  const { node, resources: { templates, users } } = ann.server;
+  const ben = await ann.server.user("ben");
+  await ann.server.group("web & design");
   await templates.create(OPERATOR, { name: "box", platform: "docker", job: "image: a", max_port_visibility: "public" });
   const fields = { name: "shop", user_id: users.idOf("ann")!, template_id: templates.idOf("box")! };
   await node.write([{ op: "create", kind: "space", id: "id", fields }]);

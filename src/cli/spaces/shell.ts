@@ -28,13 +28,16 @@ export function shellCommand(io: Io): Command {
         "within 24 hours to reattach, from any device.\n\nExample:\n  knot spaces shell web-shop",
     )
     .action(async (name: string, { shell, attach, new: isNew }: { shell: string; attach?: string; new?: true }) => {
-      const tried = `Cannot open a shell in space "${name}"`;
+      const errorPrefix = `Cannot open a shell in space "${name}"`;
       if (!io.stdinIsTerminal || !io.stdoutIsTerminal) {
-        throw new CommandFailure(`${tried}: a terminal is required. Use knot spaces exec ${name} -- COMMAND`, "usage");
+        throw new CommandFailure(
+          `${errorPrefix}: a terminal is required. Use knot spaces exec ${name} -- COMMAND`,
+          "usage",
+        );
       }
       const path = `/proxy/spaces/${encodeURIComponent(name)}/terminal`;
       const checkPath = `${path}/${encodeURIComponent(shell)}?name=`;
-      await remoteOf(io).read({ path: checkPath, tried });
+      await remoteOf(io).read({ path: checkPath, errorPrefix });
       const session = attach === undefined ? (isNew ? NEW_SESSION : "") : await findTerminal(io, name, attach);
       using terminal = io.openTerminal();
       const quietIo = { ...io, stderr() {} }; // Reports of failovers would garble the screen.
@@ -52,7 +55,7 @@ export function shellCommand(io: Io): Command {
         },
         size: () => terminal.size,
       });
-      throw new RemoteExit(await runSession(terminal, client, { io, tried, shell, session }));
+      throw new RemoteExit(await runSession(terminal, client, { io, errorPrefix, shell, session }));
     });
 }
 
@@ -64,7 +67,7 @@ export function shellCommand(io: Io): Command {
 async function runSession(
   terminal: RawTerminal,
   client: TerminalClient,
-  { io, tried, shell, session }: { io: Io; tried: string; shell: string; session: string },
+  { io, errorPrefix, shell, session }: { io: Io; errorPrefix: string; shell: string; session: string },
 ): Promise<number> {
   const ended = Promise.withResolvers<TerminalEnd | undefined>();
   const detach = () => ended.resolve(undefined);
@@ -93,7 +96,7 @@ async function runSession(
     forwardInput().then(detach, detach);
     const end = await ended.promise;
     if (end?.type === "exited") return end.exit_code ?? 1;
-    if (end?.type === "refused") throw new CommandFailure(printable(`${tried}: ${end.reason}`));
+    if (end?.type === "refused") throw new CommandFailure(printable(`${errorPrefix}: ${end.reason}`));
     if (end?.type === "taken") throw new CommandFailure("Another client has attached to this session");
     io.stdout(RESET_MODES);
     throw new CommandFailure("Detached. Run the same command within 24 hours to reattach");

@@ -22,12 +22,12 @@ export function addressOf(name: string): string {
 export async function settled(
   remote: Remote,
   io: Io,
-  { name, tried, state }: { name: string; tried: string; state: string },
+  { name, errorPrefix, state }: { name: string; errorPrefix: string; state: string },
 ): Promise<Fields> {
   const endMs = io.nowMs() + WAIT_MS_MAX, quietUntilMs = io.nowMs() + QUIET_MS;
   let printed = "", seenMs = io.nowMs();
   while (io.nowMs() < endMs) {
-    const space = await remote.read({ path: addressOf(name), tried }).catch((error: Error) => {
+    const space = await remote.read({ path: addressOf(name), errorPrefix }).catch((error: Error) => {
       const isLost = error.cause !== undefined && io.nowMs() - seenMs < LOST_MS_MAX;
       if (!isLost) throw error;
     });
@@ -39,7 +39,7 @@ export async function settled(
     if (space.state === state) return space;
     const reason = typeof space.reason === "string" ? space.reason : "";
     if (space.state === "failed" || space.state === "stopped") { // A schedule, for example, can stop a starting space.
-      throw new CommandFailure(printable(`${tried}: ${reason || "the space was stopped by another request"}`));
+      throw new CommandFailure(printable(`${errorPrefix}: ${reason || "the space was stopped by another request"}`));
     }
     const status = space.state === "waiting" ? describeWait(space) : `${space.state}${reason && `: ${reason}`}`;
     const isStalled = (reason !== "" || space.state === "waiting") && io.nowMs() >= quietUntilMs;
@@ -49,7 +49,7 @@ export async function settled(
     }
     await io.pause(POLL_MS);
   }
-  throw new CommandFailure(`${tried}: timed out after an hour. Check its status with knot spaces show ${name}`);
+  throw new CommandFailure(`${errorPrefix}: timed out after an hour. Check its status with knot spaces show ${name}`);
 }
 
 function describeWait({ node_hostname }: Fields): string {

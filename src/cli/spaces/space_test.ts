@@ -12,7 +12,7 @@ async function outputOfStart(pending: Fields, delayMs: number): Promise<string> 
     stderr: (text) => void (output += text),
   };
   const remote = { read: () => Promise.resolve(nowMs < delayMs ? pending : { state: "running" }) };
-  await settled(remote as unknown as Remote, io as Io, { name: "web", tried: "Cannot start", state: "running" });
+  await settled(remote as unknown as Remote, io as Io, { name: "web", errorPrefix: "Cannot start", state: "running" });
   return output;
 }
 

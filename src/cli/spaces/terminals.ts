@@ -41,5 +41,5 @@ export async function findTerminal(io: Io, space: string, prefix: string): Promi
 
 function listTerminals(io: Io, space: string): Promise<TerminalList> {
   const path = `/api/spaces/${encodeURIComponent(space)}/terminals`;
-  return remoteOf(io).read<TerminalList>({ path, tried: `Cannot list the terminals of space "${space}"` });
+  return remoteOf(io).read<TerminalList>({ path, errorPrefix: `Cannot list the terminals of space "${space}"` });
 }

@@ -17,11 +17,11 @@ export function exportCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .argument("<FILE>", "output file (overwritten), or - for standard output")
     .action(async (name: string, file: string) => {
-      const tried = `Cannot export space "${name}"`;
+      const errorPrefix = `Cannot export space "${name}"`;
       await saveDownload(io, {
         path: `${addressOf(name)}/volumes`,
         file,
-        tried,
+        errorPrefix,
         done: `Exported the volumes of space "${name}"`,
       });
     });
@@ -30,17 +30,17 @@ export function exportCommand(io: Io): Command {
 /** Saves a response to `file`, or to standard output for "-", and then prints `done` with the size. */
 export async function saveDownload(
   io: Io,
-  { path, file, tried, done }: Record<"path" | "file" | "tried" | "done", string>,
+  { path, file, errorPrefix, done }: Record<"path" | "file" | "errorPrefix" | "done", string>,
   remote: Remote = remoteOf(io),
 ): Promise<void> {
-  const response = await remote.call({ path, tried, isStream: true });
+  const response = await remote.call({ path, errorPrefix, isStream: true });
   const { counted, total } = counting(io, response.body!);
   try {
     if (file === "-") await printBytes(io, counted);
     else await io.saveFile(resolve(io.cwd, file), counted);
   } catch (error) {
     if (error instanceof RemoteExit) throw error;
-    throw new CommandFailure(`${tried} to "${file}": ${readable(error)}`);
+    throw new CommandFailure(`${errorPrefix} to "${file}": ${readable(error)}`);
   }
   const omitted = response.headers.get("Knot-Omitted-Services");
   if (omitted) io.stderr(`The archive lacks the volumes of these services: ${omitted}. Use a snapshot or a dump\n`);
@@ -55,7 +55,7 @@ export function importCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .argument("<FILE>", "archive, or - for standard input; existing files are overwritten")
     .action(async (name: string, file: string) => {
-      const tried = `Cannot import "${file}" into space "${name}"`;
+      const errorPrefix = `Cannot import "${file}" into space "${name}"`;
       let total = () => 0;
       const archive = () => {
         try {
@@ -63,12 +63,12 @@ export function importCommand(io: Io): Command {
           total = bytes.total;
           return bytes.counted;
         } catch (error) {
-          throw new CommandFailure(`${tried}: ${readable(error)}`, "usage");
+          throw new CommandFailure(`${errorPrefix}: ${readable(error)}`, "usage");
         }
       };
       const remote = remoteOf(io);
-      await remote.call({ ...extractRequest(`${addressOf(name)}/files?path=/`, archive), tried });
-      if (total() === 0) throw new CommandFailure(`${tried}: the file is empty`);
+      await remote.call({ ...extractRequest(`${addressOf(name)}/files?path=/`, archive), errorPrefix });
+      if (total() === 0) throw new CommandFailure(`${errorPrefix}: the file is empty`);
       io.stdout(`Imported the volumes of space "${name}"\n`);
     });
 }

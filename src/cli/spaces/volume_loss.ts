@@ -11,11 +11,11 @@ export function dismissLossCommand(io: Io): Command {
     .description("dismiss a space's report of lost volumes, which lets its snapshots be pruned again")
     .argument("<NAME>", "name or ID")
     .action(async (name: string) => {
-      const remote = remoteOf(io), tried = `Cannot dismiss the lost volumes of space "${name}"`;
-      const { loss_id, volumes } = Object((await remote.read({ path: addressOf(name), tried })).volume_loss);
+      const remote = remoteOf(io), errorPrefix = `Cannot dismiss the lost volumes of space "${name}"`;
+      const { loss_id, volumes } = Object((await remote.read({ path: addressOf(name), errorPrefix })).volume_loss);
       if (loss_id === undefined) return io.stdout(`Space "${name}" reports no lost volumes\n`);
       const path = `${addressOf(name)}/volume-loss?${new URLSearchParams({ loss_id })}`;
-      await remote.call({ method: "DELETE", path, tried });
+      await remote.call({ method: "DELETE", path, errorPrefix });
       io.stdout(`${printable(`Dismissed the loss of ${volumes.join(", ")}`)}\n`);
     });
 }

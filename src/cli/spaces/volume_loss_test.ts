@@ -3,7 +3,7 @@ import { cliFixture } from "../../../tests/support/in_process/cli_records_fixtur
 
 Deno.test("a lost volume is reported by list and show until it is dismissed", async () => {
   await using ann = await cliFixture();
-  const { node } = ann.bench, user_id = node.findByName("user", "username", "ann")!.id;
+  const { node } = ann.server, user_id = node.findByName("user", "username", "ann")!.id;
   const volume_loss = { id: "1", volumes: ["web-home"], detected_at_ms: 1_000 };
   await node.write([{ op: "create", kind: "space", id: "s1", fields: { name: "web", user_id, volume_loss } }]);
   for (const args of [["list"], ["show", "web"]]) {

@@ -77,7 +77,7 @@ async function zoneBeforeFailover(io: Io): Promise<string | undefined> {
 /** Resolves `--zone` for a move of the space `name`. */
 export async function chooseMoveZone(io: Io, name: string, requested: string): Promise<string> {
   if (requested !== NEAREST) return requested;
-  const space = await remoteOf(io).read({ path: addressOf(name), tried: `Cannot move space "${name}"` });
+  const space = await remoteOf(io).read({ path: addressOf(name), errorPrefix: `Cannot move space "${name}"` });
   const zones = await zonesFor(io, String(space.template_id));
   if (zones.length === 0 || zones.some(({ zone }) => zone === requested)) return requested;
   const { nearest, finding } = await findNearest(io, zones, String(space.zone));
@@ -99,7 +99,7 @@ async function findNearest(
 
 function zonesFor(io: Io, template: string): Promise<ZoneRow[]> {
   const path = `/api/templates/${encodeURIComponent(template)}/zones`;
-  return remoteOf(io).read<ZoneRow[]>({ path, tried: `Cannot list the zones of template "${template}"` });
+  return remoteOf(io).read<ZoneRow[]>({ path, errorPrefix: `Cannot list the zones of template "${template}"` });
 }
 
 async function measure(io: Io, zones: readonly ZoneRow[]): ReturnType<typeof measureZones> {

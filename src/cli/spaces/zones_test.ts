@@ -33,7 +33,7 @@ Deno.test("an unreachable zone is estimated through the connected server, and no
 
 Deno.test("create suggests the nearest zone that can run the template, and sends it no token", async () => {
   await using ann = await cliFixture();
-  const { node, resources, api } = ann.bench;
+  const { node, resources, api } = ann.server;
   const members = ["au", "gb", "us"].map((zone) => memberStatus(zone));
   node.setStatus({ members: members.map((one) => ({ ...one, metadata: { ...one.metadata!, runtimes: ["docker"] } })) });
   await resources.templates.create(OPERATOR, { name: "box", platform: "docker", job: "image: a", zones: ["!us"] });

@@ -22,7 +22,7 @@ export async function offerPublicKey(io: Io, remote: Remote, { key, yes }: KeyOp
   const candidates = (key === undefined ? defaults : [resolve(io.cwd, key)]).map((file) => readPublicKey(io, file));
   const { ssh_public_key: stored } = await remote.read<{ ssh_public_key: string }>({
     path: "/api/users/whoami",
-    tried: "Cannot read your SSH keys",
+    errorPrefix: "Cannot read your SSH keys",
   });
   const active = stored.replace(/^\s*#.*/gm, "");
   if (candidates.length === 0 || candidates.some(({ base64 }) => active.includes(base64))) return;
@@ -31,7 +31,12 @@ export async function offerPublicKey(io: Io, remote: Remote, { key, yes }: KeyOp
     return io.stderr(`knot: ${printable(file)} is not in your account. To add it, run: knot ssh-config update --yes\n`);
   }
   const json = { ssh_public_key: `${stored.trimEnd()}\n${line}`.trimStart() };
-  await remote.call({ method: "PUT", path: "/api/users/whoami/ssh-public-key", json, tried: `Cannot add ${file}` });
+  await remote.call({
+    method: "PUT",
+    path: "/api/users/whoami/ssh-public-key",
+    json,
+    errorPrefix: `Cannot add ${file}`,
+  });
   io.stdout(`Added ${file} to your account\n`);
 }
 

@@ -7,7 +7,7 @@ import type { Io } from "../io/io.ts";
  */
 export async function rejectionOf(io: Io, path: string): Promise<string | undefined> {
   try {
-    await remoteOf(io).read({ path, tried: "Cannot resume the session" });
+    await remoteOf(io).read({ path, errorPrefix: "Cannot resume the session" });
   } catch (error) {
     if (error instanceof ApiFailure && error.isJson && [401, 403, 404].includes(error.status)) return error.message;
   }

@@ -51,11 +51,11 @@ async function updateConfig(io: Io, options: UpdateOptions): Promise<void> {
   const { configFile, knownHostsFile } = pathsOf(io, options);
   const remote = remoteOf(io);
   await offerPublicKey(io, remote, options);
-  const tried = "Cannot read the SSH settings";
+  const errorPrefix = "Cannot read the SSH settings";
   const { data } = SshInfo.safeParse(
-    await remote.read({ path: "/api/ssh", tried, ifMissing: "SSH requires knot 0.3 on the server" }),
+    await remote.read({ path: "/api/ssh", errorPrefix, notFoundHint: "SSH requires knot 0.3 on the server" }),
   );
-  if (!data) throw new CommandFailure(`${tried}: the server's response is invalid`);
+  if (!data) throw new CommandFailure(`${errorPrefix}: the server's response is invalid`);
   const { host_key, spaces, keys } = data;
   const urls = failoverOf(io).members.candidates().map((origin) => new URL(origin));
   const isProtected = urls.every(({ protocol, hostname }) => protocol === "https:" || isLoopback(hostname));

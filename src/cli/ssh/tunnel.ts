@@ -13,7 +13,7 @@ export class Tunnel implements Disposable {
   readonly #io: Io;
   readonly #space: string;
   readonly #path: string;
-  readonly #tried: string;
+  readonly #errorPrefix: string;
   #channels: Promise<Multiplexer> | undefined;
   #hasConnected = false;
 
@@ -21,7 +21,7 @@ export class Tunnel implements Disposable {
     this.#io = io;
     this.#space = space;
     this.#path = `/proxy/spaces/${encodeURIComponent(space)}/${target}`;
-    this.#tried = `Cannot connect to space "${space}"`;
+    this.#errorPrefix = `Cannot connect to space "${space}"`;
   }
 
   /** Whether a handshake has succeeded, so that the server may have acted on a request. */
@@ -31,7 +31,7 @@ export class Tunnel implements Disposable {
 
   /** Checks access without upgrading, which unlike a WebSocket handshake reports the reason. @throws {CommandFailure} */
   async check(): Promise<void> {
-    await remoteOf(this.#io).read({ path: this.#path, tried: this.#tried });
+    await remoteOf(this.#io).read({ path: this.#path, errorPrefix: this.#errorPrefix });
   }
 
   /** Opens a connection. @throws {CommandFailure} */
@@ -42,7 +42,7 @@ export class Tunnel implements Disposable {
     } catch (error) {
       const { code, message } = StreamError.from(error);
       if (code === "disconnected") await this.check();
-      throw new CommandFailure(printable(`${this.#tried}: ${message}`));
+      throw new CommandFailure(printable(`${this.#errorPrefix}: ${message}`));
     }
   }
 
@@ -68,7 +68,7 @@ export class Tunnel implements Disposable {
       if (!(error instanceof HandshakeFailure)) throw error;
       await this.check();
       throw new CommandFailure(
-        `${this.#tried}: ${error.message}. Check that any proxy in front of the server forwards WebSockets`,
+        `${this.#errorPrefix}: ${error.message}. Check that any proxy in front of the server forwards WebSockets`,
       );
     }
   }

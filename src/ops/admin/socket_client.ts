@@ -91,12 +91,12 @@ async function isServed(path: string): Promise<boolean> {
  */
 async function checkOwner({ path, dataDir }: { path: string; dataDir: string }): Promise<void> {
   const ownerOf = async (file: string) => (await Deno.stat(file).catch(() => undefined))?.uid;
-  const [socket, folder] = [await ownerOf(path), await ownerOf(dataDir)];
+  const [socket, directory] = [await ownerOf(path), await ownerOf(dataDir)];
   if (Deno.build.os === "windows" || socket === undefined) return; // A missing socket fails at connect.
-  if (socket === 0 || socket === folder || socket === process.geteuid?.()) return;
+  if (socket === 0 || socket === directory || socket === process.geteuid?.()) return;
   throw new AdminError(
     `Cannot trust admin socket "${path}": it is owned by uid ${socket}, but data directory "${dataDir}" by uid ` +
-      `${folder}. Nothing was sent. Remove the socket and restart the server`,
+      `${directory}. Nothing was sent. Remove the socket and restart the server`,
   );
 }
 

@@ -14,8 +14,8 @@ function pointerTo(path: string): string {
 /** Returns `path`, or a path in a new private directory if it is too long for a socket. */
 export async function chooseSocketPath(path: string): Promise<string> {
   if (fits(path)) return path;
-  const folder = await Deno.makeTempDir({ prefix: "knot-" }); // Mode 700.
-  const elsewhere = join(folder, SOCKET_FILE);
+  const directory = await Deno.makeTempDir({ prefix: "knot-" }); // Mode 700.
+  const elsewhere = join(directory, SOCKET_FILE);
   await Deno.writeTextFile(pointerTo(path), elsewhere, { mode: 0o600 });
   return elsewhere;
 }

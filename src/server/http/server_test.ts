@@ -63,9 +63,9 @@ const inUse = (port: number) =>
   "another port";
 
 Deno.test("serveWeb() reloads a certificate during a request, and ignores an invalid one", async () => {
-  const folder = await Deno.makeTempDir();
+  const directory = await Deno.makeTempDir();
   try {
-    const tls = await makeCertificates(folder);
+    const tls = await makeCertificates(directory);
     await using web = serve({ tls });
     using client = Deno.createHttpClient({ caCerts: [Deno.readTextFileSync(tls.caFile)] });
     const slow = Promise.withResolvers<Response>();
@@ -76,7 +76,7 @@ Deno.test("serveWeb() reloads a certificate during a request, and ignores an inv
 
     const before = await serialAt(web.port);
     strictEqual(web.renewCertificate(), false);
-    await renewCertificate(folder);
+    await renewCertificate(directory);
     strictEqual(web.renewCertificate(), true);
     const after = await until("The new certificate is served", 5_000, async () => {
       const serial = await serialAt(web.port);
@@ -85,15 +85,15 @@ Deno.test("serveWeb() reloads a certificate during a request, and ignores an inv
     slow.resolve(new Response("whole"));
     strictEqual(await (await underWay).text(), "whole");
 
-    await renewCertificate(folder, { notBefore: new Date("2020-01-01"), notAfter: new Date("2020-02-01") });
+    await renewCertificate(directory, { notBefore: new Date("2020-01-01"), notAfter: new Date("2020-02-01") });
     throws(() => web.renewCertificate(), /expired on Feb/);
-    await Deno.copyFile(`${folder}/ca.key`, tls.keyFile);
+    await Deno.copyFile(`${directory}/ca.key`, tls.keyFile);
     throws(() => web.renewCertificate(), /KeyMismatch/);
     await Deno.writeTextFile(tls.certFile, "");
     throws(() => web.renewCertificate(), /No certificates found/);
     strictEqual(await serialAt(web.port), after);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
   }
 });
 

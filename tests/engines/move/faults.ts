@@ -26,7 +26,7 @@ export const MOVE_FAULTS = {
 
   async "cut the link"({ cluster, source, target, begin }: Round) {
     await begin();
-    await cluster.lab.drop(isolate(cluster.lab.places[target]));
+    await cluster.lab.drop(isolate(cluster.lab.hosts[target]));
     await untilMoveEnds(cluster.admins[source]);
     await cluster.lab.heal();
   },
@@ -40,7 +40,7 @@ export const MOVE_FAULTS = {
 
   async "conflicting move"({ cluster, source, target, begin }: Round) {
     const third = [0, 1, 2].find((index) => index !== source && index !== target)!;
-    await cluster.lab.drop(isolate(cluster.lab.places[third]));
+    await cluster.lab.drop(isolate(cluster.lab.hosts[third]));
     await begin();
     await requestMove(cluster.admins[third], ZONES[third]);
     await cluster.lab.heal();

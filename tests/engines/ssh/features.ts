@@ -22,14 +22,14 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
 
   async "a shell gets a terminal that follows resizes and delivers Ctrl-C"(machine, host) {
     await using shell = machine.start(`TERM=vt100 script -qec 'stty cols 91 rows 31; tty; ssh ${host}' /dev/null`);
-    const [tty] = await shell.prints(/\/dev\/pts\/\d+/);
-    await shell.prints(/# /);
+    const [tty] = await shell.waitForOutput(/\/dev\/pts\/\d+/);
+    await shell.waitForOutput(/# /);
     await shell.type("echo $TERM; while sleep 0.1; do stty size; done\n");
-    await shell.prints(/vt100[^]*31 91/);
+    await shell.waitForOutput(/vt100[^]*31 91/);
     await machine.run(`stty -F ${tty} cols 120 rows 40`);
-    await shell.prints(/40 120/);
+    await shell.waitForOutput(/40 120/);
     await shell.type("\x03");
-    await shell.prints(/\^C[^]*# /);
+    await shell.waitForOutput(/\^C[^]*# /);
     await shell.type("exit 7\n");
     assert.equal((await shell.finished).code, 7);
   },
@@ -95,7 +95,7 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
       `ssh -o ExitOnForwardFailure=yes -L ${first}:localhost:7001 -R 7001:127.0.0.1:${second} -L ${second}:${socket} ` +
         `-R ${socket}:127.0.0.1:${third} -L ${third}:localhost:7000 -R 0:127.0.0.1:${third} -N ${host}`,
     );
-    await session.prints(/Allocated port [1-9]/);
+    await session.waitForOutput(/Allocated port [1-9]/);
     // Concurrent transfers make channels close while their last data is still on its way.
     await Promise.all(Array.from({ length: 5 }, () => Deno.connect({ port: first }).then(assertEchoes)));
   },
@@ -104,7 +104,7 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
     const [port] = freePorts(1);
     await using session = machine.start(`ssh -T -D ${port} ${host} bash`);
     await session.type("mkdir -p www; echo editor >www/index.html; httpd -f -h www -p 127.0.0.1:7002 & echo started\n");
-    await session.prints(/started/);
+    await session.waitForOutput(/started/);
     using client = Deno.createHttpClient({ proxy: { transport: "socks5", url: `socks5://127.0.0.1:${port}` } });
     const response = await until("the server responds", DEADLINE_MS, () => fetch("http://127.0.0.1:7002/", { client }));
     assert.equal(await response.text(), "editor\n");
@@ -117,7 +117,7 @@ export const SSH_FEATURES: Readonly<Record<string, Feature>> = {
 
   async "disconnecting ends a command that has a terminal"(machine, host) {
     await using session = machine.start(`ssh -tt ${host} 'echo pid $$; sleep 1000'`);
-    const [, pid] = await session.prints(/pid (\d+)\s/);
+    const [, pid] = await session.waitForOutput(/pid (\d+)\s/);
     await session[Symbol.asyncDispose]();
     await machine.run(`ssh ${host} 'while grep -q sleep /proc/${pid}/cmdline; do sleep 0.1; done'`);
   },

@@ -132,7 +132,7 @@ export async function compareWithSshd(
   await using masters = new AsyncDisposableStack();
   const all = ["sshd", ...hosts];
   for (const host of all) {
-    await masters.use(machine.start(`ssh -M -S ${host} ${host} 'echo in; cat'`, 600_000)).prints(/^in$/m);
+    await masters.use(machine.start(`ssh -M -S ${host} ${host} 'echo in; cat'`, 600_000)).waitForOutput(/^in$/m);
   }
   for (const [title, [script, expected]] of Object.entries(CASES)) {
     await t.step(title, async () => {

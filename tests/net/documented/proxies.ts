@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { packTar } from "modern-tar";
 import { codeBlocks } from "../../docs/markdown.ts";
-import { ADMIN, type ApiClient, knotWords, until } from "../../support/mod.ts";
+import { ADMIN, type ApiClient, knotCommandLine, until } from "../../support/mod.ts";
 import { WEB_JOB } from "../../support/engines/space_host.ts";
 import { portUrl, shell, startSpace } from "../../support/engines/web_cluster.ts";
 import { Deployment, TIMEOUT_MS } from "./deployment.ts";
@@ -62,7 +62,7 @@ async function checkTransfers(scene: Scene): Promise<void> {
 
 /** Command input continues after the response has begun, which a proxy may not expect. */
 async function checkCommandInput({ deployment, api, proxy }: Scene): Promise<void> {
-  const command = `${knotWords()} spaces exec -i shop sh -c 'echo started; cat > /tmp/${proxy}'`;
+  const command = `${knotCommandLine()} spaces exec -i shop sh -c 'echo started; cat > /tmp/${proxy}'`;
   const { code, stderr } = await new Deno.Command("timeout", {
     args: [String(TIMEOUT_MS / 1000), "sh", "-c", `head -c ${UPLOAD_BYTES} /dev/zero | ${command}`],
     env: { KNOT_SERVER: PUBLIC_URL, KNOT_TOKEN: api.token!, KNOT_CA_FILE: deployment.caFile },

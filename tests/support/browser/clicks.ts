@@ -3,7 +3,7 @@ import type { Page } from "playwright-core";
 import type { UiServer } from "./ui_server.ts";
 
 /** Input values by field ID. */
-export type Typed = Readonly<Record<string, string>>;
+export type FieldValues = Readonly<Record<string, string>>;
 
 /** Further clicks on a button. */
 export interface Click {
@@ -24,7 +24,7 @@ export const CLICKS: readonly Click[] = [
 /** The browser's double-click interval. */
 const DOUBLE_CLICK_MS = 500;
 
-export async function fill(page: Page, typed: Typed): Promise<void> {
+export async function fill(page: Page, typed: FieldValues): Promise<void> {
   for (const [id, text] of Object.entries(typed)) await page.locator(`#${id}`).fill(text);
 }
 

@@ -13,23 +13,23 @@ export interface UiServer extends UiFixture {
 
 /** Serves on a free port until it is disposed of. */
 export async function serveUi(options: Parameters<typeof uiFixture>[0] = {}): Promise<UiServer> {
-  const bench = await uiFixture(options);
-  const api = apiRoutes({ ...bench, version: "1.2.3", zone: "au", url: "" });
-  const app = api.app.route("/", bench.app);
+  const fixture = await uiFixture(options);
+  const api = apiRoutes({ ...fixture, version: "1.2.3", zone: "au", url: "" });
+  const app = api.app.route("/", fixture.app);
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request, { remoteAddr }) => {
     const answer = async () => await app.fetch(request, { remoteAddr });
     return request.method === "POST" && served.onForm !== undefined ? served.onForm(answer) : answer();
   });
-  const ticking = setInterval(() => bench.clock.advance(TICK_MS), TICK_MS);
+  const ticking = setInterval(() => fixture.clock.advance(TICK_MS), TICK_MS);
   const served: UiServer = {
-    ...bench,
+    ...fixture,
     url: `http://127.0.0.1:${server.addr.port}`,
     onForm: undefined,
     async [Symbol.asyncDispose]() {
       clearInterval(ticking);
       api.close();
       const closed = server.shutdown();
-      await bench[Symbol.asyncDispose]();
+      await fixture[Symbol.asyncDispose]();
       await closed;
     },
   };

@@ -31,7 +31,7 @@ const FAULTS_MAX = 3;
 const LOSS_PERCENT = { least: 5, more: 40 };
 
 /** One to three faults for one round. No server is killed, or paused, twice at one time. */
-export function drawFaults(servers: number, random: Random): Fault[] {
+export function randomFaults(servers: number, random: Random): Fault[] {
   const victims = shuffled(Array.from({ length: servers }, (_, index) => index), random).slice(1);
   const drawn = shuffled(FAULT_KINDS, random).slice(0, 1 + random.below(FAULTS_MAX));
   const kinds = drawn.includes("power_cut") ? drawn.filter((kind) => kind !== "kill" && kind !== "pause") : drawn;
@@ -44,7 +44,7 @@ export function drawFaults(servers: number, random: Random): Fault[] {
         return { kind, server: victims.pop()! };
       case "partition":
       case "one_way":
-        return { kind, sides: drawSides(servers, random) };
+        return { kind, sides: randomSides(servers, random) };
       case "loss":
         return { kind, percent: LOSS_PERCENT.least + random.below(LOSS_PERCENT.more) };
     }
@@ -52,7 +52,7 @@ export function drawFaults(servers: number, random: Random): Fault[] {
 }
 
 /** Two sides, neither of them empty. */
-function drawSides(servers: number, random: Random): [number[], number[]] {
+function randomSides(servers: number, random: Random): [number[], number[]] {
   const order = shuffled(Array.from({ length: servers }, (_, index) => index), random);
   const cut = 1 + random.below(servers - 1);
   return [order.slice(0, cut), order.slice(cut)];
@@ -68,7 +68,7 @@ export function rulesOf(fault: Fault, addresses: readonly string[]): LinkRule[] 
 }
 
 /** Describes a fault, using `names` for the servers. */
-export function faultText(fault: Fault, names: readonly string[]): string {
+export function describeFault(fault: Fault, names: readonly string[]): string {
   const side = (servers: readonly number[]) => servers.map((server) => names[server]).join("+");
   switch (fault.kind) {
     case "kill":

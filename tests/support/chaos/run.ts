@@ -6,9 +6,9 @@ import { shell } from "../netns/shell.ts";
 import { WriteHistory } from "./write_history.ts";
 import { AtMostOnceConnection } from "./at_most_once_connection.ts";
 import { runClient } from "./client.ts";
-import { drawFaults, type Fault, FAULT_KINDS, faultText, rulesOf } from "./fault.ts";
+import { describeFault, type Fault, FAULT_KINDS, randomFaults, rulesOf } from "./fault.ts";
 import { Links } from "./links.ts";
-import { differences, findings, type ServerSeen } from "./verdict.ts";
+import { differences, findings, type ObservedServer } from "./verdict.ts";
 
 const SERVERS = 5;
 const CLIENTS = 4;
@@ -72,7 +72,7 @@ class ChaosRun {
   readonly #writes = new WriteHistory();
   readonly #faults = new Map<string, number>([...FAULT_KINDS, "rollback"].map((kind) => [kind, 0]));
   readonly #names: readonly string[];
-  #copy: { readonly server: number; readonly folder: string } | undefined;
+  #copy: { readonly server: number; readonly directory: string } | undefined;
   /** Resolved while clients may write. */
   #mayWrite = Promise.withResolvers<void>();
 
@@ -115,8 +115,8 @@ class ChaosRun {
 
   async #round(round: number): Promise<void> {
     const period = Math.min(this.#options.rounds, ROLLBACK_ROUNDS);
-    const faults = drawFaults(SERVERS, this.#random);
-    const texts = faults.map((fault) => faultText(fault, this.#names)).join(", ");
+    const faults = randomFaults(SERVERS, this.#random);
+    const texts = faults.map((fault) => describeFault(fault, this.#names)).join(", ");
     if (round % period === Math.floor(period / 3)) await this.#keepCopy();
     if (round % period === Math.floor(2 * period / 3)) await this.#rollBack();
     this.#report(`round ${round + 1} of ${this.#options.rounds}: ${texts}; ${this.#counts()} so far`);
@@ -158,7 +158,7 @@ class ChaosRun {
         return () => process.signal("SIGCONT");
       }
       default:
-        return await this.#links.break(rulesOf(fault, this.#cluster.lab.places.map(({ address }) => address)));
+        return await this.#links.break(rulesOf(fault, this.#cluster.lab.hosts.map(({ address }) => address)));
     }
   }
 
@@ -166,24 +166,24 @@ class ChaosRun {
   async #keepCopy(): Promise<void> {
     const number = this.#random.below(SERVERS);
     const server = this.#cluster.servers[number];
-    const folder = join(server.settings.folder, "copy");
+    const directory = join(server.settings.directory, "copy");
     await server.kill();
-    await shell([`rm -rf ${folder}`, `cp -a ${server.dataDir} ${folder}`]);
+    await shell([`rm -rf ${directory}`, `cp -a ${server.dataDir} ${directory}`]);
     await server.start();
-    this.#copy = { server: number, folder };
+    this.#copy = { server: number, directory };
     this.#report(`the data of ${this.#names[number]} is copied`);
   }
 
   /** Restores the copy, after waiting until the server's writes have replicated. */
   async #rollBack(): Promise<void> {
-    const { server: number, folder } = this.#copy!;
+    const { server: number, directory } = this.#copy!;
     const server = this.#cluster.servers[number];
     this.#mayWrite = Promise.withResolvers();
     await pause(2 * CLIENT_TIMEOUT_MS); // Let the requests in flight finish.
     const agreedAfterMs = await this.#agree();
     await server.kill();
     this.#mayWrite.resolve();
-    await shell([`rm -rf ${server.dataDir}`, `mv ${folder} ${server.dataDir}`]);
+    await shell([`rm -rf ${server.dataDir}`, `mv ${directory} ${server.dataDir}`]);
     await server.start();
     this.#count("rollback");
     this.#report(`${this.#names[number]} runs on the copy of its data (all agreed after ${agreedAfterMs} ms)`);
@@ -222,7 +222,7 @@ class ChaosRun {
     return (await timed(agreed)).elapsedMs;
   }
 
-  async #snapshot(): Promise<ServerSeen[]> {
+  async #snapshot(): Promise<ObservedServer[]> {
     return await Promise.all(this.#cluster.admins.map(async (admin, index) => ({
       server: this.#names[index],
       groups: (await admin.get("/api/groups")).groups,

@@ -1,22 +1,22 @@
 import { type Counter, COUNTERS, type Entry, type WriteHistory } from "./write_history.ts";
 
 /** One group as a server lists it. */
-export type GroupSeen = Readonly<Record<Counter, number>> & {
+export type ObservedGroup = Readonly<Record<Counter, number>> & {
   readonly group_id: string;
   readonly name: string;
   readonly in_conflict: boolean;
 };
 
 /** One server's final state. */
-export interface ServerSeen {
+export interface ObservedServer {
   readonly server: string;
-  readonly groups: readonly GroupSeen[];
+  readonly groups: readonly ObservedGroup[];
 }
 
 /**
  * Lists all violations: lost acknowledged writes, applied rejected writes, resurrected groups, and diverged servers.
  */
-export function findings(writes: WriteHistory, seen: readonly ServerSeen[]): string[] {
+export function findings(writes: WriteHistory, seen: readonly ObservedServer[]): string[] {
   const found = differences(seen);
   for (const { server, groups } of seen) {
     const byName = Map.groupBy(groups, ({ name }) => name);
@@ -35,7 +35,7 @@ export function findings(writes: WriteHistory, seen: readonly ServerSeen[]): str
 }
 
 /** Describes the groups that differ between servers. */
-export function differences(seen: readonly ServerSeen[]): string[] {
+export function differences(seen: readonly ObservedServer[]): string[] {
   const [first, ...others] = seen.map(({ server, groups }) => ({ server, texts: textsOf(groups) }));
   return others.flatMap(({ server, texts }) => {
     const differing = [...new Set([...first.texts.keys(), ...texts.keys()])]
@@ -47,11 +47,11 @@ export function differences(seen: readonly ServerSeen[]): string[] {
   });
 }
 
-function textsOf(groups: readonly GroupSeen[]): Map<string, string> {
+function textsOf(groups: readonly ObservedGroup[]): Map<string, string> {
   return new Map(groups.map((group) => [group.group_id, JSON.stringify(group)]));
 }
 
-function problemOf(entry: Entry, [group, ...others]: readonly GroupSeen[]): string | undefined {
+function problemOf(entry: Entry, [group, ...others]: readonly ObservedGroup[]): string | undefined {
   if (others.length > 0) return `is there ${others.length + 1} times`;
   if (group === undefined) {
     const mustBeThere = entry.created === "acknowledged" && entry.deleted === undefined;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { WriteHistory } from "./write_history.ts";
-import { findings, type GroupSeen, type ServerSeen } from "./verdict.ts";
+import { findings, type ObservedGroup, type ObservedServer } from "./verdict.ts";
 
 const ID = "01977420-dc00-7000-8000-000000000001";
 
@@ -12,13 +12,13 @@ function historyOfOne() {
   return { writes, entry };
 }
 
-function group(change: Partial<GroupSeen> = {}): GroupSeen {
+function group(change: Partial<ObservedGroup> = {}): ObservedGroup {
   const counters = { compute_units: 0, storage_units: 0, max_tunnels: 0 };
   return { group_id: ID, name: "one", in_conflict: false, ...counters, ...change };
 }
 
 /** Creates two servers with the same groups. */
-function bothShow(...groups: GroupSeen[]): ServerSeen[] {
+function bothShow(...groups: ObservedGroup[]): ObservedServer[] {
   return [{ server: "au", groups }, { server: "gb", groups }];
 }
 

@@ -42,7 +42,7 @@ export class LiveSession implements AsyncDisposable {
       `${ssh} -tt -o ServerAliveInterval=5 -M -S ${path}.master -L ${path}:localhost:${echoPort} ${host}`,
       LIFETIME_MS,
     );
-    await shell.prints(/[#$] /);
+    await shell.waitForOutput(/[#$] /);
     const forward = fromConn(await Deno.connect({ transport: "unix", path }));
     const transfer = machine.spawn(`ssh -S ${path}.master ${host} cat`, LIFETIME_MS);
     const session = new LiveSession(shell, forward, transfer);
@@ -70,7 +70,7 @@ export class LiveSession implements AsyncDisposable {
     await Promise.race([broken, Promise.all([send(), receive(), underway.promise.then(fault)])]);
     // The counter shows that the shell is the same, and that it got each line once.
     await this.shell.type("echo command-$((count += 1)).\n");
-    await this.shell.prints(new RegExp(`command-${++this.#commands}\\.`));
+    await this.shell.waitForOutput(new RegExp(`command-${++this.#commands}\\.`));
     await this.echo();
     assert.equal(this.checksum, this.#sent.copy().digest("hex"));
   }

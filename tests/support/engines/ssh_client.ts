@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ApiClient, type Finished, knotWords, until } from "../mod.ts";
+import { type ApiClient, type Finished, knotCommandLine, until } from "../mod.ts";
 
 /** Generous, because the first connection installs the agent. */
 export const DEADLINE_MS = 120_000;
@@ -9,7 +9,7 @@ export interface Background extends AsyncDisposable {
   readonly finished: Promise<Finished>;
   type(text: string): Promise<void>;
   /** Waits until stdout or stderr matches. */
-  prints(pattern: RegExp): Promise<RegExpExecArray>;
+  waitForOutput(pattern: RegExp): Promise<RegExpExecArray>;
 }
 
 /**
@@ -41,7 +41,7 @@ export class Workstation implements AsyncDisposable {
       for name in ssh scp sftp; do
         real=$(command -v $name); printf '#!/bin/sh\\nexec %s ${flags} "$@"\\n' $real >bin/$name; chmod +x bin/$name
       done`);
-    await Deno.writeTextFile(`${home}/bin/knot`, `#!/bin/sh\nexec ${knotWords()} "$@"\n`, { mode: 0o755 });
+    await Deno.writeTextFile(`${home}/bin/knot`, `#!/bin/sh\nexec ${knotCommandLine()} "$@"\n`, { mode: 0o755 });
     return machine;
   }
 
@@ -88,7 +88,7 @@ export class Workstation implements AsyncDisposable {
     return {
       finished,
       type: (text) => input.write(new TextEncoder().encode(text)),
-      async prints(pattern) {
+      async waitForOutput(pattern) {
         const match = () => pattern.exec(output.stdout + output.stderr);
         await until(`${script} ends`, 2 * DEADLINE_MS, () => hasEnded || match() !== null);
         return match() ?? assert.fail(`${script} did not print ${pattern}:\n${output.stdout}${output.stderr}`);

@@ -20,7 +20,7 @@ export class SystemTerminal implements AsyncDisposable {
     await this.#writer.write(new TextEncoder().encode(text));
   }
 
-  async shows(pattern: RegExp): Promise<RegExpExecArray> {
+  async waitForOutput(pattern: RegExp): Promise<RegExpExecArray> {
     try {
       return await until(`the terminal shows ${pattern}`, SHOWN_MS_MAX, () => pattern.exec(this.text) ?? undefined);
     } catch (cause) {

@@ -39,8 +39,8 @@ export async function apiFixture(
       : never;
   } = {},
 ): Promise<ApiFixture> {
-  const bench = await accountsFixture({ ready, config });
-  const { node, clock, log, accounts, resources } = bench;
+  const fixture = await accountsFixture({ ready, config });
+  const { node, clock, log, accounts, resources } = fixture;
   const api = apiRoutes({
     node,
     accounts,
@@ -74,16 +74,16 @@ export async function apiFixture(
     return { status: response.status, headers: response.headers, text, body: parsed };
   };
   return {
-    ...bench,
+    ...fixture,
     api,
     send,
     async admin() {
-      await bench.user("root", { roles: [ADMIN_ROLE_ID] });
-      return (await bench.signIn("root")).sessionToken;
+      await fixture.user("root", { roles: [ADMIN_ROLE_ID] });
+      return (await fixture.signIn("root")).sessionToken;
     },
     async [Symbol.asyncDispose]() {
       api.close();
-      await bench[Symbol.asyncDispose]();
+      await fixture[Symbol.asyncDispose]();
     },
   };
 }

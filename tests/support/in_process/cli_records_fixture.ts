@@ -9,11 +9,11 @@ export const CONNECTION = "/home/ann/.config/knot/connection.json";
 
 /** A CLI connected to an in-process API. */
 export interface CliFixture extends AsyncDisposable {
-  readonly bench: ApiFixture;
+  readonly server: ApiFixture;
   /** The in-memory file system, by path. */
   readonly files: Map<string, string>;
   /** The requests sent so far, such as `PUT /api/groups/…`, with their bodies. */
-  readonly asked: Array<{ readonly call: string; readonly body?: string }>;
+  readonly requests: Array<{ readonly call: string; readonly body?: string }>;
   /** Runs `knot …`; `input` is piped in. */
   run(args: readonly string[], input?: string, io?: Partial<Io>): Promise<Ran>;
 }
@@ -22,10 +22,10 @@ export interface CliFixture extends AsyncDisposable {
 export async function cliFixture(
   { connected = true, config }: { connected?: boolean } & Parameters<typeof apiFixture>[0] = {},
 ): Promise<CliFixture> {
-  const bench = await apiFixture({ config });
-  await bench.user("ann", { roles: [ADMIN_ROLE_ID] });
+  const server = await apiFixture({ config });
+  await server.user("ann", { roles: [ADMIN_ROLE_ID] });
   const files = new Map<string, string>();
-  const asked: CliFixture["asked"] = [];
+  const requests: CliFixture["requests"] = [];
   const run: CliFixture["run"] = (args, input = "", more = {}) => {
     const io: Partial<Io> = {
       home: "/home/ann",
@@ -38,9 +38,12 @@ export async function cliFixture(
       writePrivateFile: (path, text) => void files.set(path, text),
       removeFile: (path) => void files.delete(path),
       fetch: async (url, { method, headers, body }) => {
-        asked.push({ call: `${method} ${new URL(url).pathname}`, body: typeof body === "string" ? body : undefined });
+        requests.push({
+          call: `${method} ${new URL(url).pathname}`,
+          body: typeof body === "string" ? body : undefined,
+        });
         const request = new Request(url, { method, headers, body });
-        return await bench.api.app.fetch(request, {
+        return await server.api.app.fetch(request, {
           remoteAddr: { transport: "tcp", hostname: "192.0.2.1", port: 1 },
         });
       },
@@ -49,5 +52,5 @@ export async function cliFixture(
     return runIn({ io }, ...args);
   };
   if (connected) await run(["connect", "http://127.0.0.1:3000"], `ann@example.com\n${PASSWORD}\n`);
-  return { bench, files, asked, run, [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose]() };
+  return { server, files, requests, run, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() };
 }

@@ -22,7 +22,7 @@ export function loadWith(
     machine: { hostname: "box", timezone: "Europe/Zurich" },
     ...sources,
     readFile: (path, look) => {
-      if (closed.some((folder) => path.startsWith(`${folder}/`))) {
+      if (closed.some((directory) => path.startsWith(`${directory}/`))) {
         throw new Deno.errors.PermissionDenied(`Permission denied (os error 13): lstat '${path}'`);
       }
       if (!(path in files)) throw new Deno.errors.NotFound(`No such file or directory (os error 2): open '${path}'`);

@@ -9,15 +9,15 @@ import { runningSpace, simulatedEngine } from "../../fakes/running_space.ts";
 
 /** Creates Ann's running space "web-shop" on a simulated engine, shared with Ben. Both are signed in. */
 export async function connectFixture(deps: Partial<SpacesDeps> = {}, options?: Parameters<typeof accountsFixture>[0]) {
-  const bench = await accountsFixture(options);
-  const { node, clock, log, resources, accounts } = bench;
+  const fixture = await accountsFixture(options);
+  const { node, clock, log, resources, accounts } = fixture;
   const engine = simulatedEngine(clock);
   const spaces = idleSpaces({ node, resources, accounts, clock, log, engines: [engine], ...deps });
   const { UseSpaces, UseWebTerminal, RunCommands, CopyFiles, ViewLogs } = Permission;
-  const roleId = await bench.role("developer", [UseSpaces, UseWebTerminal, RunCommands, CopyFiles, ViewLogs]);
+  const roleId = await fixture.role("developer", [UseSpaces, UseWebTerminal, RunCommands, CopyFiles, ViewLogs]);
   const signUp = async (name: string) => {
-    await bench.user(name, { roles: [roleId] });
-    const { sessionToken } = await bench.signIn(name);
+    await fixture.user(name, { roles: [roleId] });
+    const { sessionToken } = await fixture.signIn(name);
     const principal = accounts.signIn.authenticate({ sessionToken, ip: "", userAgent: "" });
     assert.ok(principal);
     return principal;
@@ -27,7 +27,7 @@ export async function connectFixture(deps: Partial<SpacesDeps> = {}, options?: P
   const shares = [shareElement(ann.userId, { kind: "user", id: ben.userId })];
   await node.write([{ op: "update", kind: "space", id: spaceId, fields: {}, sets: { shares } }]);
   return {
-    ...bench,
+    ...fixture,
     engine,
     spaces,
     spaceId,
@@ -39,7 +39,7 @@ export async function connectFixture(deps: Partial<SpacesDeps> = {}, options?: P
     async [Symbol.asyncDispose]() {
       for (const { id } of await engine.containers({})) engine.exit(id, 0);
       await spaces.close();
-      await bench[Symbol.asyncDispose]();
+      await fixture[Symbol.asyncDispose]();
     },
   };
 }

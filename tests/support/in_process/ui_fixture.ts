@@ -52,13 +52,13 @@ export async function uiFixture(
     url?: string;
   } = {},
 ): Promise<UiFixture> {
-  const bench = await accountsFixture({ config: { oidc, ...config }, ready });
-  if (ready) await bench.user("root", { roles: [ADMIN_ROLE_ID] });
-  const engine = new SimulatedEngine({ clock: bench.clock });
-  const { node } = bench;
+  const fixture = await accountsFixture({ config: { oidc, ...config }, ready });
+  if (ready) await fixture.user("root", { roles: [ADMIN_ROLE_ID] });
+  const engine = new SimulatedEngine({ clock: fixture.clock });
+  const { node } = fixture;
   const spaces = idleSpaces({
-    ...bench,
-    accounts: bench.accounts,
+    ...fixture,
+    accounts: fixture.accounts,
     engines: runsSpaces ? [engine] : [],
     announce(runtimes) {
       const self = memberStatus("au", { self: true, id: node.status().nodeId, roundTripMs: 0 });
@@ -69,24 +69,24 @@ export async function uiFixture(
     spaces.start();
     while (spaces.drivers.available.length === 0) await Promise.resolve();
   }
-  const webProxy = createWebProxy({ ...bench, ...spaces, url, entropy: systemEntropy }, { wildcardDomain: "" });
+  const webProxy = createWebProxy({ ...fixture, ...spaces, url, entropy: systemEntropy }, { wildcardDomain: "" });
   const sso = oidc &&
-    new SingleSignOn({ ...bench, config: oidc, url, caCerts: [], timezone: "UTC", entropy: systemEntropy });
+    new SingleSignOn({ ...fixture, config: oidc, url, caCerts: [], timezone: "UTC", entropy: systemEntropy });
   const ui = uiRoutes({
     sso,
     webProxy,
-    node: bench.node,
-    accounts: bench.accounts,
-    resources: bench.resources,
+    node: fixture.node,
+    accounts: fixture.accounts,
+    resources: fixture.resources,
     spaces,
     version: "1.2.3",
     zone: "au",
     url,
-    clock: bench.clock,
-    log: bench.log,
+    clock: fixture.clock,
+    log: fixture.log,
   });
   return {
-    ...bench,
+    ...fixture,
     ui,
     sso,
     app: ui.app,
@@ -94,14 +94,14 @@ export async function uiFixture(
     engine,
     async visitor(username) {
       const cookies = new Map<string, string>();
-      if (username !== undefined) cookies.set(SESSION_COOKIE, (await bench.signIn(username)).sessionToken);
+      if (username !== undefined) cookies.set(SESSION_COOKIE, (await fixture.signIn(username)).sessionToken);
       return visitorWith(ui.app, cookies);
     },
     async [Symbol.asyncDispose]() {
       ui.close();
       sso?.[Symbol.dispose]();
       await spaces.close();
-      await bench[Symbol.asyncDispose]();
+      await fixture[Symbol.asyncDispose]();
     },
   };
 }

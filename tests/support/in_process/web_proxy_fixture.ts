@@ -23,11 +23,11 @@ export async function webProxyFixture(
   options?: Parameters<typeof accountsFixture>[0],
 ) {
   await using stack = new AsyncDisposableStack();
-  const bench = stack.use(await accountsFixture(options));
-  const { node, resources, accounts } = bench;
-  const roles = [await bench.role("developer", [Permission.UseSpaces, Permission.UseCodeServer])];
-  const user_id = await bench.user("ana", { roles });
-  await bench.user("ben", { roles });
+  const fixture = stack.use(await accountsFixture(options));
+  const { node, resources, accounts } = fixture;
+  const roles = [await fixture.role("developer", [Permission.UseSpaces, Permission.UseCodeServer])];
+  const user_id = await fixture.user("ana", { roles });
+  await fixture.user("ben", { roles });
   const template = await resources.templates.create(OPERATOR, {
     name: "box",
     platform: "container",
@@ -47,9 +47,9 @@ export async function webProxyFixture(
     proxy.handle(request, "192.0.2.1") ?? new Response("knot");
   const { port } = stack.use(Deno.serve(LOOPBACK, handle)).addr;
   const config = { url: `http://127.0.0.1:${port}`, wildcardDomain: "" };
-  const spaces = stack.adopt(idleSpaces({ ...bench, accounts }), (spaces) => spaces.close());
+  const spaces = stack.adopt(idleSpaces({ ...fixture, accounts }), (spaces) => spaces.close());
   const proxy = createWebProxy({
-    ...bench,
+    ...fixture,
     ...config,
     clock: systemClock,
     entropy: systemEntropy,
@@ -60,7 +60,7 @@ export async function webProxyFixture(
   const client = stack.use(Deno.createHttpClient({ proxy: { transport: "tcp", hostname: "127.0.0.1", port } }));
   const owned = stack.move();
   return {
-    ...bench,
+    ...fixture,
     proxy,
     spaces,
     client,

@@ -10,9 +10,9 @@ const VALID_DAYS = "2";
  *
  * @throws {Error} if openssl is missing or fails
  */
-export async function makeCertificate(folder: string, addresses: readonly string[]): Promise<Certificates> {
-  const certFile = join(folder, "tls.pem");
-  const keyFile = join(folder, "tls.key");
+export async function makeCertificate(directory: string, addresses: readonly string[]): Promise<Certificates> {
+  const certFile = join(directory, "tls.pem");
+  const keyFile = join(directory, "tls.key");
   const names = addresses.map((address) => `${isIP(address) ? "IP" : "DNS"}:${address}`).join(",");
   const args = [
     ..."req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=knot".split(" "),

@@ -21,7 +21,7 @@ const MEMBERS_TIMEOUT_MS = 30_000;
 const SESSION_TIMEOUT_MS = 10_000;
 
 /** One entry of `/api/cluster-info`. */
-export interface MemberSeen {
+export interface ObservedMember {
   readonly state: string;
   readonly metadata: Readonly<Record<string, string>>;
 }
@@ -43,7 +43,7 @@ interface NamespaceClusterOptions {
 interface NamespaceClusterDeps {
   readonly lab: NetworkLab;
   readonly servers: readonly NamespaceServer[];
-  readonly folder: string;
+  readonly directory: string;
   readonly httpClient?: Deno.HttpClient;
 }
 
@@ -53,13 +53,13 @@ export class NamespaceCluster implements AsyncDisposable {
   readonly servers: readonly NamespaceServer[];
   /** Signed in, in the servers' order. */
   admins: readonly ApiClient[] = [];
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #httpClient: Deno.HttpClient | undefined;
 
   private constructor(parts: NamespaceClusterDeps) {
     this.lab = parts.lab;
     this.servers = parts.servers;
-    this.#folder = parts.folder;
+    this.#directory = parts.directory;
     this.#httpClient = parts.httpClient;
   }
 
@@ -84,15 +84,15 @@ export class NamespaceCluster implements AsyncDisposable {
   }
 
   /** Returns one server's view of the members, by zone. */
-  async seenBy(index: number): Promise<Map<string, MemberSeen>> {
-    const members: MemberSeen[] = await this.admins[index].get("/api/cluster-info");
+  async membersSeenBy(index: number): Promise<Map<string, ObservedMember>> {
+    const members: ObservedMember[] = await this.admins[index].get("/api/cluster-info");
     return new Map(members.map((member) => [member.metadata.zone, member]));
   }
 
   /** @throws {Error} if any server sees a member that is not alive */
   async assertAllAlive(): Promise<void> {
     for (const [index, { settings }] of this.servers.entries()) {
-      const members = [...await this.seenBy(index)];
+      const members = [...await this.membersSeenBy(index)];
       const alive = members.filter(([, { state }]) => state === "Alive");
       if (members.length === this.servers.length && alive.length === members.length) continue;
       const states = members.map(([zone, { state }]) => `${zone} ${state}`).join(", ");
@@ -109,21 +109,21 @@ export class NamespaceCluster implements AsyncDisposable {
   }
 
   /** Returns each server's log position, for {@link changesSince}. */
-  mark(): number[] {
+  logPositions(): number[] {
     return this.servers.map(({ process }) => process.lineCount);
   }
 
-  /** Lists the member state changes since `mark`, each with the observer's zone. */
-  changesSince(mark: readonly number[]): Array<MemberChange & { by: string }> {
+  /** Lists the member state changes since `logPositions`, each with the observer's zone. */
+  changesSince(logPositions: readonly number[]): Array<MemberChange & { by: string }> {
     return this.servers.flatMap(({ settings, process }, index) =>
-      memberChanges(process, mark[index]).map((change) => ({ by: settings.zone, ...change }))
+      memberChanges(process, logPositions[index]).map((change) => ({ by: settings.zone, ...change }))
     );
   }
 
   /** Prints the tail of every server's log. */
   report(): void {
-    for (const { settings, process, place } of this.servers.filter((server) => server.wasStarted)) {
-      console.log(`--- server ${settings.zone} at ${place.address}, logged ${process.lineCount} lines:`);
+    for (const { settings, process, labHost } of this.servers.filter((server) => server.wasStarted)) {
+      console.log(`--- server ${settings.zone} at ${labHost.address}, logged ${process.lineCount} lines:`);
       console.log(process.lines.slice(-40).join("\n"));
     }
   }
@@ -132,7 +132,7 @@ export class NamespaceCluster implements AsyncDisposable {
     await Promise.all(this.servers.map((server) => server.kill()));
     this.#httpClient?.close();
     await this.lab[Symbol.asyncDispose]();
-    await Deno.remove(this.#folder, { recursive: true });
+    await Deno.remove(this.#directory, { recursive: true });
   }
 }
 
@@ -140,35 +140,35 @@ async function prepare(
   { servers: count, transport, binary, engines, tls, serverArgs, firewall }: NamespaceClusterOptions,
 ): Promise<NamespaceClusterDeps> {
   const lab = await NetworkLab.create(count);
-  const folder = await Deno.makeTempDir({ prefix: "knot-netns-" });
+  const directory = await Deno.makeTempDir({ prefix: "knot-netns-" });
   try {
     const key = (await knot(["genkey"], { binary })).stdout.trim();
-    const addresses = lab.places.map(({ address }) => address);
+    const addresses = lab.hosts.map(({ address }) => address);
     if (firewall) await lab.drop(firewall(addresses));
-    const certificates = transport === "wss" || tls ? await makeCertificate(folder, addresses) : undefined;
+    const certificates = transport === "wss" || tls ? await makeCertificate(directory, addresses) : undefined;
     const httpClient = certificates &&
       Deno.createHttpClient({ caCerts: [await Deno.readTextFile(certificates.caFile)] });
     const urls = addresses.map((address) => `wss://${address}:${PORT}/`);
     const peers = transport === "udp" ? addresses.map((address) => `${address}:${CLUSTER_PORT}`) : urls;
-    const servers = await Promise.all(lab.places.map(async (place, index) => {
+    const servers = await Promise.all(lab.hosts.map(async (labHost, index) => {
       const settings = {
         zone: ZONES[index],
         hostname: `knot${index + 1}`,
-        folder: join(folder, ZONES[index]),
+        directory: join(directory, ZONES[index]),
         port: PORT,
         engine: engines?.[index],
         cluster: { transport, clusterPort: CLUSTER_PORT, key, peers },
         args: serverArgs?.(index, urls),
         certificates,
         httpClient,
-        binary: await launcher(join(folder, `knot-${ZONES[index]}`), place.namespace, binary),
+        binary: await launcher(join(directory, `knot-${ZONES[index]}`), labHost.namespace, binary),
       };
-      return new NamespaceServer(settings, place);
+      return new NamespaceServer(settings, labHost);
     }));
-    return { lab, servers, folder, httpClient };
+    return { lab, servers, directory, httpClient };
   } catch (error) {
     await lab[Symbol.asyncDispose]();
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(directory, { recursive: true });
     throw error;
   }
 }

@@ -30,33 +30,33 @@ export interface Healing {
 }
 
 /**
- * Partitions five servers for `apartMs`, changes `changes` records on each side, and measures the recovery.
+ * Partitions five servers for `partitionMs`, changes `changes` records on each side, and measures the recovery.
  *
  * @throws if any server misses a change, or `signal` aborts
  */
 export async function timeHealing(
   cluster: NamespaceCluster,
-  { records, changes, apartMs, signal }: {
+  { records, changes, partitionMs, signal }: {
     records: readonly SeededRecord[];
     changes: number;
-    apartMs: number;
+    partitionMs: number;
     signal?: AbortSignal;
   },
 ): Promise<Healing> {
   const sides = changesOfSides(records, changes);
   await cluster.lab.drop(between(cluster));
   const apart = performance.now();
-  await pause(apartMs * CHANGE_AFTER_SHARE, signal);
+  await pause(partitionMs * CHANGE_AFTER_SHARE, signal);
   // Each side edits a different field, and both edits must survive.
   await changeAll(cluster, SIDES[0], sides[0], ({ id }) => ({ value: valueOf(id) }));
   await changeAll(cluster, SIDES[1], sides[1], () => ({ restricted: true }));
-  await pause(apartMs - (performance.now() - apart), signal);
+  await pause(partitionMs - (performance.now() - apart), signal);
   const feeds = await Promise.all(cluster.admins.map((admin, index) => {
     const news = SIDES[0].some((server) => server === index) ? sides[1] : sides[0];
     return ChangeFeed.open(admin, news.map(({ id }) => id));
   }));
   try {
-    const { mendedMs, firstPacketMs } = await heal(cluster);
+    const { healedAtMs, firstPacketMs } = await heal(cluster);
     await until("All servers have all changes", ALL_EQUAL_MS_MAX, () => {
       const missing = feeds.map(({ missingCount }) => missingCount);
       if (missing.some((count) => count > 0)) throw new Error(`missing: ${missing.join(", ")}`);
@@ -64,7 +64,7 @@ export async function timeHealing(
     });
     const lastMs = Math.max(...feeds.map((feed) => feed.lastMs));
     await assertBoth(cluster, sides);
-    return { healedMs: lastMs - firstPacketMs, firstPacketAfterMs: firstPacketMs - mendedMs };
+    return { healedMs: lastMs - firstPacketMs, firstPacketAfterMs: firstPacketMs - healedAtMs };
   } finally {
     for (const feed of feeds) feed[Symbol.dispose]();
   }
@@ -75,20 +75,20 @@ function valueOf(id: string): string {
 }
 
 function between({ lab }: NamespaceCluster): LinkRule[] {
-  const address = (index: number) => lab.places[index].address;
+  const address = (index: number) => lab.hosts[index].address;
   return SIDES[0].flatMap((a) =>
     SIDES[1].flatMap((b) => [{ from: address(a), to: address(b) }, { from: address(b), to: address(a) }])
   );
 }
 
 /** Heals the partition and waits for the first packet to cross it. */
-async function heal(cluster: NamespaceCluster): Promise<{ mendedMs: number; firstPacketMs: number }> {
+async function heal(cluster: NamespaceCluster): Promise<{ healedAtMs: number; firstPacketMs: number }> {
   await cluster.lab.drop(between(cluster).map((rule) => ({ ...rule, countOnly: true })));
-  const mendedMs = performance.now();
+  const healedAtMs = performance.now();
   await until("A packet gets through", FIRST_PACKET_MS_MAX, async () => {
     return (await cluster.lab.dropped()).some((count) => count > 0);
   });
-  return { mendedMs, firstPacketMs: performance.now() };
+  return { healedAtMs, firstPacketMs: performance.now() };
 }
 
 async function changeAll(

@@ -1,4 +1,4 @@
-import { droppedPackets, type LinkRule, ruleset, TESTERS_PORT, type Traffic } from "./link_rule.ts";
+import { droppedPackets, type LinkRule, ruleset, TEST_CLIENT_INTERFACE, type Traffic } from "./link_rule.ts";
 import { shell } from "./shell.ts";
 import { namespaceName, newLabNumber, removeLeftovers, removeNamespace } from "./support.ts";
 
@@ -8,12 +8,12 @@ const NETWORKS = 512;
 const NETWORK_ATTEMPTS_MAX = 50;
 
 const ROUTER_HOST = 254;
-const TESTERS_HOST = 253;
+const TEST_CLIENT_HOST = 253;
 /** Above the servers. Each change of address takes the next number. */
 const CLIENT_HOST = 201;
 
 /** One server's namespace and address. */
-export interface Place {
+export interface LabHost {
   readonly namespace: string;
   /** An IPv4 address, reachable from the other hosts and the test process. */
   readonly address: string;
@@ -24,22 +24,22 @@ export interface Place {
  * real network does. The only change to the host is one veth pair for the tests' own requests.
  */
 export class NetworkLab implements AsyncDisposable {
-  readonly places: readonly Place[];
+  readonly hosts: readonly LabHost[];
   /** The namespace of the router. */
   readonly router: string;
   readonly #cable: string;
   #client: string | undefined;
 
-  private constructor(parts: { router: string; cable: string; places: readonly Place[] }) {
+  private constructor(parts: { router: string; cable: string; hosts: readonly LabHost[] }) {
     this.router = parts.router;
     this.#cable = parts.cable;
-    this.places = parts.places;
+    this.hosts = parts.hosts;
   }
 
   /**
    * Creates a lab for 1 to 200 servers.
    *
-   * @throws {Error} if namespaces are unavailable (see `whyNoNamespaces`) or no network is free
+   * @throws {Error} if namespaces are unavailable (see `namespacesUnavailableReason`) or no network is free
    */
   static async create(count: number): Promise<NetworkLab> {
     await removeLeftovers();
@@ -49,9 +49,9 @@ export class NetworkLab implements AsyncDisposable {
     const names = Array.from({ length: count }, (_, index) => namespaceName(number, String(index + 1)));
     try {
       const network = await layCable(router, cable);
-      const places = names.map((namespace, index) => ({ namespace, address: `${network}.${index + 1}` }));
-      for (const place of places) await connect(place, router, `${network}.${ROUTER_HOST}`);
-      return new NetworkLab({ router, cable, places });
+      const hosts = names.map((namespace, index) => ({ namespace, address: `${network}.${index + 1}` }));
+      for (const labHost of hosts) await connect(labHost, router, `${network}.${ROUTER_HOST}`);
+      return new NetworkLab({ router, cable, hosts });
     } catch (error) {
       await remove([...names, router], cable);
       throw error;
@@ -59,8 +59,8 @@ export class NetworkLab implements AsyncDisposable {
   }
 
   /** Adds the lab's one host that is not a server. */
-  async addClient(): Promise<Place> {
-    const addressOf = (host: number) => this.places[0].address.replace(/\d+$/, String(host));
+  async addClient(): Promise<LabHost> {
+    const addressOf = (host: number) => this.hosts[0].address.replace(/\d+$/, String(host));
     const client = { namespace: this.router.replace(/router$/, String(CLIENT_HOST)), address: addressOf(CLIENT_HOST) };
     this.#client = client.namespace;
     await connect(client, this.router, addressOf(ROUTER_HOST));
@@ -68,7 +68,7 @@ export class NetworkLab implements AsyncDisposable {
   }
 
   /** Gives the client another address. Its open connections fall silent, as on a laptop that changes networks. */
-  async changeAddress({ namespace, address: previous }: Place): Promise<Place> {
+  async changeAddress({ namespace, address: previous }: LabHost): Promise<LabHost> {
     const address = previous.replace(/\d+$/, (host) => String(Number(host) + 1));
     await shell([
       `ip -n ${this.router} route add ${address}/32 dev ${port(CLIENT_HOST)}`,
@@ -95,13 +95,13 @@ export class NetworkLab implements AsyncDisposable {
 
   /** Returns each host's traffic, including packets that the router dropped. */
   async traffic(): Promise<Traffic[]> {
-    const counters = this.places.map((_, index) => `/sys/class/net/${port(index + 1)}/statistics`);
-    const files = counters.flatMap((folder) =>
-      ["rx_bytes", "tx_bytes", "rx_packets"].map((name) => `${folder}/${name}`)
+    const counters = this.hosts.map((_, index) => `/sys/class/net/${port(index + 1)}/statistics`);
+    const files = counters.flatMap((directory) =>
+      ["rx_bytes", "tx_bytes", "rx_packets"].map((name) => `${directory}/${name}`)
     );
     const output = await shell([`ip netns exec ${this.router} cat ${files.join(" ")}`]);
     const numbers = output.split("\n").map(Number);
-    return this.places.map((_, index) => ({
+    return this.hosts.map((_, index) => ({
       // What the router receives, the server has sent.
       sentBytes: numbers[3 * index],
       receivedBytes: numbers[3 * index + 1],
@@ -114,13 +114,13 @@ export class NetworkLab implements AsyncDisposable {
     const shaper = `root tbf rate ${kilobitsPerSecond}kbit burst 16k latency 2s`;
     await shell([
       `tc -n ${this.router} qdisc replace dev ${port(index + 1)} ${shaper}`,
-      `tc -n ${this.places[index].namespace} qdisc replace dev lab0 ${shaper}`,
+      `tc -n ${this.hosts[index].namespace} qdisc replace dev lab0 ${shaper}`,
     ]);
   }
 
   /** Sets the MTU of all links. */
-  async narrow(bytes: number): Promise<void> {
-    await shell(this.places.flatMap(({ namespace }, index) => [
+  async setMtu(bytes: number): Promise<void> {
+    await shell(this.hosts.flatMap(({ namespace }, index) => [
       `ip -n ${namespace} link set lab0 mtu ${bytes}`,
       `ip -n ${this.router} link set ${port(index + 1)} mtu ${bytes}`,
     ]));
@@ -128,7 +128,7 @@ export class NetworkLab implements AsyncDisposable {
 
   /** Counts the packets that the hosts have fragmented. */
   async fragments(): Promise<number> {
-    const counts = await Promise.all(this.places.map(async ({ namespace }) => {
+    const counts = await Promise.all(this.hosts.map(async ({ namespace }) => {
       const output = await shell([`ip netns exec ${namespace} cat /proc/net/snmp`]);
       const [names, values] = output.split("\n").filter((line) => line.startsWith("Ip:")).map((line) =>
         line.split(" ")
@@ -141,7 +141,7 @@ export class NetworkLab implements AsyncDisposable {
   /** Ends every process in the lab and removes it. */
   async [Symbol.asyncDispose](): Promise<void> {
     await remove(
-      [...this.places.map(({ namespace }) => namespace), this.router].concat(this.#client ?? []),
+      [...this.hosts.map(({ namespace }) => namespace), this.router].concat(this.#client ?? []),
       this.#cable,
     );
   }
@@ -153,15 +153,15 @@ async function layCable(router: string, cable: string): Promise<string> {
     `ip netns add ${router}`,
     `ip -n ${router} link set lo up`,
     `ip netns exec ${router} sh -c 'echo 1 > /proc/sys/net/ipv4/ip_forward'`,
-    `ip link add ${cable} type veth peer name ${TESTERS_PORT} netns ${router}`,
-    `ip -n ${router} link set ${TESTERS_PORT} up`,
+    `ip link add ${cable} type veth peer name ${TEST_CLIENT_INTERFACE} netns ${router}`,
+    `ip -n ${router} link set ${TEST_CLIENT_INTERFACE} up`,
     `ip link set ${cable} up`,
   ]);
   const network = await claimNetwork(cable);
   await shell([
-    `ip addr add ${network}.${TESTERS_HOST}/32 dev ${cable}`,
-    `ip -n ${router} addr add ${network}.${ROUTER_HOST}/32 dev ${TESTERS_PORT}`,
-    `ip -n ${router} route add ${network}.${TESTERS_HOST}/32 dev ${TESTERS_PORT}`,
+    `ip addr add ${network}.${TEST_CLIENT_HOST}/32 dev ${cable}`,
+    `ip -n ${router} addr add ${network}.${ROUTER_HOST}/32 dev ${TEST_CLIENT_INTERFACE}`,
+    `ip -n ${router} route add ${network}.${TEST_CLIENT_HOST}/32 dev ${TEST_CLIENT_INTERFACE}`,
   ]);
   return network;
 }
@@ -182,7 +182,7 @@ async function claimNetwork(cable: string): Promise<string> {
   throw new Error("Cannot find a free network for the lab", { cause: last });
 }
 
-async function connect({ namespace, address }: Place, router: string, routerAddress: string): Promise<void> {
+async function connect({ namespace, address }: LabHost, router: string, routerAddress: string): Promise<void> {
   const near = port(Number(address.split(".").at(-1)));
   await shell([
     `ip netns add ${namespace}`,

@@ -23,7 +23,7 @@ export interface Traffic {
 }
 
 /** The router interface for the tests' own requests, which are never dropped. */
-export const TESTERS_PORT = "ops";
+export const TEST_CLIENT_INTERFACE = "ops";
 
 /** Builds the router's nftables rule set, which replaces the previous one atomically. */
 export function ruleset(rules: readonly LinkRule[]): string {
@@ -32,8 +32,8 @@ export function ruleset(rules: readonly LinkRule[]): string {
     "table inet lab {",
     "  chain forward {",
     "    type filter hook forward priority 0; policy accept;",
-    `    iifname "${TESTERS_PORT}" accept`,
-    `    oifname "${TESTERS_PORT}" accept`,
+    `    iifname "${TEST_CLIENT_INTERFACE}" accept`,
+    `    oifname "${TEST_CLIENT_INTERFACE}" accept`,
     ...rules.map((rule) => `    ${line(rule)}`),
     "  }",
     "}",

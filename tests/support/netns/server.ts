@@ -1,22 +1,22 @@
 import { join, resolve } from "node:path";
 import settings from "../../../deno.json" with { type: "json" };
 import { Server, type ServerSettings } from "../../../tools/local_cluster/server.ts";
-import type { Place } from "./lab.ts";
+import type { LabHost } from "./lab.ts";
 
 const ROOT = join(import.meta.dirname!, "..", "..", "..");
 
 /** A {@link Server} that listens on its namespace's address instead of loopback. */
 export class NamespaceServer extends Server {
-  readonly place: Place;
+  readonly labHost: LabHost;
 
   /** `settings.binary` must be a {@link launcher} for the same namespace. */
-  constructor(settings: ServerSettings, place: Place) {
-    super(settings, place.address);
-    this.place = place;
+  constructor(settings: ServerSettings, labHost: LabHost) {
+    super(settings, labHost.address);
+    this.labHost = labHost;
   }
 
   override toml(): string {
-    return super.toml().replaceAll("127.0.0.1", this.place.address);
+    return super.toml().replaceAll("127.0.0.1", this.labHost.address);
   }
 }
 

@@ -16,7 +16,7 @@ export function namespaceName(lab: number, suffix: string): string {
 }
 
 /** Returns the reason why network namespaces are unavailable, if they are. */
-export async function whyNoNamespaces(): Promise<string | undefined> {
+export async function namespacesUnavailableReason(): Promise<string | undefined> {
   if (Deno.build.os !== "linux") return `needs Linux, this is ${Deno.build.os}`;
   if (Deno.uid() !== 0) return "needs root";
   for (const tool of TOOLS) {

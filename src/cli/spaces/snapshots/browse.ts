@@ -51,12 +51,17 @@ export function describeConsistency({ consistency, is_complete }: SnapshotInfo):
 }
 
 async function listSnapshots(io: Io, name: string, { json }: BrowseOptions): Promise<void> {
-  const remote = remoteOf(io), tried = `Cannot list the snapshots of space "${name}"`;
-  const { snapshots, warnings } = await remote.read<SnapshotList>({ path: `${addressOf(name)}/snapshots`, tried });
-  if (snapshots.length === 0 && warnings.length > 0) throw new CommandFailure([tried, ...warnings].map(printable));
+  const remote = remoteOf(io), errorPrefix = `Cannot list the snapshots of space "${name}"`;
+  const { snapshots, warnings } = await remote.read<SnapshotList>({
+    path: `${addressOf(name)}/snapshots`,
+    errorPrefix,
+  });
+  if (snapshots.length === 0 && warnings.length > 0) {
+    throw new CommandFailure([errorPrefix, ...warnings].map(printable));
+  }
   for (const warning of warnings) io.stderr(`Warning: ${printable(warning)}\n`);
   if (json) return printJson(io, snapshots);
-  const { snapshot_warning, volume_loss } = await remote.read({ path: addressOf(name), tried });
+  const { snapshot_warning, volume_loss } = await remote.read({ path: addressOf(name), errorPrefix });
   if (snapshots.length === 0) {
     const advice = snapshot_warning || `Take one with knot spaces snapshot ${name}`;
     return io.stdout(`${printable(`Space "${name}" has no snapshots. ${advice}`)}\n`);
@@ -81,10 +86,10 @@ async function listSnapshots(io: Io, name: string, { json }: BrowseOptions): Pro
 }
 
 async function listFiles(io: Io, name: string, options: BrowseOptions): Promise<void> {
-  const tried = `Cannot browse the snapshot of space "${name}"`;
+  const errorPrefix = `Cannot browse the snapshot of space "${name}"`;
   const listing = await remoteOf(io).read<SnapshotListing>({
     path: routeOf(name, "files", options),
-    tried,
+    errorPrefix,
     isStream: true,
   });
   if (options.json) return printJson(io, listing);
@@ -97,12 +102,12 @@ async function listFiles(io: Io, name: string, options: BrowseOptions): Promise<
 }
 
 async function download(io: Io, name: string, options: BrowseOptions & { output: string }): Promise<void> {
-  const { path, output: file } = options, tried = `Cannot download from the snapshot of space "${name}"`;
-  if (path === undefined) throw new CommandFailure(`${tried}: specify a file or directory with --path`, "usage");
+  const { path, output: file } = options, errorPrefix = `Cannot download from the snapshot of space "${name}"`;
+  if (path === undefined) throw new CommandFailure(`${errorPrefix}: specify a file or directory with --path`, "usage");
   await saveDownload(io, {
     path: routeOf(name, "download", options),
     file,
-    tried,
+    errorPrefix,
     done: `Downloaded ${printable(path)}`,
   });
 }

@@ -30,7 +30,7 @@ export function forkCommand(io: Io): Command {
         method: "POST",
         path: `${addressOf(source)}/fork`,
         json: { name, snapshot_id: snapshot, zone, start },
-        tried: `Cannot fork space "${source}"`,
+        errorPrefix: `Cannot fork space "${source}"`,
       });
       if (wait) await awaitSeed(io, { id: space_id, name });
       if (json) return printJson(io, { space_id });

@@ -62,7 +62,7 @@ export function recoverCommand(io: Io): Command {
 async function lostSpaces(io: Io, { node = "" }: RecoverOptions): Promise<Target[]> {
   const { spaces } = await remoteOf(io).read<{ spaces: { space_id: string; name: string; username: string }[] }>({
     path: `/api/recoverable-spaces?${new URLSearchParams({ node_id: node })}`,
-    tried: "Cannot list the spaces of lost servers",
+    errorPrefix: "Cannot list the spaces of lost servers",
   });
   if (spaces.length === 0) io.stderr("No space is waiting to be recovered\n");
   return spaces.map((space) => ({ id: space.space_id, name: qualifiedNameOf(space) }));
@@ -71,7 +71,10 @@ async function lostSpaces(io: Io, { node = "" }: RecoverOptions): Promise<Target
 /** Plans, confirms, requests and awaits the recoveries. A space that fails does not hold up the others. */
 async function recover(io: Io, targets: readonly Target[], options: RecoverOptions): Promise<void> {
   const remote = remoteOf(io), { zone = "", snapshot = "" } = options, failures: string[] = [];
-  const forEach = async <T extends Target, R>(items: readonly T[], step: (item: T, tried: string) => Promise<R>) => {
+  const forEach = async <T extends Target, R>(
+    items: readonly T[],
+    step: (item: T, errorPrefix: string) => Promise<R>,
+  ) => {
     const results: R[] = [];
     for (const item of items) {
       try {
@@ -84,9 +87,12 @@ async function recover(io: Io, targets: readonly Target[], options: RecoverOptio
     }
     return results;
   };
-  const planned = await forEach(targets, async (target, tried) => {
+  const planned = await forEach(targets, async (target, errorPrefix) => {
     const query = new URLSearchParams({ zone, snapshot_id: snapshot });
-    const plan = await remote.read<RecoveryPlan>({ path: `${addressOf(target.id)}/recover/plan?${query}`, tried });
+    const plan = await remote.read<RecoveryPlan>({
+      path: `${addressOf(target.id)}/recover/plan?${query}`,
+      errorPrefix,
+    });
     io.stderr(`${describePlan(target.name, plan, io.nowMs()).map(printable).join("\n")}\n`);
     return { ...target, zone: plan.to.zone, snapshot_id: plan.snapshot.snapshot_id };
   });
@@ -95,8 +101,8 @@ async function recover(io: Io, targets: readonly Target[], options: RecoverOptio
     const question = planned.length === 1 ? "Recover the space?" : `Recover ${planned.length} spaces?`;
     if (!await confirm(io, question)) throw new CommandFailure("Nothing was recovered");
   }
-  const created = await forEach(planned, async ({ id, name, ...json }, tried) => {
-    const { space_id } = await remote.read({ method: "POST", path: `${addressOf(id)}/recover`, json, tried });
+  const created = await forEach(planned, async ({ id, name, ...json }, errorPrefix) => {
+    const { space_id } = await remote.read({ method: "POST", path: `${addressOf(id)}/recover`, json, errorPrefix });
     return { id: String(space_id), name, ...json };
   });
   const recovered = await forEach(created, async ({ id, ...space }) => {

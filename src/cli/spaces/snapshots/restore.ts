@@ -56,10 +56,10 @@ async function restore(
   name: string,
   { snapshot, path, undo, yes, wait }: RestoreOptions,
 ): Promise<RestoreReport> {
-  const tried = `Cannot restore space "${name}"`;
+  const errorPrefix = `Cannot restore space "${name}"`;
   if (!undo && snapshot === undefined) {
     throw new CommandFailure(
-      `${tried}: specify --snapshot ID. List the IDs with knot spaces snapshots ${name}`,
+      `${errorPrefix}: specify --snapshot ID. List the IDs with knot spaces snapshots ${name}`,
       "usage",
     );
   }
@@ -74,22 +74,24 @@ async function restore(
     path: `${addressOf(name)}/restore${undo ? "/undo" : ""}`,
     json: { snapshot_id: snapshot, path },
     isStream: true, // Looking up a path in a large snapshot can outlast the usual timeout.
-    tried,
+    errorPrefix,
   });
-  const report = await (wait ? awaitRestore(io, name, tried) : readReport(io, name));
-  if (report.restore_id !== restore_id) throw new CommandFailure(`${tried}: another request replaced the restore`);
+  const report = await (wait ? awaitRestore(io, name, errorPrefix) : readReport(io, name));
+  if (report.restore_id !== restore_id) {
+    throw new CommandFailure(`${errorPrefix}: another request replaced the restore`);
+  }
   return report;
 }
 
 /** Shows progress until a space has its files and, if it is meant to run, until it runs. Throws if either fails. */
-async function awaitRestore(io: Io, name: string, tried: string): Promise<RestoreReport> {
+async function awaitRestore(io: Io, name: string, errorPrefix: string): Promise<RestoreReport> {
   const remote = remoteOf(io), report = await followProgress(io, () => readReport(io, name));
-  if (report.phase === "failed") throw new CommandFailure(printable(`${tried}: ${report.reason}`));
-  const space = await remote.read({ path: addressOf(name), tried });
+  if (report.phase === "failed") throw new CommandFailure(printable(`${errorPrefix}: ${report.reason}`));
+  const space = await remote.read({ path: addressOf(name), errorPrefix });
   if (space.state === "starting") {
     await settled(remote, io, {
       name,
-      tried: `Space "${space.name}" has its files, but cannot start`,
+      errorPrefix: `Space "${space.name}" has its files, but cannot start`,
       state: "running",
     });
   }
@@ -109,6 +111,6 @@ export async function awaitSeed(io: Io, { id, name }: { id: string; name: string
 function readReport(io: Io, name: string): Promise<RestoreReport> {
   return remoteOf(io).read<RestoreReport>({
     path: `${addressOf(name)}/restore`,
-    tried: `Cannot get the restore status of space "${name}"`,
+    errorPrefix: `Cannot get the restore status of space "${name}"`,
   });
 }

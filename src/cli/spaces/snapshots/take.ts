@@ -16,14 +16,14 @@ export function snapshotCommand(io: Io): Command {
     .option("--no-wait", "return once the request is recorded")
     .option("--json", "print the status, with the snapshot's ID, as JSON")
     .action(async (name: string, { wait, json }: { wait: boolean; json?: true }) => {
-      const remote = remoteOf(io), tried = `Cannot take a snapshot of space "${name}"`;
-      const request = { path: `${addressOf(name)}/snapshot`, tried };
+      const remote = remoteOf(io), errorPrefix = `Cannot take a snapshot of space "${name}"`;
+      const request = { path: `${addressOf(name)}/snapshot`, errorPrefix };
       const requested = await remote.read<SnapshotReport>({ ...request, method: "POST" });
       const report = wait ? await followProgress(io, () => remote.read<SnapshotReport>(request)) : requested;
-      if (report.phase === "failed") throw new CommandFailure(printable(`${tried}: ${report.reason}`));
+      if (report.phase === "failed") throw new CommandFailure(printable(`${errorPrefix}: ${report.reason}`));
       if (json) printJson(io, report);
       else io.stdout(`${wait ? printable(report.message) : "Requested a snapshot"} of space "${name}"\n`);
-      const warning = wait && (await remote.read({ path: addressOf(name), tried })).snapshot_warning;
+      const warning = wait && (await remote.read({ path: addressOf(name), errorPrefix })).snapshot_warning;
       if (warning) io.stderr(`Warning: ${printable(String(warning))}\n`);
     });
 }

@@ -20,23 +20,23 @@ Deno.test("the first admin and later users get different service passwords, whic
 
 Deno.test("an existing user gets a service password only on request, and nobody else sees it", async () => {
   await using cli = await cliFixture();
-  const { bench } = cli, { id } = bench.resources.users.get(OPERATOR, "ann")!;
-  await bench.node.write([{ op: "update", kind: "user", id, fields: { service_password: "" } }]);
-  const { principal } = await bench.signIn("ann");
+  const { server } = cli, { id } = server.resources.users.get(OPERATOR, "ann")!;
+  await server.node.write([{ op: "update", kind: "user", id, fields: { service_password: "" } }]);
+  const { principal } = await server.signIn("ann");
   assert.match((await cli.run(["users", "service-password"])).stderr, /no service password.*--generate/);
   const { stdout } = await cli.run(["users", "service-password", "--generate"]);
   assert.match(stdout, GENERATED);
   assert.equal((await cli.run(["users", "service-password"])).stdout, stdout);
-  const scoped = await bench.resources.tokens.create(principal, { name: "ci", scopes: ["users", "read"] });
+  const scoped = await server.resources.tokens.create(principal, { name: "ci", scopes: ["users", "read"] });
   assert.ok(scoped.kind === "created");
-  const admin = await bench.admin();
+  const admin = await server.admin();
   for (const path of ["/api/users", "/api/users/ann", "/api/audit-logs"]) {
     for (const as of [admin, scoped.secret]) {
-      assert.doesNotMatch((await bench.send("GET", path, { as })).text, GENERATED);
+      assert.doesNotMatch((await server.send("GET", path, { as })).text, GENERATED);
     }
   }
   for (const method of ["GET", "POST"]) {
-    assert.equal((await bench.send(method, "/api/users/whoami/service-password", { as: scoped.secret })).status, 403);
+    assert.equal((await server.send(method, "/api/users/whoami/service-password", { as: scoped.secret })).status, 403);
   }
 });
 

@@ -96,13 +96,13 @@ Deno.test("members that cannot enforce the limit are logged once, by name", asyn
 
 Deno.test("the CLI warns once per command, and names the remedy after the expiry", async () => {
   await using cli = await cliFixture({ config });
-  await link(cli.bench, "ann");
+  await link(cli.server, "ann");
   assert.equal((await cli.run(["users", "list"])).stderr, "");
-  cli.bench.clock.advance(3 * HOUR_MS);
+  cli.server.clock.advance(3 * HOUR_MS);
   const warned = await cli.run(["users", "show", "ann", "--json"]);
   assert.equal(JSON.parse(warned.stdout).sso_expires_at, "2026-01-05T16:00:00.000Z");
   assert.match((await cli.run(["users", "list"])).stderr, /^Warning: Your single sign-on expires on [^\n]+\n$/);
-  cli.bench.clock.advance(HOUR_MS);
+  cli.server.clock.advance(HOUR_MS);
   const rejected = await cli.run(["users", "list"]);
   assert.equal(rejected.code, 1);
   assert.match(rejected.stderr, EXPIRED);

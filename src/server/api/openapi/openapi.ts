@@ -62,41 +62,41 @@ function routesOf(kind: Kind): Readonly<Record<string, RouteDescription>> {
   const page = { count: z.number(), [many]: list, next_cursor: z.string().optional() };
   return {
     [`GET ${path}`]: {
-      about: `List ${many}`,
+      summary: `List ${many}`,
       query: isOwned ? ["user_id"] : ["limit", "cursor", ...(kind === KINDS.users ? ["state"] : [])],
-      answer: isOwned ? list : z.object(page),
+      response: isOwned ? list : z.object(page),
     },
     [`POST ${path}`]: {
-      about: `Create a ${one}`,
+      summary: `Create a ${one}`,
       query: write,
       body,
       statuses: [201],
-      answer: z.object({ status: z.boolean(), [idName(kind)]: z.string() }),
+      response: z.object({ status: z.boolean(), [idName(kind)]: z.string() }),
     },
     ...(isOwned ? {} : {
       [`GET ${path}/{id}`]: {
-        about: `Get a ${one} by ID or name`,
+        summary: `Get a ${one} by ID or name`,
         query: ["wait"],
-        answer: shown({ isListed: false }),
+        response: shown({ isListed: false }),
       },
     }),
-    [`PUT ${path}/{id}`]: { about: `Update a ${one}`, query: write, body: inputSchema(kind, "edit") },
-    [`DELETE ${path}/{id}`]: { about: `Delete a ${one}`, query: write },
+    [`PUT ${path}/{id}`]: { summary: `Update a ${one}`, query: write, body: inputSchema(kind, "edit") },
+    [`DELETE ${path}/{id}`]: { summary: `Delete a ${one}`, query: write },
   };
 }
 
 function operation(
   path: string,
-  { about, isOpen, body, query = [], answer, media, statuses = [200] }: RouteDescription,
+  { summary, isOpen, body, query = [], response, media, statuses = [200] }: RouteDescription,
 ) {
   const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name);
   const shape = (fields: readonly string[], type: z.ZodType) =>
     z.object(Object.fromEntries(fields.map((name) => [name, type])));
   const content = media !== undefined
     ? { [media]: { schema: z.string() } }
-    : answer && { "application/json": { schema: answer } };
+    : response && { "application/json": { schema: response } };
   return {
-    summary: about,
+    summary,
     requestParams: { path: shape(names, z.string()), query: shape(query, z.string().optional()) },
     ...(isOpen && { security: [] }),
     ...(body && { requestBody: { required: true, content: { "application/json": { schema: body } } } }),

@@ -13,10 +13,10 @@ import { respondList } from "../response/respond.ts";
 /** OpenAPI descriptions of {@link bulkRoutes}. */
 export const BULK_ROUTES = {
   "POST /api/spaces/bulk": {
-    about: "Stop or update many spaces, or preview that; the status is 200 even if some of them fail",
+    summary: "Stop or update many spaces, or preview that; the status is 200 even if some of them fail",
     query: ["wait", "copies"],
     body: BulkRequest,
-    answer: z.object({ count: z.number(), failed: z.number(), results: z.array(BulkResult) }),
+    response: z.object({ count: z.number(), failed: z.number(), results: z.array(BulkResult) }),
   },
 };
 

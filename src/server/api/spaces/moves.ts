@@ -17,9 +17,9 @@ const volumes = z.array(z.object({ name: text, directory: text.optional() }));
 /** The OpenAPI descriptions of {@link spaceMoveRoutes}. */
 export const MOVE_ROUTES = {
   "GET /api/spaces/{id}/move/plan": {
-    about: "Describe what a move would take along and leave behind",
+    summary: "Describe what a move would take along and leave behind",
     query: ["zone", "node_id"],
-    answer: z.object({
+    response: z.object({
       from: server,
       to: server,
       volumes: z.object({ moving: volumes, staying: volumes }).nullable(),
@@ -28,13 +28,13 @@ export const MOVE_ROUTES = {
     }),
   },
   "POST /api/spaces/{id}/move": {
-    about: "Request a move of the space and its volumes to another server",
+    summary: "Request a move of the space and its volumes to another server",
     body: MoveInput,
-    answer: z.object({ move_id: text }),
+    response: z.object({ move_id: text }),
   },
   "GET /api/spaces/{id}/move": {
-    about: "Get the status of the space's latest move",
-    answer: z.object({
+    summary: "Get the status of the space's latest move",
+    response: z.object({
       move_id: text,
       phase: z.enum(["pending", "preparing", "stopping", "copying", "done", "failed", "cancelled"]),
       reason: text,
@@ -44,7 +44,7 @@ export const MOVE_ROUTES = {
       progress: z.object({ step: text, done_bytes: z.number(), total_bytes: z.number() }).nullable(),
     }),
   },
-  "DELETE /api/spaces/{id}/move": { about: "Cancel the move in progress" },
+  "DELETE /api/spaces/{id}/move": { summary: "Cancel the move in progress" },
 };
 
 /** Creates the move routes under `/api/spaces`. */

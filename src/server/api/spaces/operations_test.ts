@@ -9,7 +9,7 @@ import { apiRoutes } from "../mod.ts";
 const SECOND_MS = 1_000;
 
 interface Asked {
-  readonly bench: AccountsFixture;
+  readonly fixture: AccountsFixture;
   readonly engine: SimulatedEngine;
   readonly userId: string;
   ask(path: string, init?: RequestInit): Promise<Response>;
@@ -17,23 +17,23 @@ interface Asked {
 
 /** Ann, who may run commands and see logs, and her space "web-shop". */
 async function withSpace(use: (asked: Asked) => Promise<void>): Promise<void> {
-  await using bench = await accountsFixture();
-  const { accounts, node, clock, log, resources } = bench;
+  await using fixture = await accountsFixture();
+  const { accounts, node, clock, log, resources } = fixture;
   const engine = simulatedEngine(clock);
   const spaces = idleSpaces({ node, resources, accounts, clock, log, engines: [engine] });
-  const role = await bench.role("developer", [Permission.UseSpaces, Permission.RunCommands, Permission.ViewLogs]);
-  const userId = await bench.user("ann", { roles: [role] });
+  const role = await fixture.role("developer", [Permission.UseSpaces, Permission.RunCommands, Permission.ViewLogs]);
+  const userId = await fixture.user("ann", { roles: [role] });
   await runningSpace({ node, resources, spaces, engine }, { userId });
   const parts = { node, accounts, resources, spaces, version: "1", zone: "au", url: "http://127.0.0.1", clock, log };
   const api = apiRoutes(parts);
-  const { sessionToken } = await bench.signIn("ann");
+  const { sessionToken } = await fixture.signIn("ann");
   const headers = { Authorization: `Bearer ${sessionToken}`, "Content-Type": "application/octet-stream" };
   const ask = async (path: string, init: RequestInit = {}) => {
     const request = new Request(`http://127.0.0.1/api/spaces/web-shop/${path}`, { headers, ...init });
     return await api.app.fetch(request, { remoteAddr: { transport: "tcp", hostname: "192.0.2.1", port: 1 } });
   };
   try {
-    await use({ bench, engine, userId, ask });
+    await use({ fixture, engine, userId, ask });
   } finally {
     api.close();
     await spaces.close();
@@ -41,7 +41,7 @@ async function withSpace(use: (asked: Asked) => Promise<void>): Promise<void> {
 }
 
 Deno.test("command and log streams end when the permission is removed", () =>
-  withSpace(async ({ bench: { node, clock }, userId, ask }) => {
+  withSpace(async ({ fixture: { node, clock }, userId, ask }) => {
     const open = [
       await ask("exec?command=cat", { method: "POST", body: new ReadableStream() }), // Its input does not end.
       await ask("logs?follow=true"),
@@ -56,7 +56,7 @@ Deno.test("command and log streams end when the permission is removed", () =>
   }));
 
 Deno.test("a stream that ends because of a disk failure reports that cause", () =>
-  withSpace(async ({ bench: { node, clock }, userId, ask }) => {
+  withSpace(async ({ fixture: { node, clock }, userId, ask }) => {
     const text = (await ask("logs?follow=true")).text();
     await clock.advance(2 * SECOND_MS);
     node.stale.set(userId, "user");

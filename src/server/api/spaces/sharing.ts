@@ -26,22 +26,22 @@ const text = z.string();
 /** OpenAPI descriptions of {@link sharingRoutes}. */
 export const SHARING_ROUTES = {
   "GET /api/spaces/{id}/share": {
-    about: "List the users and groups that a space is shared with",
-    answer: z.object({ shares: z.array(z.object({ kind: z.enum(["user", "group"]), id: text, name: text })) }),
+    summary: "List the users and groups that a space is shared with",
+    response: z.object({ shares: z.array(z.object({ kind: z.enum(["user", "group"]), id: text, name: text })) }),
   },
   "POST /api/spaces/{id}/share": {
-    about:
+    summary:
       "Share a space with more users or groups of its template; they also reach the ports of the owner's other spaces",
     body: ShareRequest,
   },
   "DELETE /api/spaces/{id}/share": {
-    about: "Remove the named shares; without a name, the owner removes all and a recipient leaves",
+    summary: "Remove the named shares; without a name, the owner removes all and a recipient leaves",
     query: ["user_id", "group_id"],
   },
-  "POST /api/spaces/{id}/transfer": { about: "Transfer a stopped space to another user", body: TransferRequest },
+  "POST /api/spaces/{id}/transfer": { summary: "Transfer a stopped space to another user", body: TransferRequest },
   "GET /api/spaces/{id}/ports": {
-    about: "List a space's declared, opened and listening ports",
-    answer: z.object({
+    summary: "List a space's declared, opened and listening ports",
+    response: z.object({
       ports: z.array(
         PortRequest.required().extend({
           port: z.number(),
@@ -58,7 +58,7 @@ export const SHARING_ROUTES = {
     }),
   },
   "PUT /api/spaces/{id}/ports/{port}": {
-    about: "Set the visibility, protocol or Host header of a web port",
+    summary: "Set the visibility, protocol or Host header of a web port",
     body: PortRequest,
   },
 };

@@ -6,16 +6,16 @@ import type { Value } from "../../../cluster/node/mod.ts";
 
 /** Creates ana's stopped space "shop", the users ben and chloe (in group "design"), and the admin root. */
 async function setUp() {
-  const bench = await apiFixture();
-  const roles = [await bench.role("dev", [Permission.UseSpaces, Permission.ShareSpaces, Permission.TransferSpaces])];
-  const design = await bench.group("design");
+  const fixture = await apiFixture();
+  const roles = [await fixture.role("dev", [Permission.UseSpaces, Permission.ShareSpaces, Permission.TransferSpaces])];
+  const design = await fixture.group("design");
   const ids: Record<string, string> = { design };
-  const tokens: Record<string, string> = { root: await bench.admin() };
+  const tokens: Record<string, string> = { root: await fixture.admin() };
   for (const name of ["ana", "ben", "chloe"]) {
-    ids[name] = await bench.user(name, { roles, groups: name === "chloe" ? [design] : [] });
-    tokens[name] = (await bench.signIn(name)).sessionToken;
+    ids[name] = await fixture.user(name, { roles, groups: name === "chloe" ? [design] : [] });
+    tokens[name] = (await fixture.signIn(name)).sessionToken;
   }
-  const { templates } = bench.resources;
+  const { templates } = fixture.resources;
   await templates.create(OPERATOR, {
     name: "box",
     platform: "docker",
@@ -25,7 +25,7 @@ async function setUp() {
   const template_id = templates.idOf("box")!;
   const addSpace = async (owner: string, name: string) => {
     const id = crypto.randomUUID();
-    await bench.node.write([{
+    await fixture.node.write([{
       op: "create",
       kind: "space",
       id,
@@ -35,14 +35,14 @@ async function setUp() {
   };
   const id = await addSpace("ana", "shop");
   const call = (user: string, method: string, path = "", body?: unknown) =>
-    bench.send(method, `/api/spaces/${id}${path}`, { as: tokens[user], body });
+    fixture.send(method, `/api/spaces/${id}${path}`, { as: tokens[user], body });
   return {
-    ...bench,
+    ...fixture,
     ids,
     call,
     addSpace,
     status: async (...args: Parameters<typeof call>) => (await call(...args)).status,
-    setSpace: (fields: Record<string, Value>) => bench.node.write([{ op: "update", kind: "space", id, fields }]),
+    setSpace: (fields: Record<string, Value>) => fixture.node.write([{ op: "update", kind: "space", id, fields }]),
     setTemplate: (input: Record<string, unknown>) => templates.update(OPERATOR, template_id, input),
   };
 }

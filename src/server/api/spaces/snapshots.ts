@@ -23,21 +23,24 @@ import { spaceIn } from "./spaces.ts";
 
 const text = z.string();
 const file = z.object({ name: text, type: text, size: z.number(), modified_at: text });
-const newSpace = { answer: z.object({ status: z.boolean(), space_id: text }), statuses: [201] };
+const newSpace = { response: z.object({ status: z.boolean(), space_id: text }), statuses: [201] };
 const restoreId = z.object({ restore_id: text });
 
 /** The OpenAPI descriptions of {@link snapshotRoutes}. */
 export const SNAPSHOT_ROUTES = {
-  "POST /api/spaces/{id}/snapshot": { about: "Request a snapshot of the space's volumes", answer: SnapshotReport },
-  "GET /api/spaces/{id}/snapshot": { about: "Get the status of the latest requested snapshot", answer: SnapshotReport },
+  "POST /api/spaces/{id}/snapshot": { summary: "Request a snapshot of the space's volumes", response: SnapshotReport },
+  "GET /api/spaces/{id}/snapshot": {
+    summary: "Get the status of the latest requested snapshot",
+    response: SnapshotReport,
+  },
   "GET /api/spaces/{id}/snapshots": {
-    about: "List the space's snapshots, newest first",
-    answer: z.object({ snapshots: z.array(SnapshotInfo), warnings: z.array(text) }),
+    summary: "List the space's snapshots, newest first",
+    response: z.object({ snapshots: z.array(SnapshotInfo), warnings: z.array(text) }),
   },
   "GET /api/spaces/{id}/snapshots/{snapshot}/files": {
-    about: "List a directory of a snapshot",
+    summary: "List a directory of a snapshot",
     query: ["path"],
-    answer: z.object({
+    response: z.object({
       snapshot: SnapshotInfo,
       path: text,
       entry: file,
@@ -47,39 +50,39 @@ export const SNAPSHOT_ROUTES = {
     }),
   },
   "GET /api/spaces/{id}/snapshots/{snapshot}/download": {
-    about: "Download a file of a snapshot, or a directory as tar",
+    summary: "Download a file of a snapshot, or a directory as tar",
     query: ["path"],
     media: "application/octet-stream",
   },
   "POST /api/spaces/{id}/restore": {
-    about: "Request a restore of the space's volumes, or of one path",
+    summary: "Request a restore of the space's volumes, or of one path",
     body: RestoreInput,
-    answer: restoreId,
+    response: restoreId,
   },
-  "POST /api/spaces/{id}/restore/undo": { about: "Request that the last restore be reverted", answer: restoreId },
+  "POST /api/spaces/{id}/restore/undo": { summary: "Request that the last restore be reverted", response: restoreId },
   "GET /api/spaces/{id}/restore": {
-    about: "Get the status of the latest restore, fork or recovery",
-    answer: RestoreReport,
+    summary: "Get the status of the latest restore, fork or recovery",
+    response: RestoreReport,
   },
   "POST /api/spaces/{id}/fork": {
-    about: "Create a space with a copy of this one's files",
+    summary: "Create a space with a copy of this one's files",
     body: ForkInput,
     ...newSpace,
   },
   "GET /api/spaces/{id}/recover/plan": {
-    about: "Describe the recovery of a space whose host is lost",
+    summary: "Describe the recovery of a space whose host is lost",
     query: ["zone", "snapshot_id"],
-    answer: RecoveryPlan,
+    response: RecoveryPlan,
   },
   "POST /api/spaces/{id}/recover": {
-    about: "Recover a space whose host is lost on another server",
+    summary: "Recover a space whose host is lost on another server",
     body: RecoveryInput,
     ...newSpace,
   },
   "GET /api/recoverable-spaces": {
-    about: "List the spaces whose host is lost",
+    summary: "List the spaces whose host is lost",
     query: ["node_id"],
-    answer: z.object({ spaces: z.array(z.object({ space_id: text, name: text, username: text, node_id: text })) }),
+    response: z.object({ spaces: z.array(z.object({ space_id: text, name: text, username: text, node_id: text })) }),
   },
 };
 

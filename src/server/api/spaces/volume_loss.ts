@@ -20,7 +20,7 @@ export const VolumeLossBody = z.object({
 /** The OpenAPI descriptions of {@link volumeLossRoutes}. */
 export const VOLUME_LOSS_ROUTES = {
   "DELETE /api/spaces/{id}/volume-loss": {
-    about: "Dismiss the report of volumes that were removed outside knot, which lets snapshots be pruned again",
+    summary: "Dismiss the report of volumes that were removed outside knot, which lets snapshots be pruned again",
     query: ["loss_id"],
   },
 };

@@ -22,9 +22,9 @@ const Member = z.object({ node_id: z.string(), url: z.string(), alive: z.boolean
 /** OpenAPI descriptions of {@link memberRoutes}. */
 export const MEMBER_ROUTES = {
   "GET /api/members": {
-    about: "List the servers that a client can fail over to, and optionally the host of a space",
+    summary: "List the servers that a client can fail over to, and optionally the host of a space",
     query: ["space"],
-    answer: Identity.extend({
+    response: Identity.extend({
       version: z.string(),
       zone: z.string(),
       members: z.array(Member),
@@ -32,10 +32,10 @@ export const MEMBER_ROUTES = {
     }),
   },
   "GET /api/members/proof": {
-    about: "Sign a nonce and this server's URL, to prove membership of the cluster",
+    summary: "Sign a nonce and this server's URL, to prove membership of the cluster",
     isOpen: true,
     query: ["nonce"],
-    answer: Identity.extend({ signature: z.string() }),
+    response: Identity.extend({ signature: z.string() }),
   },
 } as const;
 

@@ -10,16 +10,22 @@ import { respond } from "../response/respond.ts";
 
 /** The OpenAPI descriptions of {@link serverRoutes}. */
 export const SERVER_ROUTES = {
-  "GET /api/servers/{id}": { about: "Describe a server, by ID or hostname, and its spaces", answer: ServerReport },
-  "POST /api/servers/{id}/cordon": { about: "Stop placing spaces on a server", answer: ServerReport },
-  "POST /api/servers/{id}/uncordon": { about: "Lift a server's cordon, and cancel its drain", answer: ServerReport },
-  "POST /api/servers/{id}/drain": {
-    about: "Cordon a server, and start moving its spaces and users' volumes to other servers",
-    body: DrainInput,
-    answer: DrainReport,
+  "GET /api/servers/{id}": { summary: "Describe a server, by ID or hostname, and its spaces", response: ServerReport },
+  "POST /api/servers/{id}/cordon": { summary: "Stop placing spaces on a server", response: ServerReport },
+  "POST /api/servers/{id}/uncordon": {
+    summary: "Lift a server's cordon, and cancel its drain",
+    response: ServerReport,
   },
-  "GET /api/servers/{id}/drain": { about: "Get the status of the server's latest drain", answer: DrainReport },
-  "DELETE /api/servers/{id}/drain": { about: "Cancel the server's drain, and keep its cordon", answer: DrainReport },
+  "POST /api/servers/{id}/drain": {
+    summary: "Cordon a server, and start moving its spaces and users' volumes to other servers",
+    body: DrainInput,
+    response: DrainReport,
+  },
+  "GET /api/servers/{id}/drain": { summary: "Get the status of the server's latest drain", response: DrainReport },
+  "DELETE /api/servers/{id}/drain": {
+    summary: "Cancel the server's drain, and keep its cordon",
+    response: DrainReport,
+  },
 };
 
 /** Creates the routes under `/api/servers`. */

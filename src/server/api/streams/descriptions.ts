@@ -3,13 +3,17 @@ import { DeleteRequest, ReadRequest, WriteRequest } from "../spaces/files.ts";
 
 const text = z.string(), count = z.number().optional();
 const result = z.object({ success: z.boolean(), error: text.optional() });
-const webSocket = (about: string, ...query: string[]) => ({ about: `${about} (WebSocket)`, query, statuses: [101] });
+const webSocket = (summary: string, ...query: string[]) => ({
+  summary: `${summary} (WebSocket)`,
+  query,
+  statuses: [101],
+});
 
 /** OpenAPI descriptions of the stream and file routes. */
 export const STREAM_ROUTES = {
   "GET /api/ssh": {
-    about: "Get the SSH host key, the caller's public keys, and the spaces they can reach over SSH",
-    answer: z.object({
+    summary: "Get the SSH host key, the caller's public keys, and the spaces they can reach over SSH",
+    response: z.object({
       host_key: text,
       spaces: z.array(text),
       keys: z.array(z.object({ type: text, fingerprint: text, comment: text, problem: text.optional() })),
@@ -21,8 +25,8 @@ export const STREAM_ROUTES = {
   "GET /proxy/spaces/{id}/session": webSocket("Carries a resumable SSH session of the CLI"),
   "GET /proxy/spaces/{id}/session/{port}": webSocket("Carries a resumable port forward of the CLI"),
   "GET /api/spaces/{id}/terminals": {
-    about: "List the caller's terminal sessions in a space",
-    answer: z.object({
+    summary: "List the caller's terminal sessions in a space",
+    response: z.object({
       count: z.number(),
       terminals: z.array(
         z.object({ name: text, shell: text, job: text, created_at: text, detached_at: text.nullable() }),
@@ -34,18 +38,18 @@ export const STREAM_ROUTES = {
   "GET /space-io/{id}/run": webSocket("Runs a shell line in a space"),
   "GET /space-io/{id}/copy": webSocket("Copies one file to or from a space"),
   "POST /api/spaces/{id}/files/read": {
-    about: "Read a file, or a range of its lines",
+    summary: "Read a file, or a range of its lines",
     body: ReadRequest,
-    answer: result.extend({ content: text.optional(), size: count, total_lines: count, offset: count, limit: count }),
+    response: result.extend({ content: text.optional(), size: count, total_lines: count, offset: count, limit: count }),
   },
   "POST /api/spaces/{id}/files/write": {
-    about: "Write a file or create a symbolic link",
+    summary: "Write a file or create a symbolic link",
     body: WriteRequest,
-    answer: result.extend({ bytes_written: count }),
+    response: result.extend({ bytes_written: count }),
   },
   "POST /api/spaces/{id}/files/delete": {
-    about: "Delete a file or directory",
+    summary: "Delete a file or directory",
     body: DeleteRequest,
-    answer: result.extend({ removed: count }),
+    response: result.extend({ removed: count }),
   },
 };

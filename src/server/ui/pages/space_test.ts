@@ -5,9 +5,9 @@ import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
 
 /** Starts the space "shop" of the admin root, and signs in root and the developer ben. */
 async function setUp(template: Record<string, unknown> = {}) {
-  const bench = await uiFixture({ runsSpaces: true, url: "http://127.0.0.1:3000" });
-  const { service } = bench.spaces;
-  const { templates, variables } = bench.resources;
+  const fixture = await uiFixture({ runsSpaces: true, url: "http://127.0.0.1:3000" });
+  const { service } = fixture.spaces;
+  const { templates, variables } = fixture.resources;
   await variables.create(OPERATOR, { name: "registry", value: "secret.example", protected: true });
   await templates.create(OPERATOR, {
     name: "box",
@@ -25,10 +25,10 @@ async function setUp(template: Record<string, unknown> = {}) {
   assert.equal(created.kind, "created");
   await service.act(OPERATOR, created.id, "start");
   await until("the space runs", 30_000, () => service.get(OPERATOR, created.id)?.state?.phase === "running");
-  await bench.user("ben", { roles: [await bench.role("dev", [Permission.UseSpaces, Permission.UseSSH])] });
-  const [root, ben] = [await bench.visitor("root"), await bench.visitor("ben")];
+  await fixture.user("ben", { roles: [await fixture.role("dev", [Permission.UseSpaces, Permission.UseSSH])] });
+  const [root, ben] = [await fixture.visitor("root"), await fixture.visitor("ben")];
   const path = `/spaces/${created.id}`;
-  return { ...bench, root, ben, path, html: async (user = root, at = path) => await (await user.get(at)).text() };
+  return { ...fixture, root, ben, path, html: async (user = root, at = path) => await (await user.get(at)).text() };
 }
 
 Deno.test("the space page leads with the ways to connect, then shows image, directories and next stop", async () => {

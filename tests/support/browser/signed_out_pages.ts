@@ -11,7 +11,7 @@ const TRIED = [
 ];
 
 /** Visits the pages shown before sign-in and on errors, and calls `seen` on each. */
-export async function visitGates(page: Page, seen: (name: string) => Promise<void>): Promise<void> {
+export async function visitSignedOutPages(page: Page, seen: (name: string) => Promise<void>): Promise<void> {
   const visit = async (name: string, address: string) => {
     await page.goto(address);
     await seen(name);
