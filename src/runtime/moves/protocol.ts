@@ -35,7 +35,7 @@ export interface MoveOffer {
   readonly bindings: readonly string[];
   /** Unique even if a rollback makes the source repeat a move. Absent if the source runs knot 0.3. */
   readonly transferId?: string;
-  /** The verified transfers that the volumes have already come through, by binding. */
+  /** The earlier transfers that the volumes descend from, by binding. */
   readonly lineage?: Readonly<Record<string, readonly string[]>>;
 }
 

@@ -9,6 +9,7 @@ import { isClaimed, type Workloads } from "../reconciler/mod.ts";
 import {
   bindingOf,
   existingUserVolumes,
+  extendLineage,
   movedVolumeName,
   parseBinding,
   type UserVolumeDeps,
@@ -32,8 +33,6 @@ import { IncomingRoom, type Room } from "./room.ts";
 const RECORD_TIMEOUT_MS = 30_000;
 const RECORD_POLL_MS = 50;
 const PROGRESS_INTERVAL_MS = 250;
-/** Sources further back than this many moves keep their copies. */
-const LINEAGE_LENGTH_MAX = 32;
 
 /** The dependencies of {@link serveIncomingMoves}. */
 export interface ReceiverDeps extends Pick<UserVolumeDeps, "ledger" | "claims"> {
@@ -99,9 +98,7 @@ class IncomingMove {
         ...transferId && {
           transfer_id: transferId,
           lineage: Object.fromEntries(
-            bindings.map((
-              binding,
-            ) => [binding, [transferId, ...lineage?.[binding] ?? []].slice(0, LINEAGE_LENGTH_MAX)]),
+            bindings.map((binding) => [binding, extendLineage(transferId, lineage?.[binding])]),
           ),
         },
       },

@@ -84,6 +84,7 @@ export class OutgoingMove {
         transferId: this.transferId,
         lineage: entry && this.#deps.ledger.lineageOf(entry, this.#space()),
       };
+      await this.#deps.ledger.recordTransfer(this.#spaceId, Object.values(volumes), this.transferId);
       const { stream } = await this.#deps.links.open(to, RECEIVE_SERVICE, offer, { signal });
       signal.addEventListener("abort", () => stream.reset(signal.reason));
       void stream.closed.then((reason) => this.#abort.abort(reason));

@@ -75,7 +75,7 @@ export class VolumeCollector {
     await this.#queue.close(CLOSE_TIMEOUT_MS);
   }
 
-  /** Deletes the copies of aborted moves soon. */
+  /** Deletes the copies of aborted moves soon, as far as their originals still exist. */
   collectAborted(): void {
     this.#queue.add(ABORTED);
   }
@@ -110,16 +110,24 @@ export class VolumeCollector {
       this.#queue.addAfter(COUNT, COUNT_INTERVAL_MS);
       await this.#count();
     } else if (key === ABORTED) {
-      const aborted = copies.list().filter((copy) => copies.stageOf(copy) === "aborted");
-      for (const name of new Set(aborted.map(({ driver }) => driver))) {
-        await this.#collect(drivers.require(name), (verdict) => verdict.reason === "move_aborted");
-      }
+      await this.#collectAborted();
     } else if (key === CHECK || key === RECHECK) {
       if (key === CHECK) this.#queue.addAfter(CHECK, CHECK_INTERVAL_MS);
       await Promise.all(drivers.available.map((driver) => losses.check(driver)));
     } else {
       const copy = copies.list().find(({ id }) => id === key);
       if (copy?.stage === "retained") await this.#confirm(copy);
+    }
+  }
+
+  async #collectAborted(): Promise<void> {
+    const { copies, confirmations, drivers } = this.#deps;
+    const aborted = copies.list().filter((copy) => copies.stageOf(copy) === "aborted");
+    for (const copy of aborted) {
+      if (await confirmations.refresh(copy) === "failed") this.#queue.addAfter(ABORTED, RETRY_MS);
+    }
+    for (const name of new Set(aborted.map(({ driver }) => driver))) {
+      await this.#collect(drivers.require(name), (verdict) => verdict.reason === "move_aborted");
     }
   }
 
@@ -156,6 +164,7 @@ export class VolumeCollector {
   async #countCopy(copy: VolumeCopy): Promise<void> {
     const { copies, confirmations } = this.#deps;
     if (copy.stage === "retained") await this.#confirm(copy);
+    else if (copies.stageOf(copy) === "aborted") await confirmations.refresh(copy);
     const isDeleted = new SpaceFates(this.#deps).of(copy.space_id) === "deleted";
     const elapsedMs = this.#stopwatches.lap(copy.id, isDeleted);
     const used = Object.values(copy.volumes).flatMap((name) => {

@@ -6,7 +6,7 @@ import type { DriverRegistry, Instance } from "../drivers/mod.ts";
 import { mixedVersionError, type Node, type Write } from "../../cluster/node/mod.ts";
 import type { VolumeLedger } from "./ledger.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId } from "../../cluster/records/mod.ts";
-import { findSpace, isInProgress, type Space } from "../../model/spaces/mod.ts";
+import { findSpace, hostStateOf, isInProgress, type Space } from "../../model/spaces/mod.ts";
 import { CopyFields, type CopyStep, planCopy, type VolumeCopy } from "./copy_plan.ts";
 import { SpaceFates } from "./fates.ts";
 import type { MoveFacts } from "./plan.ts";
@@ -27,7 +27,7 @@ export interface VolumeCopiesDeps {
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly log: Logger;
-  /** Called when a move is known to be aborted, so that its copy can go. */
+  /** Called when a move is known to be aborted, so that its copy can go if the original exists. */
   readonly onAborted: () => void;
 }
 
@@ -85,7 +85,7 @@ export class VolumeCopies {
     };
   }
 
-  /** Records a copy and lets `fill` write its volumes. They are deleted if it throws. */
+  /** Records a copy and lets `fill` write its volumes. The copy is aborted if it throws. */
   async receive(copy: Omit<NewCopy, "stage">, fill: () => Promise<void>): Promise<void> {
     const creation = this.creation({ ...copy, stage: "receiving" });
     this.#receiving.add(creation.id);
@@ -122,9 +122,10 @@ export class VolumeCopies {
     if (copy.stage === "retained") return "retained";
     if (this.#receiving.has(copy.id)) return "arriving";
     if (this.#isAborted(copy)) return "aborted";
-    const move = findSpace(this.#deps.node, copy.space_id)?.move_state;
+    const { node } = this.#deps, space = findSpace(node, copy.space_id), move = space?.move_state;
+    // A lost source never ends its move.
     const isPending = copy.stage === "bound" || this.#plan(copy) === "bind" ||
-      (move?.id === copy.move_id && isInProgress(move));
+      (move?.id === copy.move_id && isInProgress(move) && hostStateOf(node, space!) === "reachable");
     return isPending ? "arriving" : "unconfirmed";
   }
 
@@ -149,7 +150,11 @@ export class VolumeCopies {
   async #advance(id: string): Promise<void> {
     const copy = this.list().find((copy) => copy.id === id);
     if (!copy || this.#receiving.has(id)) return;
-    if (this.#isAborted(copy)) return this.#deps.onAborted();
+    if (this.#isAborted(copy)) {
+      this.#deps.onAborted();
+      if (!copy.is_aborted) await this.#update(id, { is_aborted: true });
+      return;
+    }
     switch (this.#plan(copy)) {
       case "bind":
         return await this.#bind(copy.space_id);
@@ -190,9 +195,10 @@ export class VolumeCopies {
     });
   }
 
-  #isAborted({ id, space_id, transfer_id }: VolumeCopy): boolean {
+  #isAborted({ id, space_id, transfer_id, is_aborted }: VolumeCopy): boolean {
+    if (is_aborted || this.#aborted.has(id)) return true;
     const reported = findSpace(this.#deps.node, space_id)?.aborted_transfers;
-    return this.#aborted.has(id) || (transfer_id !== undefined && reported?.includes(transfer_id) === true);
+    return transfer_id !== undefined && reported?.includes(transfer_id) === true;
   }
 
   #isInUse({ driver, volumes }: VolumeCopy): boolean {
@@ -220,7 +226,7 @@ export class VolumeCopies {
     );
   }
 
-  #update(id: string, fields: Pick<VolumeCopy, "stage"> | CopyTimes): Promise<void> {
+  #update(id: string, fields: Pick<VolumeCopy, "stage"> | { is_aborted: true } | CopyTimes): Promise<void> {
     return commit(this.#deps.node, [{ op: "update", kind: KIND, id, fields }]);
   }
 }

@@ -21,8 +21,10 @@ export const CopyFields = z.object({
   space: RestorableFields.optional(),
   /** At the target: the ID of the transfer. A source whose database was rolled back can repeat a move, but not this. */
   transfer_id: z.string().optional(),
-  /** At the target: the verified transfers that each volume has come through, by binding, the latest first. */
+  /** At the target: the transfers that each volume descends from, by binding, the latest first. */
   lineage: z.record(z.string(), z.array(z.string())).optional(),
+  /** At the target: a server has seen the transfer fail. */
+  is_aborted: z.boolean().optional(),
   /** At the source: the ID of the transfer, if the target has verified its copy by path. */
   verified_as: z.string().optional(),
   /** At the source: for how long a live host has used a copy of each volume, by name. */

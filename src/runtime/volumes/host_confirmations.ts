@@ -1,4 +1,7 @@
-/** Lets the source of a move ask a space's host whether it still uses copies of the volumes that were left behind. */
+/**
+ * Lets a server ask a space's host whether it still has the files of a copy: the one that a move left at its source, or
+ * the partial one that a failed move left at its target.
+ */
 
 import { z } from "zod";
 import { type Clock, withTimeout } from "../../base/mod.ts";
@@ -15,7 +18,7 @@ import type { VolumeLosses } from "./losses.ts";
 const LINEAGE_SERVICE = "volumes.lineage";
 const QUERY_TIMEOUT_MS = 30_000;
 
-/** The verified moves that each of a space's volumes has come through, by binding. */
+/** The transfers that each of a space's volumes descends from, by binding. */
 const Lineage = z.record(z.string(), z.array(z.string()));
 type Lineage = z.output<typeof Lineage>;
 
@@ -42,17 +45,24 @@ export class HostConfirmations {
     deps.links?.serveCall(LINEAGE_SERVICE, z.string(), (spaceId) => this.#lineageInUse(spaceId));
   }
 
-  /** Asks the host about a retained copy. A host that fails, or that runs an earlier release, confirms nothing. */
-  async refresh(copy: VolumeCopy): Promise<void> {
+  /**
+   * Asks the host about a retained or aborted copy. A host that fails, or that runs an earlier release, confirms
+   * nothing. Returns `failed` if a reachable host gave no response.
+   */
+  async refresh(copy: VolumeCopy): Promise<"done" | "failed"> {
     const { node, nodeId, links, clock } = this.#deps;
     const space = new SpaceFates(this.#deps).current(copy.space_id);
-    const attempt = copy.verified_as;
-    if (!space || attempt === undefined || hostStateOf(node, space) !== "reachable") return this.forget(copy);
+    const attempt = copy.stage === "retained" ? copy.verified_as : copy.transfer_id;
+    if (!space || attempt === undefined || hostStateOf(node, space) !== "reachable") {
+      this.forget(copy);
+      return "done";
+    }
     const { space_id, node_id: hostId } = space;
     const response = hostId === nodeId ? this.#lineageInUse(space_id) : links?.call(hostId, LINEAGE_SERVICE, space_id);
     const lineage = Lineage.safeParse(response && await withTimeout(clock, QUERY_TIMEOUT_MS, response.catch(() => {})));
     const names = Object.entries(copy.volumes).filter(([binding]) => lineage.data?.[binding]?.includes(attempt));
     this.#responses.set(copy.id, { hostId, names: names.map(([, name]) => name) });
+    return lineage.success ? "done" : "failed";
   }
 
   /** Checks that the space's host is alive, and that its last response confirmed one of a copy's volumes. */

@@ -25,6 +25,9 @@ const NameMap = z.record(z.string(), z.string()).catch(() => ({}));
 /** The identity of a volume that a move or restore has filled, until the runtime has been asked for its real one. */
 export const EXPECTED = "?";
 
+/** The copies of transfers further back than this are kept. */
+const LINEAGE_LENGTH_MAX = 32;
+
 const Fields = z.object({
   space: RestorableFields,
   engine: z.enum(DRIVER_NAMES).catch("docker"),
@@ -48,7 +51,7 @@ const Fields = z.object({
   protections: z.record(z.string(), z.enum(PROTECTIONS)).catch(() => ({})),
   /** The identities of the volumes that are known to have existed, by name. Null in entries of earlier releases. */
   seen: z.record(z.string(), z.string()).nullable().catch(null),
-  /** The verified transfers that each volume has come through, by name, the latest first. */
+  /** The transfers that each volume descends from, by name, the latest first: it was their original, or a verified copy. */
   lineage: z.record(z.string(), z.array(z.string())).catch(() => ({})),
   /** The users whose files are in volumes that were out of use when the space was transferred, by name. */
   former_owners: NameMap,
@@ -76,7 +79,7 @@ type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data"
 
 /** Where the volumes that a space is bound to come from. */
 interface Provenance {
-  /** The verified transfers that they have come through, by binding. */
+  /** The transfers that they descend from, by binding. */
   readonly lineage?: Readonly<Record<string, readonly string[]>>;
   /** The ID of the restore's `volume_replacement`, or "" if it is unknown. The volumes that it replaces never expire. */
   readonly replacementId?: string;
@@ -222,7 +225,7 @@ export class VolumeLedger implements DeletedSpaces {
     });
   }
 
-  /** Returns the verified transfers that the volumes which a space uses have come through, by binding. */
+  /** Returns the transfers that the volumes which a space uses descend from, by binding. */
   lineageOf({ bindings, dropped, lineage }: LedgerEntry, { volume_loss }: Space): Record<string, string[]> {
     // The record is checked too, because a rolled-back ledger has forgotten the loss.
     const isIntact = (name: string) => !dropped.includes(name) && !volume_loss?.volumes.includes(name);
@@ -230,6 +233,15 @@ export class VolumeLedger implements DeletedSpaces {
       Object.entries(bindings).filter(([, name]) => isIntact(name) && Object.hasOwn(lineage, name))
         .map(([binding, name]) => [binding, lineage[name]]),
     );
+  }
+
+  /** Records that a transfer is about to read a space's volumes, so that they can stand in for its partial copy. */
+  async recordTransfer(spaceId: string, names: readonly string[], transferId: string): Promise<void> {
+    await this.update(spaceId, (entry) => {
+      for (const name of names.filter((name) => holds(entry, name))) {
+        entry.lineage[name] = extendLineage(transferId, entry.lineage[name]);
+      }
+    });
   }
 
   /** Returns the write that records a space's move to another server. */
@@ -404,6 +416,11 @@ export class VolumeLedger implements DeletedSpaces {
     this.#parsed.set(record, entry);
     return entry;
   }
+}
+
+/** Adds a transfer to a volume's lineage. */
+export function extendLineage(transferId: string, earlier: readonly string[] = []): string[] {
+  return [transferId, ...earlier].slice(0, LINEAGE_LENGTH_MAX);
 }
 
 /** Checks whether an entry already reflects a space and its instances, as it does before most steps. */

@@ -7,7 +7,7 @@
 export { bindingOf, movedVolumeName, parseBinding } from "./bindings.ts";
 export type { VolumeCopies } from "./copies.ts";
 export { driverHolding, type InventoryDeps, type MoveInventory, takeInventory } from "./inventory.ts";
-export { type LedgerEntry, VolumeLedger } from "./ledger.ts";
+export { extendLineage, type LedgerEntry, VolumeLedger } from "./ledger.ts";
 export type { VolumeLosses } from "./losses.ts";
 export { updateSpace } from "./records.ts";
 export { UNUSED_REASONS, type UnusedVolume, UnusedVolumes } from "./unused.ts";

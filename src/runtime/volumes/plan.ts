@@ -34,6 +34,10 @@ export interface MoveFacts extends Pick<HolderFacts, "spaceId" | "fate" | "delet
   readonly stage: "arriving" | "aborted" | "unconfirmed" | "retained";
   /** How long live hosts have used a verified copy of the volume. Undefined unless one confirms that it still does. */
   readonly usedMs?: number;
+  /** A live host confirms that it has the volume from which an `aborted` copy was taken, or a verified copy of that. */
+  readonly hasOriginal?: boolean;
+  /** A recovery has replaced the space with one that has older files. */
+  readonly isRecovered?: boolean;
 }
 
 /** The input of {@link planVolume}. */
@@ -49,28 +53,36 @@ export interface VolumeFacts {
 }
 
 /** Why a volume has no expiry. */
-export type KeepReason = Protection | "awaiting_host" | "move_unconfirmed" | "not_mounted";
+export type KeepReason = Protection | "awaiting_host" | "move_incomplete" | "move_unconfirmed" | "not_mounted";
+
+/** Why a volume expires. */
+type ExpiryReason = "space_deleted" | "moved" | "move_incomplete";
 
 /** A volume's fate. Users see all but those `in_use`, and can delete them. */
 export type Verdict =
   | { readonly kind: "in_use" }
   | { readonly kind: "keep"; readonly reason: KeepReason }
-  | { readonly kind: "expire"; readonly reason: "space_deleted" | "moved"; readonly leftMs: number }
-  | { readonly kind: "delete"; readonly reason: "space_deleted" | "moved" | "move_aborted" };
+  | { readonly kind: "expire"; readonly reason: ExpiryReason; readonly leftMs: number }
+  | { readonly kind: "delete"; readonly reason: ExpiryReason | "move_aborted" };
 
 /** Decides what happens to a volume. It is only deleted on positive evidence; in doubt it is kept and listed. */
 export function planVolume(facts: VolumeFacts): Verdict {
   const { holders, move } = facts, spaces = move ? [...holders, move] : holders;
   const isBound = holders.some(({ fate, isDropped }) => fate === "here" && !isDropped);
   if (facts.isUnaccounted || isBound || move?.stage === "arriving") return { kind: "in_use" };
-  if (move?.stage === "aborted" && holders.length === 0) return { kind: "delete", reason: "move_aborted" };
+  const isPartial = move?.stage === "aborted" && holders.length === 0;
+  if (isPartial && move.hasOriginal) return { kind: "delete", reason: "move_aborted" };
   if (spaces.some(({ fate }) => fate === "unknown")) return { kind: "in_use" };
 
   const protection = holders.find(({ protection }) => protection !== undefined)?.protection;
   if (protection !== undefined) return { kind: "keep", reason: protection };
-  if (spaces.length > 0 && spaces.every(({ fate }) => fate === "deleted")) {
-    return countDown(facts, "space_deleted", Math.min(...spaces.map(({ deletedMs }) => deletedMs)));
+  // What a target received from a lost host can be newer than the snapshot that the space was recovered from.
+  const mayBeNewest = move?.isRecovered && move.stage !== "retained";
+  if (spaces.length > 0 && spaces.every(({ fate }) => fate === "deleted") && !mayBeNewest) {
+    const deletedMs = Math.min(...spaces.map(({ deletedMs }) => deletedMs));
+    return countDown(facts, isPartial ? "move_incomplete" : "space_deleted", deletedMs);
   }
+  if (isPartial) return { kind: "keep", reason: "move_incomplete" };
   if (move === undefined || holders.some(({ spaceId }) => spaceId !== move.spaceId)) {
     return { kind: "keep", reason: "not_mounted" };
   }
@@ -78,7 +90,7 @@ export function planVolume(facts: VolumeFacts): Verdict {
   return move.usedMs === undefined ? { kind: "keep", reason: "awaiting_host" } : countDown(facts, "moved", move.usedMs);
 }
 
-function countDown(facts: VolumeFacts, reason: "space_deleted" | "moved", elapsedMs: number): Verdict {
+function countDown(facts: VolumeFacts, reason: ExpiryReason, elapsedMs: number): Verdict {
   const leftMs = Math.max(0, RETENTION_MS - elapsedMs);
   return leftMs > 0 || facts.isMounted || facts.mayBeOutdated
     ? { kind: "expire", reason, leftMs }

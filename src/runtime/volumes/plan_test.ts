@@ -27,12 +27,20 @@ Deno.test("a move's source expires only while a host confirms that it uses a cop
 });
 
 Deno.test("a target's copy is deleted early only if its move is known to be aborted", () => {
-  const planAt = (stage: MoveFacts["stage"]) => plan({ move: { ...MOVED, stage } });
+  const planAt = (stage: MoveFacts["stage"]) => plan({ move: { ...MOVED, stage, hasOriginal: true } });
   assert.deepEqual((["arriving", "aborted", "unconfirmed"] as const).map(planAt), [
     "in_use",
     "delete move_aborted",
     "keep move_unconfirmed",
   ]);
+});
+
+Deno.test("a partial copy without a known original only expires with a space that no recovery has replaced", () => {
+  const partial: MoveFacts = { ...DELETED, stage: "aborted" };
+  assert.equal(plan({ move: { ...partial, ...MOVED } }), "keep move_incomplete");
+  assert.equal(plan({ move: { ...partial, deletedMs: RETENTION_MS - 5 } }), "expire move_incomplete 5");
+  assert.equal(plan({ move: { ...partial, isRecovered: true } }), "keep move_incomplete");
+  assert.equal(plan({ move: { ...partial, stage: "unconfirmed", isRecovered: true } }), "keep move_unconfirmed");
 });
 
 Deno.test("no other fact makes a used, protected or unknown volume deletable", () => {

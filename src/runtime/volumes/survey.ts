@@ -108,12 +108,15 @@ function moveFacts(
   copy: VolumeCopy,
   name: string,
 ): MoveFacts {
+  const fate = fates.of(copy.space_id), isConfirmed = confirmations.isConfirmed(copy, name);
   return {
     spaceId: copy.space_id,
-    fate: fates.of(copy.space_id),
+    fate,
     deletedMs: copy.deleted_ms,
     stage: copies.stageOf(copy),
-    usedMs: confirmations.isConfirmed(copy, name) ? copy.used_ms[name] ?? 0 : undefined,
+    usedMs: isConfirmed ? copy.used_ms[name] ?? 0 : undefined,
+    hasOriginal: isConfirmed,
+    isRecovered: fate === "deleted" && fates.isRecovered(copy.space_id),
   };
 }
 

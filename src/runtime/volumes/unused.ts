@@ -29,6 +29,7 @@ export const UNUSED_REASONS: Readonly<Record<UnusedReason, string>> = {
   moved: "its space has moved",
   awaiting_host: "its space has moved, and no live host uses a verified copy",
   move_aborted: "the copy of a failed move",
+  move_incomplete: "an incomplete copy from a failed move, and no live host confirms that it has the original",
   move_unconfirmed: "the copy of an interrupted move, which may be incomplete or newer",
   restored: "replaced by a restore",
   recovered: "replaced by a recovery",
@@ -123,7 +124,7 @@ export class UnusedVolumes {
     return { kind: "removed" };
   }
 
-  /** Archives a volume through a temporary workload. Requires the Copy Files permission. */
+  /** Archives a volume through a temporary workload. Requires Copy Files. The API route checks a token's scope. */
   async download(principal: Principal, name: string, signal: AbortSignal): Promise<VolumeDownload | Rejection> {
     const { drivers, collector, workloadFor, audit } = this.#deps;
     try {
@@ -149,13 +150,10 @@ export class UnusedVolumes {
   }
 
   #rejectDownload(principal: Principal, volume: SurveyedVolume): Rejection | undefined {
-    const { node } = this.#deps, { credential } = principal, { name, holders } = volume;
+    const { node } = this.#deps, { name, holders } = volume;
     const forbidden = (why: string): Rejection => ({ kind: "forbidden", reason: `Downloading a volume ${why}` });
     if (isPrincipalStale(node, principal) || node.isStale("space")) {
       return { kind: "unavailable", reason: STALE_ACCESS_MESSAGE };
-    }
-    if (credential.kind === "token" && credential.scopes.length > 0 && !credential.scopes.includes("spaces")) {
-      return forbidden('requires a token with the "spaces" scope');
     }
     if (!principal.can(Permission.CopyFiles)) return forbidden("requires the Copy Files permission");
     // An outdated copy has files that the previous owner may have deleted before the transfer.

@@ -84,10 +84,9 @@ Deno.test("an unused volume can be downloaded with Copy Files, even after its te
     const outcome = await server.during(server.spaces.unusedVolumes.download(principal, "home-web-home", signal));
     return outcome.kind === "download" ? await new Response(outcome.body).text() : outcome.kind;
   };
-  const readToken = { ...OPERATOR, credential: { kind: "token", scopes: ["read"] } } as unknown as Principal;
   assert.deepEqual(
-    await Array.fromAsync([copier("ana"), copier("ben"), developer("ana"), readToken], download),
-    ["archive", "not_found", "forbidden", "forbidden"],
+    await Array.fromAsync([copier("ana"), copier("ben"), developer("ana")], download),
+    ["archive", "not_found", "forbidden"],
   );
 });
 

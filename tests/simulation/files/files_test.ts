@@ -123,6 +123,48 @@ Deno.test("a target that crashed deletes its partial copy once the source report
   assert.deepEqual(await unused(world, b), []);
 });
 
+for (const isSourceUp of [true, false]) {
+  Deno.test(`a partial copy is kept if the source's disk is destroyed and its server ${isSourceUp ? "keeps running" : "returns"}`, async () => {
+    using world = await FilesWorld.start();
+    const [a, b] = world.hosts;
+    await world.during(world.move(b));
+    await world.until(() => b.engines[0].volumeContents.size > 0);
+    if (!isSourceUp) world.kill(a);
+    world.destroy(() => a.engines[0].wipe());
+    await world.during(b.spaces!.moves.cancel(OPERATOR, world.space()!));
+    await world.pass(60_000);
+    assert.deepEqual(await unused(world, b), ["move_incomplete"]);
+    world.kill(b);
+    await world.settle();
+    await world.during(a.spaces!.volumeLosses.dismiss(OPERATOR, world.space()!));
+    await world.passDays(30);
+    assert.deepEqual(await unused(world, b), ["move_incomplete"]);
+  });
+}
+
+Deno.test("a partial copy is listed while its source is down, and deleted when that returns with the files", async () => {
+  using world = await FilesWorld.start();
+  const [a, b] = world.hosts;
+  await world.during(world.move(b));
+  await world.until(() => b.engines[0].volumeContents.size > 0);
+  world.kill(a);
+  await world.passDays(30);
+  assert.deepEqual(await unused(world, b), ["move_incomplete"]);
+  await world.settle();
+  await world.until(() => b.engines[0].volumeContents.size === 0);
+});
+
+Deno.test("a target that crashed together with the source lists its copy while the source stays down", async () => {
+  using world = await FilesWorld.start();
+  const [a, b] = world.hosts;
+  await world.during(world.move(b));
+  await world.until(() => b.engines[0].volumeContents.size > 0);
+  for (const host of [b, a]) world.kill(host);
+  b.start();
+  await world.pass(15_000);
+  assert.deepEqual(await unused(world, b), ["move_unconfirmed"]);
+});
+
 Deno.test("a restore holds after a move and a rollback, and the volume that it replaced never expires", async () => {
   using world = await FilesWorld.start();
   const [, b] = world.hosts;

@@ -144,11 +144,11 @@ export class FilesWorld implements Disposable {
     this.#checkEdits();
     change();
     this.hasLostVolumes = true;
-    // An unfinished move is no backup: its copy goes when it fails.
-    const unfinished = this.hosts.flatMap(({ disk }) => disk.list("volume_copy"))
-      .filter(({ fields }) => fields.move_id === this.space()?.move_state?.id && fields.stage !== "retained")
+    // The deletion of an aborted copy may be under way, because its original existed a moment ago.
+    const aborted = this.hosts.flatMap(({ disk }) => disk.list("volume_copy"))
+      .filter(({ fields }) => fields.is_aborted)
       .flatMap(({ fields }) => Object.values(fields.volumes as Record<string, string>));
-    for (const edit of this.#missingEdits(unfinished)) this.#edits.delete(edit);
+    for (const edit of this.#missingEdits(aborted)) this.#edits.delete(edit);
   }
 
   /** Copies the servers' data directories, and returns a function that kills them and puts the copies back. */
