@@ -132,7 +132,7 @@ export class Drain {
       if (this.#items.get(name)?.status === "left") continue;
       const message = users.length > 0
         ? `Space "${users[0].name}" still uses it here`
-        : "No space here mounts it, so it has no target. Download or delete it with knot spaces volumes";
+        : "No space of its user could take it along. Download or delete it with knot spaces volumes";
       this.#items.set(name, { ...this.#item("volume", name, userId), status: "left", message });
     }
   }

@@ -45,6 +45,12 @@ export interface EvacuationContext {
   reportVolume(name: string, outcome: Outcome): void;
 }
 
+/** A user's volume that a space could take along. */
+interface Cargo extends UserVolume {
+  /** The space mounts it, or would at its next start. */
+  readonly isMounted: boolean;
+}
+
 /** A space that has to stay stopped from the copy of its owner's volumes until its own move. */
 interface HeldSpace {
   /** The request that keeps it stopped. Any other one means that a user has intervened. */
@@ -54,7 +60,7 @@ interface HeldSpace {
 
 /**
  * A user's volumes travel with the first space that mounts them. The other spaces that mount them are stopped before
- * that, and follow to the same target.
+ * that, and follow to the same target. Those that no space mounts travel with the user's first space that moves.
  */
 export class Evacuation {
   readonly #deps: EvacuationDeps;
@@ -64,6 +70,8 @@ export class Evacuation {
   readonly #copied = new Map<string, { readonly volume: UserVolume; readonly to: Target }>();
   /** The names of the copied volumes whose original may have changed since. */
   readonly #diverged = new Set<string>();
+  /** The names of the volumes that were left because their target has one of its own. */
+  readonly #rejected = new Set<string>();
 
   constructor(deps: EvacuationDeps, context: EvacuationContext) {
     this.#deps = deps;
@@ -129,8 +137,9 @@ export class Evacuation {
   }
 
   /** Moves a space with those of its owner's volumes that the target lacks. Returns the reason of a failure. */
-  async #move(id: string, target: Target, volumes: readonly UserVolume[]): Promise<string | undefined> {
+  async #move(id: string, target: Target, offered: readonly Cargo[]): Promise<string | undefined> {
     const { moves, nodeId } = this.#deps, { reportSpace, reportVolume } = this.#context;
+    const volumes = offered.filter(({ isMounted }) => isMounted || target.takesUnmounted);
     const carried = volumes.filter(({ binding }) => !target.existing.includes(binding));
     // No other space is stopped for a move that would be rejected.
     const plan = await moves.plan(OPERATOR, this.#require(id), { node_id: target.node_id });
@@ -156,23 +165,31 @@ export class Evacuation {
         this.#copied.set(volume.binding, { volume, to: target });
         reportVolume(volume.name, { status: "moved", message: `Copied to ${describe(target)}` });
       } else if (this.#copied.get(volume.binding)?.to.node_id !== target.node_id) {
-        const message = `${target.hostname} already has the user's volume, which space "${space.name}" mounts now. ` +
+        const use = volume.isMounted ? `, which space "${space.name}" mounts now` : "";
+        const message = `${target.hostname} already has the user's volume${use}. ` +
           "Save this one with knot spaces volumes download";
+        this.#rejected.add(volume.name);
         reportVolume(volume.name, { status: "left", message });
       }
     }
     return undefined;
   }
 
-  /** Lists the owner's volumes that a space mounts, or would mount at its next start. */
-  async #userVolumesOf(space: Space): Promise<UserVolume[]> {
+  /** Lists the owner's volumes that a space mounts, and those that no space mounts and that have no outcome yet. */
+  async #userVolumesOf(space: Space): Promise<Cargo[]> {
     const engine = this.#deps.ledger.get(space.space_id)?.engine;
     const owned = (await listUserVolumes(this.#deps)).filter((volume) =>
       volume.userId === space.user_id && volume.engine === engine
     );
     if (owned.length === 0) return [];
     const { job } = await this.#deps.workloads.render(space);
-    return owned.filter(({ binding }) => job.volumes.some((volume) => bindingOf(volume, space.user_id) === binding));
+    const mounted = job.volumes.map((volume) => bindingOf(volume, space.user_id));
+    // A scheduler only reads the volumes of the space's job.
+    const readsAny = !this.#deps.drivers.require(engine!).capabilities.shared;
+    return owned.map((volume) => ({ ...volume, isMounted: mounted.includes(volume.binding) }))
+      .filter(({ isMounted, users, binding, name }) =>
+        isMounted || (readsAny && users.length === 0 && !this.#copied.has(binding) && !this.#rejected.has(name))
+      );
   }
 
   /** Stops the spaces, and remembers which of them to start again. */

@@ -54,6 +54,8 @@ export const TargetFacts = z.object({
   sharesScheduler: z.boolean(),
   /** The queried bindings for which the target has a volume of its own. */
   existing: z.array(z.string()),
+  /** The target can store a volume that the space does not mount. A scheduler creates volumes from the space's job. */
+  takesUnmounted: z.boolean().default(false),
 });
 /** The response of {@link TARGET_SERVICE}. */
 export type TargetFacts = z.output<typeof TargetFacts>;

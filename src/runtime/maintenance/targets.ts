@@ -30,7 +30,7 @@ export type Target = Host & TargetFacts;
 /** The criteria for choosing a target. */
 export interface TargetCriteria {
   readonly limits: DrainInput;
-  /** The bindings of the owner's volumes that the space mounts. */
+  /** The bindings of the owner's volumes that the space would take along. */
   readonly bindings: readonly string[];
   /** The server to which those volumes have already moved. */
   readonly preferredId: string | undefined;
@@ -80,8 +80,8 @@ export async function findTargets(deps: TargetDeps, space: Space, wishes: Target
 export async function answerTargetQuery(deps: TargetDeps, query: TargetQuery): Promise<TargetFacts> {
   const { drivers } = deps, { spaceId, platform, bindings } = query;
   const claims = await Promise.all(drivers.available.map((driver) => isClaimed(driver, spaceId)));
-  const existing = await existingUserVolumes(deps, drivers.forPlatform(platform), bindings);
-  return { sharesScheduler: claims.includes(true), existing };
+  const driver = drivers.forPlatform(platform), existing = await existingUserVolumes(deps, driver, bindings);
+  return { sharesScheduler: claims.includes(true), existing, takesUnmounted: !driver.capabilities.shared };
 }
 
 /** Sorts by the first criterion on which two items differ, and otherwise keeps their order. */

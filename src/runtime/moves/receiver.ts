@@ -56,6 +56,16 @@ export function serveIncomingMoves(links: MoveLinks, deps: ReceiverDeps): void {
   );
 }
 
+/** Where a space's volumes go on this server. */
+interface Arrival {
+  readonly driver: Driver;
+  readonly workload: Workload;
+  /** Runtime names by binding. */
+  readonly volumes: Record<string, string>;
+  /** The bindings of the owner's volumes that a drain sends along, and that the space does not mount. */
+  readonly unmounted: string[];
+}
+
 class IncomingMove {
   readonly #deps: ReceiverDeps & { readonly room: IncomingRoom };
   readonly #offer: MoveOffer;
@@ -78,7 +88,7 @@ class IncomingMove {
     const space = await this.#awaitRecord(sourceId);
     this.#rejectIfClosed();
     await this.#rejectSharedScheduler();
-    const { driver, workload, volumes } = await this.#plan(space);
+    const { driver, workload, volumes, unmounted } = await this.#plan(space);
     await this.#rejectRepeatedMove(driver, volumes);
     await this.#removeOldInstances();
     await driver.prepare?.(workload, {
@@ -94,6 +104,7 @@ class IncomingMove {
         sequence,
         driver: driver.name,
         volumes,
+        unmounted,
         space: RestorableFields.parse(space),
         ...transferId && {
           transfer_id: transferId,
@@ -130,13 +141,14 @@ class IncomingMove {
   }
 
   /** Renders the job as it will run here, with fresh names for the arriving volumes. */
-  async #plan(space: Space): Promise<{ driver: Driver; workload: Workload; volumes: Record<string, string> }> {
+  async #plan(space: Space): Promise<Arrival> {
     const { workloads, drivers } = this.#deps;
     const { bindings } = this.#offer;
     const rendered = await workloads.render(space);
     const driver = drivers.forPlatform(rendered.template.platform);
+    const unmounted: string[] = [];
     for (const binding of bindings) {
-      const { owner, key } = parseBinding(binding);
+      const { owner, userId, key } = parseBinding(binding);
       if (owner === "image" && driver.capabilities.shared) {
         throw new Error(
           `${
@@ -144,9 +156,13 @@ class IncomingMove {
           } would not mount ${key}, a volume that only the image declares. Choose a Docker or Podman server`,
         );
       }
-      if (owner !== "image" && !rendered.job.volumes.some((volume) => bindingOf(volume, space.user_id) === binding)) {
+      if (owner === "image" || rendered.job.volumes.some((volume) => bindingOf(volume, space.user_id) === binding)) {
+        continue;
+      }
+      if (userId !== space.user_id || driver.capabilities.shared) {
         throw new Error(`the template no longer mounts volume "${key}". Update the space first`);
       }
+      unmounted.push(binding);
     }
     const [existing] = await existingUserVolumes(this.#deps, driver, bindings);
     if (existing) throw new Error(`the owner has got volume "${parseBinding(existing).key}" there in the meantime`);
@@ -156,7 +172,7 @@ class IncomingMove {
     const names = new Map(
       rendered.job.volumes.map((volume) => [volume.name, volumes[bindingOf(volume, space.user_id)] ?? volume.name]),
     );
-    return { driver, volumes, workload: workloads.toWorkload(space, rendered, names) };
+    return { driver, volumes, unmounted, workload: workloads.toWorkload(space, rendered, names) };
   }
 
   /** The server that accepted the request may not have known of a cordon or a full disk. */

@@ -177,7 +177,7 @@ export class VolumeCopies {
       const copy = this.list().find((copy) => copy.space_id === spaceId && this.#plan(copy) === "bind");
       if (!copy) return;
       const space = findSpace(node, spaceId) ?? { ...copy.space!, space_id: spaceId, volume_data: {} };
-      await ledger.rebind(space, copy.driver, copy.volumes, { lineage: copy.lineage });
+      await ledger.rebind(space, copy.driver, copy.volumes, { lineage: copy.lineage, unmounted: copy.unmounted });
       await this.#update(copy.id, { stage: "bound" });
     });
   }

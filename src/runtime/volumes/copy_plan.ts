@@ -23,6 +23,8 @@ export const CopyFields = z.object({
   transfer_id: z.string().optional(),
   /** At the target: the transfers that each volume descends from, by binding, the latest first. */
   lineage: z.record(z.string(), z.array(z.string())).optional(),
+  /** At the target: the bindings of the owner's volumes that the space takes along without mounting them. */
+  unmounted: z.array(z.string()).optional(),
   /** At the target: a server has seen the transfer fail. */
   is_aborted: z.boolean().optional(),
   /** At the source: the ID of the transfer, if the target has verified its copy by path. */

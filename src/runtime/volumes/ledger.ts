@@ -81,6 +81,8 @@ type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data"
 interface Provenance {
   /** The transfers that they descend from, by binding. */
   readonly lineage?: Readonly<Record<string, readonly string[]>>;
+  /** The bindings of the owner's volumes that the space only holds for other spaces. They never expire. */
+  readonly unmounted?: readonly string[];
   /** The ID of the restore's `volume_replacement`, or "" if it is unknown. The volumes that it replaces never expire. */
   readonly replacementId?: string;
 }
@@ -204,7 +206,7 @@ export class VolumeLedger implements DeletedSpaces {
     space: LedgerSpace,
     engine: DriverName,
     names: Readonly<Record<string, string>>,
-    { lineage, replacementId }: Provenance = {},
+    { lineage, unmounted, replacementId }: Provenance = {},
   ): Promise<void> {
     await this.adopt(space, engine, []);
     await this.update(space.space_id, (entry) => {
@@ -221,6 +223,9 @@ export class VolumeLedger implements DeletedSpaces {
         delete entry.protections[name];
         addVolume(entry, name, name);
         if (entry.seen) entry.seen[name] ??= EXPECTED;
+        if (!unmounted?.includes(binding)) continue;
+        entry.dropped.push(name);
+        entry.protections[name] = "user_volume";
       }
     });
   }

@@ -105,7 +105,29 @@ Deno.test("a drain never overwrites the user's volume at the target, and lists t
   assert.match(left(await cluster.drain("knot1")).join(), /^ana-home: knot2 already has the user's volume/);
   assert.deepEqual([cluster.read("shop", "work"), cluster.read("shop", "home")], ["shop", "target"]);
   assert.ok(cluster.hosts[0].engines[0].volumeContents.has("ana-home"));
-  assert.match(left(await cluster.drain("knot1")).join(), /^ana-home: No space here mounts it/);
+  assert.match(left(await cluster.drain("knot1")).join(), /^ana-home: No space of its user could take it along/);
+});
+
+Deno.test("a user's volume that no space mounts moves with another space, unless the target has one", async () => {
+  using cluster = await DrainCluster.start();
+  const remove = (name: string) =>
+    cluster.during(cluster.entry.service.delete(OPERATOR, cluster.space(name).space_id, { force: true }));
+  for (const user of ["ana", "bob"]) {
+    await cluster.create(`${user}-old`, { template: "home", user });
+    cluster.write(`${user}-old`, "home", "source");
+    await remove(`${user}-old`);
+    for (const name of ["first", "second"]) await cluster.create(`${user}-${name}`, { user });
+  }
+  await cluster.create("bob-new", { template: "home", user: "bob", on: 1 });
+  cluster.write("bob-new", "home", "target");
+
+  const report = await cluster.drain("knot1");
+  assert.equal(report.moved, 5);
+  assert.match(left(report).join(), /^bob-home: knot2 already has the user's volume\. Save/);
+  const unused = await cluster.during(cluster.hosts[1].spaces!.unusedVolumes.list(OPERATOR));
+  assert.deepEqual(unused.map(({ user_id, reason }) => [user_id, reason]), [["ana", "user_volume"]]);
+  await cluster.create("ana-new", { template: "home", on: 1 });
+  assert.deepEqual([cluster.read("ana-new", "home"), cluster.read("bob-new", "home")], ["source", "target"]);
 });
 
 Deno.test("a drain leaves a space whose template's zones have no target, and moves it when repeated", async () => {
