@@ -69,6 +69,8 @@ export class SimulatedEngine implements Engine {
   fault: (call: SimulatedCall) => Fault | undefined = () => undefined;
   /** The contents of volumes as tar archives, by name. A volume without an entry is empty. */
   readonly volumeContents = new Map<string, Uint8Array>();
+  /** The free space that `df` reports of a 20 KiB disk. By default, the engine does not reveal its disk. */
+  freeKib: number | undefined;
   /** Returns the latency of a call. */
   delayMs: (call: SimulatedCall) => number;
   readonly #clock: Clock;
@@ -134,7 +136,13 @@ export class SimulatedEngine implements Engine {
     return this.#call(
       "info",
       "",
-      () => ({ version: "0.0.0", cpus: 4, memoryBytes: 8 * 1024 ** 3, identity: this.name }),
+      () => ({
+        version: "0.0.0",
+        cpus: 4,
+        memoryBytes: 8 * 1024 ** 3,
+        identity: this.name,
+        ...this.freeKib !== undefined && { storage: { directory: "/volumes", isLocal: false } },
+      }),
     );
   }
 
@@ -320,7 +328,11 @@ export class SimulatedEngine implements Engine {
   run(id: string, { command, terminal }: Command): Promise<Process> {
     return this.#call("run", id, () => {
       const { shells, spec } = this.#running(id);
-      const script = command[3] === "knot-list" ? [this.#listingOf(spec.mounts[0].source)] : command;
+      const script = command[3] === "knot-list"
+        ? [this.#listingOf(spec.mounts[0].source)]
+        : command[0] === "df"
+        ? [`disk 20 0 ${this.freeKib} 0% /volumes`]
+        : command;
       const shell = new EchoShell(script, { isTerminal: terminal !== undefined });
       shells.add(shell);
       return shell;

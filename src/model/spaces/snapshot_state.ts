@@ -20,8 +20,8 @@ const SnapshotState = z.object({
 });
 
 const RestoreAction = z.discriminatedUnion("kind", [
-  /** Replaces the space's own volumes. */
-  z.object({ kind: z.literal("snapshot"), snapshot_id: z.string() }),
+  /** Replaces the space's own volumes. `force` skips the check of the host's free space. */
+  z.object({ kind: z.literal("snapshot"), snapshot_id: z.string(), force: z.boolean().optional() }),
   /** The same with the snapshot that the seed's source takes for this `snapshot_request`. */
   z.object({ kind: z.literal("fork"), request: z.number() }),
   /** Overwrites one file or directory. `mirror` also deletes the files that the snapshot lacks. */
@@ -39,6 +39,15 @@ const RestoreState = z.object({
   change: z.object({ from: Names, to: Names, run: z.boolean() }).optional(),
   /** Reverts the last restore that changed anything. */
   undo: RestoreAction.optional(),
+  /** That restore was itself an undo, so `undo` redoes the one before it. */
+  is_undone: z.boolean().optional(),
+});
+
+const RestoreRequest = z.object({
+  id: z.string(),
+  action: RestoreAction,
+  /** Set if the action reverts the previous one: `undo` a restore or a redo, and `redo` an undo. */
+  reversal: z.enum(["undo", "redo"]).optional(),
 });
 
 /** The snapshot registers. The host writes `snapshot_state`, `restore_state` and `is_seeded`; any server the others. */
@@ -46,7 +55,7 @@ export const SnapshotFields = z.object({
   /** Increases with each request. */
   snapshot_request: z.number().optional().catch(undefined),
   snapshot_state: SnapshotState.optional().catch(undefined),
-  restore: z.object({ id: z.string(), action: RestoreAction }).optional().catch(undefined),
+  restore: RestoreRequest.optional().catch(undefined),
   restore_state: RestoreState.optional().catch(undefined),
   /** Set at the creation of a fork or recovered space, which cannot start until a restore has filled its volumes. */
   seed: z.object({ source_id: z.string(), subjects: z.array(z.string()), is_recovery: z.boolean() })

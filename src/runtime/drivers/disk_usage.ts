@@ -11,6 +11,11 @@ export function minimumFreeBytes({ totalBytes }: DiskUsage): number {
   return Math.min(MINIMUM_FREE_BYTES, Math.floor(totalBytes / 20));
 }
 
+/** Returns what a disk can take before it counts as full. */
+export function usableBytes(usage: DiskUsage): number {
+  return Math.max(0, usage.freeBytes - minimumFreeBytes(usage));
+}
+
 /** Parses the output of `df -Pk PATH` (POSIX). Returns undefined for anything else. */
 export function parseDf(output: string): DiskUsage | undefined {
   const [, total, free] = /\s(\d+)\s+\d+\s+(\d+)\s+\d+%\s/.exec(output) ?? [];

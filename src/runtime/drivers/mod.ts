@@ -1,7 +1,7 @@
 /** The `Driver` interface through which knot runs spaces, and its implementation for each runtime. */
 export * from "./container_spec.ts";
 export type { DefaultLimits } from "./default_limits.ts";
-export { type DiskUsage, minimumFreeBytes } from "./disk_usage.ts";
+export { type DiskUsage, minimumFreeBytes, usableBytes } from "./disk_usage.ts";
 export * from "./driver.ts";
 export * from "./process.ts";
 export * from "./docker/engine.ts";

@@ -1,7 +1,7 @@
 /** Keeps a move from filling its target's disk. */
 
 import { type Clock, formatBytes, withTimeout } from "../../base/mod.ts";
-import { type Driver, minimumFreeBytes, type VolumeAccess } from "../drivers/mod.ts";
+import { type Driver, usableBytes, type VolumeAccess } from "../drivers/mod.ts";
 
 /** Measuring can take minutes. The move then proceeds, and the target ends it if the room runs out. */
 const SIZES_TIMEOUT_MS = 15_000;
@@ -22,7 +22,7 @@ export class IncomingRoom {
   async measure(driver: Driver, access: Omit<VolumeAccess, "name">): Promise<Room> {
     const receivedBefore = this.#receivedBytes;
     const usage = await driver.volumes.diskUsage?.(access).catch(() => undefined); // The image may lack `df`.
-    const bytes = usage && Math.max(0, usage.freeBytes - minimumFreeBytes(usage));
+    const bytes = usage && usableBytes(usage);
     return {
       bytes,
       take: (count) => {

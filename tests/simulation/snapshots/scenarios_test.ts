@@ -143,6 +143,69 @@ scenario("a recovery takes over name, shares and quota, where a fork exceeds the
   await assert.rejects(recoveries.recover(OPERATOR, cluster.space("shop-lost"), {}), /already been recovered/);
 });
 
+scenario("a recovery gives a space that has never run another server, under the same ID", async (cluster) => {
+  const { snapshots: { recoveries }, service } = cluster.entry, [lost, other] = cluster.hosts;
+  const input = { name: "new", user_id: "ana", template_id: "box", selected_node_id: lost.nodeId };
+  await cluster.during(service.create(OPERATOR, input));
+  const { space_id } = cluster.space("new");
+  cluster.setAlive(0, false);
+  assert.equal((await recoveries.plan(OPERATOR, cluster.space("new"), {})).snapshot, null);
+  assert.equal(await cluster.during(recoveries.recover(OPERATOR, cluster.space("new"), {})), space_id);
+  await cluster.settle(service.act(OPERATOR, space_id, "start"));
+  assert.deepEqual([cluster.space("new").node_id, statusOf(cluster.space("new"))], [other.nodeId, "running"]);
+  await assert.rejects(cluster.during(recoveries.recover(OPERATOR, cluster.space(), {})), /has no snapshots/);
+});
+
+scenario("forks and recovered spaces are saved as soon as they have their files", async (cluster) => {
+  const { requests, recoveries } = cluster.entry.snapshots, snapshot_id = await cluster.save("saved");
+  const assertSavedPromptly = async (name: string) => {
+    await cluster.until(() => cluster.space(name).snapshot_state !== undefined);
+    const { snapshot_state, state } = cluster.space(name);
+    assert.ok(snapshot_state!.error === "" && snapshot_state!.at_ms - state!.since_ms < 60_000, name);
+  };
+  for (const [name, start] of [["stopped", false], ["running", true]] as const) {
+    await cluster.settle(requests.fork(OPERATOR, cluster.space(), { name, snapshot_id, start }));
+    await assertSavedPromptly(name);
+  }
+  cluster.setAlive(0, false);
+  await cluster.settle(recoveries.recover(OPERATOR, cluster.space(), {}));
+  await assertSavedPromptly("shop");
+});
+
+scenario("a restore, fork or recovery that exceeds the host's free space fails before it writes", async (cluster) => {
+  const { requests, recoveries } = cluster.entry.snapshots, snapshot_id = await cluster.save("saved");
+  const engines = cluster.hosts.flatMap(({ engines }) => engines);
+  const assertRejected = async (name: string, request: Promise<unknown>) => {
+    const before = engines.map(({ volumeContents }) => volumeContents.size);
+    await cluster.settle(request);
+    assert.match(cluster.space(name).restore_state!.reason, /needs 8 B.*Docker's volumes on .* only has room for 0 B/);
+    assert.deepEqual(engines.map(({ volumeContents }) => volumeContents.size), before);
+  };
+  for (const engine of engines) engine.freeKib = 1;
+  await assertRejected("shop", requests.restore(OPERATOR, cluster.space(), { snapshot_id }));
+  await assertRejected("copy", requests.fork(OPERATOR, cluster.space(), { name: "copy" }));
+  engines[0].freeKib = 2;
+  await cluster.settle(requests.restore(OPERATOR, cluster.space("copy"), { snapshot_id }));
+  assert.equal(cluster.space("copy").restore_state!.phase, "done");
+  cluster.setAlive(0, false);
+  await assertRejected("shop", recoveries.recover(OPERATOR, cluster.space(), {}));
+  await cluster.settle(requests.restore(OPERATOR, cluster.space(), { snapshot_id, force: true }));
+  assert.equal(cluster.space().restore_state!.phase, "done");
+});
+
+scenario("a repeated undo reports that it has redone the restore", async (cluster) => {
+  const { requests, status } = cluster.entry.snapshots, snapshot_id = await cluster.save("saved");
+  const [{ directories: [directory] }] = await cluster.snapshots();
+  for (const path of [undefined, directory]) {
+    cluster.write("newer");
+    await cluster.settle(requests.restore(OPERATOR, cluster.space(), { snapshot_id, path }));
+    for (const expected of [/^newer: Undid the restore/, /^saved: Reverted the last undo/, /^newer: Undid/]) {
+      await cluster.settle(requests.undo(OPERATOR, cluster.space()));
+      assert.match(`${cluster.read()}: ${(await status.restoreReport(cluster.space()))!.message}`, expected);
+    }
+  }
+});
+
 scenario("history is closed to shared users, read tokens and a space's next owner", async (cluster) => {
   const { browser, requests } = cluster.entry.snapshots,
     input = { snapshot_id: await cluster.save("secret"), name: "copy" };

@@ -94,7 +94,7 @@ async function recover(io: Io, targets: readonly Target[], options: RecoverOptio
       errorPrefix,
     });
     io.stderr(`${describePlan(target.name, plan, io.nowMs()).map(printable).join("\n")}\n`);
-    return { ...target, zone: plan.to.zone, snapshot_id: plan.snapshot.snapshot_id };
+    return { ...target, zone: plan.to.zone, snapshot_id: plan.snapshot?.snapshot_id ?? "" };
   });
   if (planned.length > 0 && !options.yes) {
     if (!io.stdinIsTerminal) throw new CommandFailure("Cannot recover: confirm with --yes", "usage");
@@ -106,12 +106,10 @@ async function recover(io: Io, targets: readonly Target[], options: RecoverOptio
     return { id: String(space_id), name, ...json };
   });
   const recovered = await forEach(created, async ({ id, ...space }) => {
-    if (options.wait) await awaitSeed(io, { id, name: space.name });
-    if (!options.json) {
-      io.stdout(
-        `${printable(`${options.wait ? "Recovered" : "Recovering"} space "${space.name}" in zone ${space.zone}`)}\n`,
-      );
-    }
+    const isEmpty = space.snapshot_id === "", verb = options.wait || isEmpty ? "Recovered" : "Recovering";
+    if (options.wait && !isEmpty) await awaitSeed(io, { id, name: space.name });
+    const message = `${verb} space "${space.name}" in zone ${space.zone}${isEmpty ? ", empty and stopped" : ""}`;
+    if (!options.json) io.stdout(`${printable(message)}\n`);
     return { space_id: id, ...space };
   });
   if (options.json) printJson(io, recovered);
@@ -123,6 +121,9 @@ function describePlan(
   { to, snapshot, alternatives, lost_name, warnings }: RecoveryPlan,
   nowMs: number,
 ): string[] {
+  if (snapshot === null) {
+    return [`Space "${name}" has never run, so it has no files. It will get a server in zone ${to.zone}.`];
+  }
   const describe = (info: SnapshotInfo) =>
     `${relativeTime({ atMs: Math.min(Date.parse(info.created_at), nowMs), nowMs })} ` +
     `(${timeCell(info.created_at)}, snapshot ${info.snapshot_id}, ${describeConsistency(info)})`;

@@ -23,6 +23,7 @@ Examples:
 interface RestoreOptions {
   readonly snapshot?: string;
   readonly path?: string;
+  readonly force?: true;
   readonly undo?: true;
   readonly status?: true;
   readonly yes?: true;
@@ -37,7 +38,10 @@ export function restoreCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .option("--snapshot <ID>", 'the snapshot (see knot spaces snapshots), or "latest"')
     .option("--path <PATH>", "restore only this file or directory")
-    .addOption(new Option("--undo", "revert the last restore").conflicts(["snapshot", "path"]))
+    .option("--force", "restore even if the snapshot is larger than the host's free space")
+    .addOption(
+      new Option("--undo", "revert the last restore; repeating it reverts the undo").conflicts(["snapshot", "path"]),
+    )
     .addOption(new Option("--status", "show the status of the latest restore").conflicts(["snapshot", "path", "undo"]))
     .option("-y, --yes", "skip the confirmation on a terminal")
     .option("--no-wait", "return once the request is recorded")
@@ -54,7 +58,7 @@ export function restoreCommand(io: Io): Command {
 async function restore(
   io: Io,
   name: string,
-  { snapshot, path, undo, yes, wait }: RestoreOptions,
+  { snapshot, path, force, undo, yes, wait }: RestoreOptions,
 ): Promise<RestoreReport> {
   const errorPrefix = `Cannot restore space "${name}"`;
   if (!undo && snapshot === undefined) {
@@ -72,7 +76,7 @@ async function restore(
   const { restore_id } = await remoteOf(io).read({
     method: "POST",
     path: `${addressOf(name)}/restore${undo ? "/undo" : ""}`,
-    json: { snapshot_id: snapshot, path },
+    json: { snapshot_id: snapshot, path, force },
     isStream: true, // Looking up a path in a large snapshot can outlast the usual timeout.
     errorPrefix,
   });

@@ -19,6 +19,7 @@ import type { SnapshotProgress } from "../protocol.ts";
 import { storageServers } from "../repository.ts";
 import { restore } from "./restore.ts";
 import { begin, finish, hasSwitched } from "./restore_transitions.ts";
+import { assertRestoreFits } from "./room.ts";
 import { dueTrigger, type Trigger } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";
 import type { HostDeps, Task } from "./task.ts";
@@ -155,7 +156,11 @@ export class SnapshotController {
         reason: "The space's host failed or restarted during the restore",
       });
     }
-    const { id, action } = space.restore, run = () => restore(this.#deps, task, action);
+    const { id, action } = space.restore;
+    const run = async (): Promise<string[]> => {
+      await assertRestoreFits(this.#deps, task, action);
+      return await restore(this.#deps, task, action);
+    };
     await updateSpace(this.#deps.node, space.space_id, (current) => begin(current, id));
     const outcome = await (seed?.is_recovery ? this.#recoveries.run(run) : run()).then(
       (notes) => ({ phase: "done", reason: notes.join(". ") }) as const,

@@ -17,12 +17,19 @@ type Names = Readonly<Record<string, string>>;
 
 /** Accepts a request. The previous restore can be undone until this one changes something. */
 export function begin({ restore_state: last }: Space, id: string): Fields {
-  return { restore_state: { id, phase: "restoring", reason: "", ...last?.undo && { undo: last.undo } } };
+  return {
+    restore_state: {
+      id,
+      phase: "restoring",
+      reason: "",
+      ...last?.undo && { undo: last.undo, is_undone: last.is_undone === true },
+    },
+  };
 }
 
 /** Records how to revert the files that are about to be overwritten. */
-export function prepareUndo({ restore_state }: Space, undo: RestoreAction): Fields {
-  return { restore_state: { ...restore_state, undo } };
+export function prepareUndo(space: Space, undo: RestoreAction): Fields {
+  return { restore_state: { ...space.restore_state, ...undoFields(space, undo) } };
 }
 
 /** Makes the reconciler stop the space and keep it stopped. */
@@ -47,13 +54,17 @@ export function finish(space: Space, outcome: Pick<RestoreState, "phase" | "reas
     };
     return { restore_state: { ...state, ...result }, ...result.phase === "done" && seeded };
   }
-  const undo = hasSwitched(space) ? { kind: "volumes", volumes: change!.from, user_id } : state.undo;
+  const undo = hasSwitched(space) && undoFields(space, { kind: "volumes", volumes: change!.from, user_id });
   return {
-    restore_state: { ...state, ...result, ...undo && { undo } },
+    restore_state: { ...state, ...result, ...undo },
     // A recovery must not bring back the files from before the restore, so a snapshot is due immediately.
     ...hasSwitched(space) && snapshot_state &&
       { snapshot_state: { ...snapshot_state, at_ms: 0, saved_stop_ms: 0 } },
     // A stop that arrived meanwhile wins.
     ...change?.run && wanted.run && { wanted: { run: true, request: state.id, restart: false, renew: false } },
   };
+}
+
+function undoFields({ restore }: Space, undo: RestoreAction): Fields {
+  return { undo, is_undone: restore?.reversal === "undo" };
 }

@@ -12,7 +12,7 @@ import {
 import { type Coverage, sharesFate } from "../coverage.ts";
 import type { Repository, StorageServer } from "../repository.ts";
 
-/** The age at which a new space gets its first snapshot. */
+/** The age at which a space that starts empty gets its first snapshot. */
 const FIRST_DELAY_MS = 5 * 60_000;
 /** Doubles with each failure, up to the interval. */
 const RETRY_DELAY_MS = 30_000;
@@ -42,6 +42,8 @@ export function dueTrigger(space: Space, coverage: Coverage, { nowMs, intervalMs
   const firstDelayMs = Math.min(FIRST_DELAY_MS, intervalMs), elapsedMs = Math.abs(nowMs - (last?.at_ms ?? 0));
   const stoppedMs = stoppedSinceMs(space);
   if (stoppedMs === undefined) {
+    // A fork or recovered space has files from the beginning, but its owner's volumes may only exist once it runs.
+    if (last === undefined && space.seed && statusOf(space) === "running") return "schedule";
     // Not counted from the last start, which a space that keeps restarting would postpone forever.
     if (last === undefined) return nowMs - space.created_at_ms >= firstDelayMs ? "schedule" : undefined;
     const jitter = JITTER * parseInt(shortHash(space.space_id).slice(0, 2), 16) / 256;

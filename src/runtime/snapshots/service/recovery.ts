@@ -39,9 +39,9 @@ export const RecoveryInput = NewSpace.pick({ zone: true }).extend({ snapshot_id:
 /** Preview of a recovery, in the names of the REST API. */
 export const RecoveryPlan = z.object({
   to: z.object({ node_id: z.string(), hostname: z.string(), zone: z.string() }),
-  /** The name that the original space gets. */
+  /** The name that the original space gets, or "" without a snapshot. */
   lost_name: z.string(),
-  snapshot: SnapshotInfo,
+  snapshot: SnapshotInfo.nullable().describe("Null for a space that has never run, which only gets another server"),
   /** The newest live, stopped and complete snapshots, where they differ from `snapshot`. */
   alternatives: z.array(SnapshotInfo),
   warnings: z.array(z.string()),
@@ -53,6 +53,11 @@ export type RecoveryPlan = z.output<typeof RecoveryPlan>;
 /** Checks whether a space's host is lost, and no other space has taken its place. */
 export function isRecoverable(node: Node, space: Space): boolean {
   return hostStateOf(node, space) !== "reachable" && !isRecovered(node, space);
+}
+
+/** Checks that a space is not known to have files. Any that a cut-off host has created since stay there. */
+function hasNeverRun({ state, restore, volume_data, upstream_container_id }: Space): boolean {
+  return !state?.has_started && !restore && !upstream_container_id && Object.keys(volume_data).length === 0;
 }
 
 /** Plans and starts recoveries. Methods throw what `SnapshotError.rejectionOf` understands. */
@@ -88,6 +93,10 @@ export class Recoveries {
     const space = this.#admit(principal, target);
     const host = hostForCopy(this.#deps, space, zone);
     if ("kind" in host) throw new SnapshotError(host);
+    const to = { node_id: host.node_id, hostname: host.hostname, zone: host.zone };
+    if (snapshot_id === "latest" && hasNeverRun(space)) {
+      return { to, lost_name: "", snapshot: null, alternatives: [], warnings: [] };
+    }
     const history = await this.#deps.histories.of(space);
     const snapshot = describeSnapshot(findWholeSnapshot(history, snapshot_id));
     const all = wholeSnapshots(history).map(describeSnapshot);
@@ -98,7 +107,7 @@ export class Recoveries {
     ];
     const loss = volumeLossOf(space);
     return {
-      to: { node_id: host.node_id, hostname: host.hostname, zone: host.zone },
+      to,
       lost_name: lostNameOf(this.#deps.node, space),
       snapshot,
       alternatives: all.filter((other) => offered.includes(other) && other.snapshot_id !== snapshot.snapshot_id),
@@ -112,11 +121,21 @@ export class Recoveries {
     };
   }
 
-  /** Creates the space that takes over, and returns its ID. Its host then restores the files. */
+  /**
+   * Creates the space that takes over, and returns its ID. Its host then restores the files. A space that has never run
+   * keeps its ID, and stays stopped: a start would create its owner's volumes before other recoveries can fill them.
+   */
   async recover(principal: Principal, target: Space, input: unknown): Promise<string> {
-    const { to: host, snapshot: { snapshot_id } } = await this.plan(principal, target, input);
+    const { to: host, snapshot } = await this.plan(principal, target, input);
     const source = this.#admit(principal, target);
-    const action = { kind: "snapshot", snapshot_id } as const;
+    if (snapshot === null) {
+      const outcome = await this.#deps.service.update(principal, source.space_id, { selected_node_id: host.node_id });
+      rejectIf(outcome.kind !== "updated" && outcome);
+      const details = `Recovered space ${source.name}, which has never run, on ${host.hostname}`;
+      auditSpace(this.#deps, principal, source.space_id, { event: "Space Recover", details });
+      return source.space_id;
+    }
+    const { snapshot_id } = snapshot, action = { kind: "snapshot", snapshot_id } as const;
     const outcome = await recoverSpace(this.#deps, { source, subjects: historySubjects(source), action, host });
     if (outcome.kind !== "created") throw new SnapshotError(outcome);
     const details = `Recovered space ${source.name} from snapshot ${snapshot_id} on ${host.hostname}`;

@@ -33,7 +33,11 @@ import {
 } from "./operation.ts";
 
 /** A snapshot to restore, and optionally the only file or directory to restore from it. */
-export const RestoreInput = z.object({ snapshot_id: snapshotId, path: spacePath.optional() });
+export const RestoreInput = z.object({
+  snapshot_id: snapshotId,
+  path: spacePath.optional(),
+  force: z.boolean().optional().describe("Restore even if the snapshot is larger than the host's free space"),
+});
 
 /** A new space. Without a snapshot, it gets its source's current files. */
 export const ForkInput = NewSpace.pick({ name: true, zone: true })
@@ -56,7 +60,7 @@ export class SnapshotRequests {
 
   /** Requests the restore of a {@link RestoreInput}, and returns the request's ID. */
   async restore(principal: Principal, target: Space, input: unknown): Promise<string> {
-    const { snapshot_id: requested, path } = validated(RestoreInput, input);
+    const { snapshot_id: requested, path, force } = validated(RestoreInput, input);
     const space = this.#restorable(principal, target);
     const history = await this.#deps.histories.of(space);
     const snapshot = (path === undefined ? findWholeSnapshot : findSnapshot)(history, requested);
@@ -66,12 +70,13 @@ export class SnapshotRequests {
         !isOwn && !isSeed &&
           `Space "${space.name}" only has volumes that its owner's other spaces share. Restore a path instead`,
       );
-      return await this.#requestRestore(principal, space, { kind: "snapshot", snapshot_id }, `snapshot ${snapshot_id}`);
+      const action = { kind: "snapshot", snapshot_id, ...force && { force } } as const;
+      return await this.#requestRestore(principal, space, { action }, `snapshot ${snapshot_id}`);
     }
     rejectIf(isSeed && `Space "${space.name}" has no files yet. Restore a whole snapshot first`);
     await listPath(this.#deps, snapshot, path);
     const action = { kind: "path", snapshot_id, path, mode: "merge" } as const;
-    return await this.#requestRestore(principal, space, action, `${path} from snapshot ${snapshot_id}`);
+    return await this.#requestRestore(principal, space, { action }, `${path} from snapshot ${snapshot_id}`);
   }
 
   /** Requests that the last restore be reverted, and returns the request's ID. That can be undone in turn. */
@@ -80,7 +85,8 @@ export class SnapshotRequests {
     if (action === undefined) {
       throw new SnapshotError({ kind: "wrong_state", reason: `Space "${space.name}" has no restore to undo` });
     }
-    return await this.#requestRestore(principal, space, action, "the files from before the last restore");
+    const [reversal, last] = space.restore_state?.is_undone ? ["redo", "undo"] as const : ["undo", "restore"] as const;
+    return await this.#requestRestore(principal, space, { action, reversal }, `the files from before the last ${last}`);
   }
 
   /** Creates the space of a {@link ForkInput}, and returns its ID. Its host then restores the files. */
@@ -133,15 +139,20 @@ export class SnapshotRequests {
     rejectIf(rejectWhileMoving(space) ?? rejectWhileRestoring(space));
   }
 
-  async #requestRestore(principal: Principal, target: Space, action: RestoreAction, what: string): Promise<string> {
+  async #requestRestore(
+    principal: Principal,
+    target: Space,
+    request: Omit<NonNullable<Space["restore"]>, "id">,
+    what: string,
+  ): Promise<string> {
     const space = this.#restorable(principal, target), id = newRequestId(this.#deps.entropy);
     // Replacing the volumes removes the container, and the space could not get another.
     rejectIf(
-      action.kind !== "path" && this.#deps.service.isOutdated(space) &&
+      request.action.kind !== "path" && this.#deps.service.isOutdated(space) &&
         checkTemplateAccess(this.#deps.node, space, "can only have single paths restored"),
     );
     const entry = { event: "Space Restore", details: `Requested a restore of ${what} in space ${space.name}` };
-    await this.#write(principal, space, { restore: { id, action } }, entry);
+    await this.#write(principal, space, { restore: { id, ...request } }, entry);
     return id;
   }
 

@@ -23,6 +23,11 @@ const STEP_TITLES = {
   restoring: "Restoring files",
 };
 
+const REVERSAL_OUTCOMES = {
+  undo: "Undid the restore, so the earlier files are back",
+  redo: "Reverted the last undo, so the restored files are back",
+};
+
 const TaskReport = z.object({
   /** Why the task failed, or what to know about its result. */
   reason: z.string(),
@@ -127,7 +132,8 @@ export class SnapshotStatus {
       return { ...report, ...await this.#activity(source || space) };
     }
     const { reason } = space.restore_state!;
-    const outcome = { switching: "Switching volumes", done: "Restored the files", failed: "The restore failed" }[phase];
+    const done = restore.reversal ? REVERSAL_OUTCOMES[restore.reversal] : "Restored the files";
+    const outcome = { switching: "Switching volumes", done, failed: "The restore failed" }[phase];
     return { ...report, reason, progress: null, message: reason ? `${outcome}. ${reason}` : outcome };
   }
 

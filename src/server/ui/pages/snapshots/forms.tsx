@@ -49,22 +49,26 @@ export const restorePage: FormPage = (c, site, state) => {
   return formPage(c, site, state, { title: `Restore ${state.space.name}?`, yes: "Restore", text });
 };
 
-/** Confirms that the last restore is to be reverted. */
+/** Confirms that the last restore or undo is to be reverted. */
 export const undoPage: FormPage = (c, site, state) => {
-  const undo = state.space.restore_state?.undo;
+  const { undo, is_undone } = state.space.restore_state ?? {};
+  const verb = is_undone ? "Redo" : "Undo", last = is_undone ? "undo" : "restore";
   const text = undo?.kind === "path"
     ? (
       <p>
-        <code>{undo.path}</code> returns to its state before the last restore. A snapshot is taken first.
+        <code>{undo.path}</code> returns to its state before the last {last}. A snapshot is taken first.
       </p>
     )
     : (
       <p>
-        The space returns to the volumes that it had before the last restore, and the current ones are kept.{" "}
-        {RECREATION}
+        The space returns to the volumes that it had before the last {last}, and the current ones are kept. {RECREATION}
       </p>
     );
-  return formPage(c, site, state, { title: `Undo the restore of ${state.space.name}?`, yes: "Undo restore", text });
+  return formPage(c, site, state, {
+    title: `${verb} the restore of ${state.space.name}?`,
+    yes: `${verb} restore`,
+    text,
+  });
 };
 
 /** Asks for the name and zone of a fork. */
@@ -98,19 +102,23 @@ export const recoverPage: FormPage = async (c, site, state) => {
   };
   const text = (
     <>
-      <p>
-        A new space takes over the name and shares. Changes made after the snapshot stay on the lost host: if it
-        returns, you find them in <strong>{lost_name}</strong>.
-      </p>
+      {snapshot === null ? <p>The space has never run, so it has no files and only gets another server.</p> : (
+        <p>
+          A new space takes over the name and shares. Changes made after the snapshot stay on the lost host: if it
+          returns, you find them in <strong>{lost_name}</strong>.
+        </p>
+      )}
       {warnings.map((warning) => <p class="notice warn">{asSentence(warning)}</p>)}
-      <SelectField
-        name="snapshot_id"
-        label="Files"
-        value={values.snapshot_id ?? snapshot.snapshot_id}
-        errors={errors}
-        options={[snapshot, ...alternatives].map(optionOf)}
-        hint="A live snapshot was taken while the space ran, so a database in it may need repair."
-      />
+      {snapshot && (
+        <SelectField
+          name="snapshot_id"
+          label="Files"
+          value={values.snapshot_id ?? snapshot.snapshot_id}
+          errors={errors}
+          options={[snapshot, ...alternatives].map(optionOf)}
+          hint="A live snapshot was taken while the space ran, so a database in it may need repair."
+        />
+      )}
       <SelectField
         name="zone"
         label="Zone"

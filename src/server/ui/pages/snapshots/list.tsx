@@ -66,7 +66,9 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
         <TaskStatus title={isRestoring(space) ? "Restore" : "Last restore"} report={restoring}>
           <div class="row">
             <a class="button" href={base}>Open the space</a>
-            {restoring.can_undo && canRestore && <a class="button" href={`${base}/restore/undo`}>Undo…</a>}
+            {restoring.can_undo && canRestore && (
+              <a class="button" href={`${base}/restore/undo`}>{space.restore_state?.is_undone ? "Redo…" : "Undo…"}</a>
+            )}
           </div>
         </TaskStatus>
       )}
