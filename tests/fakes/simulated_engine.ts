@@ -331,7 +331,7 @@ export class SimulatedEngine implements Engine {
       const script = command[3] === "knot-list"
         ? [this.#listingOf(spec.mounts[0].source)]
         : command[0] === "df"
-        ? [`disk 20 0 ${this.freeKib} 0% /volumes`]
+        ? [`echo disk 20 0 ${this.freeKib} 0% /volumes`]
         : command;
       const shell = new EchoShell(script, { isTerminal: terminal !== undefined });
       shells.add(shell);

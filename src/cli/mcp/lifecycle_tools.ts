@@ -11,7 +11,7 @@ const POLL_MS = 500;
 
 const TEMPLATE_FIELDS = ["name", "description", "custom_fields", "ports"];
 const LISTED_FIELDS = ["space_id", "name", "username", "state", "host_state", "template_name", "zone", "repo"];
-const DETAIL_FIELDS = [...LISTED_FIELDS, "description", "branch", "reason", "setup"];
+const DETAIL_FIELDS = [...LISTED_FIELDS, "description", "branch", "reason", "setup", "services"];
 
 const name = z.string().min(1).describe("Name of the new space: letters, digits and hyphens");
 
@@ -44,7 +44,8 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
   }),
   defineTool({
     name: "get_space",
-    description: "Show a space's state and setup status. Waits up to 45 s while it is starting, stopping or in setup.",
+    description:
+      "Show a space's state, services and setup status. Waits up to 45 s while it is starting, stopping or in setup.",
     effect: "read",
     reach: "space",
     input: { space },

@@ -2,8 +2,12 @@ import { Buffer } from "node:buffer";
 import { z } from "zod";
 import { CommandFailure } from "../failure.ts";
 import { jsonLines } from "../spaces/output.ts";
+import { checkServiceSupport } from "../spaces/services.ts";
 import { addressOf } from "../spaces/space.ts";
 import { defineTool, space, type Tool, type ToolContext } from "./tool.ts";
+
+const service = z.string().min(1).optional()
+  .describe("One of the services in get_space, such as a database. Defaults to the space's own container");
 
 /** The tools that run commands, and show a space's logs and ports. */
 export const PROCESS_TOOLS: readonly Tool[] = [
@@ -16,6 +20,7 @@ export const PROCESS_TOOLS: readonly Tool[] = [
     input: {
       space,
       command: z.string().min(1),
+      service,
       workdir: z.string().default("").describe("Defaults to the repository or home directory"),
       timeout_seconds: z.int().min(1).max(3_600).default(50),
     },
@@ -31,17 +36,25 @@ export const PROCESS_TOOLS: readonly Tool[] = [
   }),
   defineTool({
     name: "get_logs",
-    description: "Return the last lines of the container's output, or of the clone and setup scripts.",
+    description: "Return the last lines of the container's or a service's output, or of the clone and setup scripts.",
     effect: "read",
     reach: "space",
     input: {
       space,
       source: z.enum(["container", "setup"]).default("container"),
+      service,
       lines: z.int().min(1).max(2_000).default(200),
     },
-    async run({ space, source, lines }, { remote, output, signal }) {
-      const path = `${addressOf(space)}/logs?tail=${lines}${source === "setup" ? "&source=setup" : ""}`;
+    async run({ space, source, service, lines }, { io, remote, output, signal }) {
       const errorPrefix = `Cannot read the log of space "${space}"`;
+      if (service && source === "setup") throw new CommandFailure(`${errorPrefix}: services have no setup log`);
+      await checkServiceSupport(io, { space, service, errorPrefix });
+      const query = new URLSearchParams({
+        tail: `${lines}`,
+        ...source === "setup" && { source },
+        ...service && { service },
+      });
+      const path = `${addressOf(space)}/logs?${query}`;
       const response = await remote.call({ path, errorPrefix, isStream: true, signal });
       for await (const { text, partial } of jsonLines(response, errorPrefix)) {
         output.append(`${text}${partial ? "" : "\n"}`);
@@ -66,12 +79,17 @@ export const PROCESS_TOOLS: readonly Tool[] = [
 
 /** Streams a command's output. Aborting the request makes the server hang up on the command. */
 async function runCommand(
-  { space, command, workdir }: Record<"space" | "command" | "workdir", string>,
-  { remote, output, signal }: ToolContext,
+  { space, service, command, workdir }: Record<"space" | "command" | "workdir", string> & { readonly service?: string },
+  { io, remote, output, signal }: ToolContext,
 ): Promise<void> {
   const path = `${addressOf(space)}/exec`, errorPrefix = `Cannot run the command in space "${space}"`;
+  await checkServiceSupport(io, { space, service, errorPrefix });
   // Models write Bash, whichever shell the user prefers.
-  const json = { command: ["sh", "-c", 'exec "$(command -v bash || echo sh)" -c "$1"', "knot", command], workdir };
+  const json = {
+    command: ["sh", "-c", 'exec "$(command -v bash || echo sh)" -c "$1"', "knot", command],
+    workdir,
+    service,
+  };
   const response = await remote.call({ method: "POST", path, json, errorPrefix, isStream: true, signal });
   const decoders = Object.entries({ stdout: new TextDecoder(), stderr: new TextDecoder() });
   for await (const line of jsonLines(response, errorPrefix)) {

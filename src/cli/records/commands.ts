@@ -10,6 +10,7 @@ import { type Field, type Kind, KINDS } from "./kinds.ts";
 import { isReference, Names } from "./names.ts";
 import { editable, find } from "./record.ts";
 import { type Fields, remoteOf, rowsOf } from "../client/remote.ts";
+import { remainingSpacesNotice } from "./remaining_spaces.ts";
 import { servicePasswordCommand } from "./service_password.ts";
 import { templateFileCommands } from "./template_files.ts";
 
@@ -97,9 +98,11 @@ function deleteCommand(io: Io, kind: Kind): Command {
       const remote = remoteOf(io);
       const { record } = await find(remote, kind, { name, errorPrefix });
       const id = String(record[idName]);
+      const notice = one === "user" ? await remainingSpacesNotice(remote, id) : "";
       await remote.call({ method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, errorPrefix });
       if (json) printJson(io, { [idName]: id });
       else io.stdout(`Deleted ${one} "${name}"\n`);
+      if (notice) io.stderr(notice);
     });
 }
 

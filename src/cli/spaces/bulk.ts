@@ -183,14 +183,16 @@ function outcomeOf(
   return space.update_available ? failed("The space is still outdated") : { result: "updated", reason: "" };
 }
 
+/** Omits the skipped spaces, which would bury the others. The summary counts them. */
 function resultTable(results: readonly Result[]): string {
-  const rows = results.map(({ name, username, state, result, reason }) => [name, username, state, result, reason]);
-  return tableOf([["NAME", "OWNER", "STATE", "RESULT", "REASON"], ...rows]);
+  const rows = results.filter(({ result }) => result !== "skipped")
+    .map(({ name, username, state, result, reason }) => [name, username, state, result, reason]);
+  return rows.length === 0 ? "" : tableOf([["NAME", "OWNER", "STATE", "RESULT", "REASON"], ...rows]);
 }
 
 function summaryOf(results: readonly Result[]): string {
-  return [...Map.groupBy(results, ({ result }) => result)].map(([result, { length }]) => `${length} ${result}`)
-    .join(", ");
+  const labelOf = ({ result, reason }: Result) => result === "skipped" ? `skipped (${reason.toLowerCase()})` : result;
+  return printable([...Map.groupBy(results, labelOf)].map(([label, { length }]) => `${length} ${label}`).join(", "));
 }
 
 function countOf(spaces: number): string {

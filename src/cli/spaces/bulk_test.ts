@@ -31,7 +31,7 @@ Deno.test("a new image rolls out to 50 spaces as the guide says, and each keeps 
   await fleet.act("ann", "s3", "start");
   assert.deepEqual(fleet.running().sort(), ["box:1 SECRET=old", ...Array(31).fill("box:2 SECRET=old")]);
   assert.deepEqual(await fleet.engine.volumes({}), volumes);
-  assert.match((await fleet.knot("root", "spaces update --template box")).stdout, /^50 skipped$/m);
+  assert.match((await fleet.knot("root", "spaces update --template box")).stdout, /^50 skipped \(up to date\)\n$/);
 });
 
 Deno.test("a rollout of a missing image fails for each space, which keeps its container and state", async () => {
@@ -43,7 +43,7 @@ Deno.test("a rollout of a missing image fails for each space, which keeps its co
   const { code, stdout, stderr } = await fleet.knot("ann", "spaces update --template box --yes");
   assert.match(
     stdout,
-    /down +ann +stopped +failed +.*no such image\nfresh .* skipped +Up to date\nup .* failed .*no such/,
+    /down +ann +stopped +failed +.*no such image\nup .* failed .*no such.*\n2 failed, 1 skipped \(up to date\)\n$/,
   );
   assert.deepEqual([code, await fleet.engine.containers({})], [1, before]);
   assert.match(stderr, /2 spaces could not be updated/);
@@ -70,7 +70,10 @@ Deno.test("a bulk stop affects only matching spaces that the caller manages", as
     assert.equal((await fleet.knot("ann", `spaces ${line}`)).code, 2, line);
   }
   assert.match((await fleet.knot("ann", "spaces stop --template bix --yes")).stderr, /"bix" is not a known template/);
-  assert.match((await fleet.knot("ann", "spaces stop --all-users --yes")).stdout, /^1 stopped, 1 skipped$/m);
+  assert.match(
+    (await fleet.knot("ann", "spaces stop --all-users --yes")).stdout,
+    /^1 stopped, 1 skipped \(already stopped\)$/m,
+  );
   assert.equal(statusOf(fleet.space("b1")), "running");
   assert.match((await fleet.knot("root", "spaces list --state running")).stderr, /other users: 1\. Add --all-users/);
   assert.match((await fleet.knot("root", "spaces stop --user ben --yes")).stdout, /^1 stopped$/m);

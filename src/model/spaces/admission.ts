@@ -132,7 +132,10 @@ export function placementError(
 ): Rejection {
   const hosts = hostsFor(node, template);
   if (hosts.length === 0) {
-    return invalid("template_id", `cannot run anywhere now. ${placementAdvice(node, template)}`);
+    return invalid(
+      "template_id",
+      `refers to "${template.name}", which no server can run now. ${placementAdvice(node, template)}`,
+    );
   }
   const closed = describeClosedHosts(node, template, nodeId === undefined ? { zone } : { server: nodeId });
   const cause = closed && `: ${closed}`;

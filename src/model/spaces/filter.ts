@@ -7,6 +7,7 @@ import { invalid } from "./admission.ts";
 import { hostStateOf } from "./host_state.ts";
 import { lastUseOf } from "./last_use.ts";
 import type { QuotaDeps } from "./quota.ts";
+import { formerHostnameOf } from "./server_record.ts";
 import { type Space, type SpaceStatus, statusOf } from "./space.ts";
 import { isOutdated } from "./updates.ts";
 
@@ -67,7 +68,9 @@ export function filterSpaces(
     conditions.push(matches);
   }
   if (server !== undefined) {
-    const ids = serversNamed(node, server), matches = ({ node_id }: Space) => node_id === server || ids.has(node_id);
+    const ids = serversNamed(node, server);
+    const matches = ({ node_id }: Space) =>
+      node_id === server || ids.has(node_id) || lineKey(formerHostnameOf(node, node_id) ?? node_id) === lineKey(server);
     if (ids.size === 0 && !spaces.some(matches)) return invalid("server", `"${server}" is not a known server`);
     conditions.push(matches);
   }

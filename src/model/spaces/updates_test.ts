@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fleetFixture, fleetJob } from "../../../tests/support/in_process/fleet_fixture.ts";
+import { callMcpTool, fleetFixture, fleetJob } from "../../../tests/support/in_process/fleet_fixture.ts";
 import { memberStatus } from "../../../tests/support/in_process/ui_fixture.ts";
 import { wakeSpace } from "../../server/ssh/wake.ts";
 import { OPERATOR } from "../accounts/mod.ts";
@@ -97,24 +97,6 @@ Deno.test("a coding agent cannot start a space that requires an update, and is t
   await using fleet = await fleetFixture({ require_update: true });
   await fleet.addSpaces("ann", { web: "stopped" });
   await fleet.rotateSecret("web");
-  const hello = { protocolVersion: "2025-06-18", capabilities: {}, clientInfo: { name: "test", version: "1" } };
-  const messages = [
-    { id: 1, method: "initialize", params: hello },
-    { method: "notifications/initialized" },
-    { id: 2, method: "tools/call", params: { name: "start_space", arguments: { space: "web" } } },
-  ];
-  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>(), input = writable.getWriter();
-  void input.write(
-    new TextEncoder().encode(messages.map((one) => `${JSON.stringify({ jsonrpc: "2.0", ...one })}\n`).join("")),
-  );
-  let result = "";
-  const writeBytes = (_stream: string, bytes: Uint8Array) => {
-    const message = JSON.parse(new TextDecoder().decode(bytes));
-    if (message.id !== 2) return;
-    result = JSON.stringify(message.result);
-    void input.close();
-  };
-  await fleet.knot("ann", "mcp", { io: { inputBytes: () => readable, writeBytes } });
-  assert.match(result, /requires an update.*"isError":true/);
+  assert.match(await callMcpTool(fleet, "start_space", { space: "web" }), /requires an update.*"isError":true/);
   assert.equal(statusOf(fleet.space("web")), "stopped");
 });

@@ -1,5 +1,5 @@
 /** Reaches the containers of a space's services. They get neither knot's tools nor the space's environment. */
-import { servicesOf, type ServiceStatus, type Space } from "../../model/spaces/mod.ts";
+import { detailsOf, servicesOf, type ServiceStatus, type Space } from "../../model/spaces/mod.ts";
 import type { InstanceRef, Process } from "../drivers/mod.ts";
 import { ConnectError, type ExecRequest, type LocalSpace } from "./connection.ts";
 import { launch } from "./launch.ts";
@@ -10,7 +10,10 @@ export function requireService(space: Space, name: string): ServiceStatus {
   if (found !== undefined) return found;
   const hint = services.length > 0 ? `. Its services are: ${services.map(({ name }) => name).join(", ")}` : "";
   const doubt = hint === "" && space.state?.phase !== "running" ? ", or is not running" : "";
-  throw new ConnectError("rejected", `Space "${space.name}" has no service "${name}"${doubt}${hint}`);
+  const remedy = detailsOf(space)?.update_available
+    ? `. The space is outdated: to get services that its template has gained, run knot spaces update ${space.name}`
+    : "";
+  throw new ConnectError("rejected", `Space "${space.name}" has no service "${name}"${doubt}${hint}${remedy}`);
 }
 
 /** Returns the address of a service's container, or of the space's own if `service` is undefined. */

@@ -178,7 +178,10 @@ scenario("a restore, fork or recovery that exceeds the host's free space fails b
   const assertRejected = async (name: string, request: Promise<unknown>) => {
     const before = engines.map(({ volumeContents }) => volumeContents.size);
     await cluster.settle(request);
-    assert.match(cluster.space(name).restore_state!.reason, /needs 8 B.*Docker's volumes on .* only has room for 0 B/);
+    assert.match(
+      cluster.space(name).restore_state!.reason,
+      /needs 1 kB.*Docker's volumes on .* only has room for 0 kB/,
+    );
     assert.deepEqual(engines.map(({ volumeContents }) => volumeContents.size), before);
   };
   for (const engine of engines) engine.freeKib = 1;

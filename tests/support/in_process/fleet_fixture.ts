@@ -130,3 +130,26 @@ export async function fleetFixture(template: Record<string, unknown> = {}) {
     },
   };
 }
+
+/** Calls a tool of Ann's `knot mcp`, and returns the result as JSON. */
+export async function callMcpTool(fleet: Awaited<ReturnType<typeof fleetFixture>>, name: string, args: object) {
+  const hello = { protocolVersion: "2025-06-18", capabilities: {}, clientInfo: { name: "test", version: "1" } };
+  const messages = [
+    { id: 1, method: "initialize", params: hello },
+    { method: "notifications/initialized" },
+    { id: 2, method: "tools/call", params: { name, arguments: args } },
+  ];
+  const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>(), input = writable.getWriter();
+  void input.write(
+    new TextEncoder().encode(messages.map((one) => `${JSON.stringify({ jsonrpc: "2.0", ...one })}\n`).join("")),
+  );
+  let result = "";
+  const writeBytes = (_stream: string, bytes: Uint8Array) => {
+    const message = JSON.parse(new TextDecoder().decode(bytes));
+    if (message.id !== 2) return;
+    result = JSON.stringify(message.result);
+    void input.close();
+  };
+  await fleet.knot("ann", "mcp", { io: { inputBytes: () => readable, writeBytes } });
+  return result;
+}
