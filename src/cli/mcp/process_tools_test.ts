@@ -3,22 +3,23 @@ import { callMcpTool, fleetFixture, fleetJob } from "../../../tests/support/in_p
 
 Deno.test("commands and logs reach a service, and a space that predates it is told to update", async () => {
   await using fleet = await fleetFixture();
-  await fleet.addSpaces("ann", { web: "running" });
+  await fleet.addSpaces("root", { web: "running" });
   const { job, volumes } = fleetJob(), own = job.replace(/^(?=.)/gm, "    ");
   await fleet.editTemplate({ job: `services:\n  space:\n${own}  db:\n    image: db:1\n`, volumes });
   await fleet.eventually("the host has compared the job", () => fleet.space("web").details!.update_available);
   const hint = /has no service .*db.*run knot spaces update web/;
-  assert.match((await fleet.knot("ann", "spaces logs web --service db")).stderr, hint);
-  const call = (tool: string, input = {}) => callMcpTool(fleet, tool, { space: "web", ...input });
+  assert.match((await fleet.knot("root", "spaces logs web --service db")).stderr, hint);
+  const call = (name: string, input = {}) =>
+    callMcpTool(fleet, "root", { name, arguments: { space: "web", ...input } });
   assert.match(await call("run_command", { service: "db", command: "psql" }), hint);
 
-  await fleet.act("ann", "web", "update");
+  await fleet.act("root", "web", "update");
   await fleet.eventually("the service runs", () => fleet.space("web").services?.list[0].state === "running");
   assert.match(await call("get_space"), /services.*db:1/);
   const used: string[] = [];
   fleet.engine.fault = ({ method, subject }) => void (["run", "logs"].includes(method) && used.push(subject));
   assert.match(await call("get_logs", { service: "db" }), /"isError":false/);
   assert.match(await call("run_command", { service: "db", command: "echo rows" }), /rows/);
-  const db = (await fleet.engine.containers({})).find(({ image }) => image === "db:1")!;
+  const db = (await fleet.engine.containers({})).find(({ labels }) => Object.values(labels).includes("db"))!;
   assert.deepEqual(new Set(used), new Set([db.id]));
 });

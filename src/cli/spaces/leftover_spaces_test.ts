@@ -29,7 +29,12 @@ Deno.test("deleting a user lists the spaces that remain, by IDs that still addre
 
 Deno.test("recovering a lost server's space that has never run succeeds without a snapshot", async () => {
   await using fleet = await fleetFixture();
-  const fields = { name: "web", user_id: "ann", template_id: fleet.templateId, node_id: "gone" };
+  const fields = {
+    name: "web",
+    user_id: fleet.resources.users.idOf("ann")!,
+    template_id: fleet.templateId,
+    node_id: "gone",
+  };
   await fleet.node.write([{ op: "create", kind: "space", id: "s1", fields }]);
   const { code, stdout, stderr } = await fleet.knot("root", "spaces recover --node gone --yes");
   assert.match(stdout, /^Recovered space "ann--web" .*empty and stopped\n$/, stderr);

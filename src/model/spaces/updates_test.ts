@@ -97,6 +97,9 @@ Deno.test("a coding agent cannot start a space that requires an update, and is t
   await using fleet = await fleetFixture({ require_update: true });
   await fleet.addSpaces("ann", { web: "stopped" });
   await fleet.rotateSecret("web");
-  assert.match(await callMcpTool(fleet, "start_space", { space: "web" }), /requires an update.*"isError":true/);
+  assert.match(
+    await callMcpTool(fleet, "ann", { name: "start_space", arguments: { space: "web" } }),
+    /requires an update.*"isError":true/,
+  );
   assert.equal(statusOf(fleet.space("web")), "stopped");
 });

@@ -82,7 +82,7 @@ export class Executor {
       await instance.driver.remove(instance);
     }
     observer.forget(spaceId);
-    workloads.forget(spaceId);
+    workloads.jobHashes.forget(spaceId);
   }
 
   async #create(previous: DriverInstance | undefined, context: ActionContext): Promise<void> {

@@ -9,7 +9,8 @@ import type { Observer } from "./observer.ts";
 import { planStep, rankInstances } from "./plan.ts";
 import type { StatusWriter } from "./status_writer.ts";
 import type { VolumeLedger } from "../volumes/mod.ts";
-import { identityOf, InvalidJobError, type Workloads } from "./workloads.ts";
+import { InvalidJobError } from "./rendering.ts";
+import { identityOf, type Workloads } from "./workloads.ts";
 import type { ServiceSupervisor } from "./services.ts";
 
 /** Interval between full resyncs, which catch missed driver events. */
@@ -138,7 +139,7 @@ export class Reconciler {
     if (kind === "space" && (observer.hostedSpace(id) ?? ledger.get(id)) !== undefined) this.enqueue(id);
     if (["space", "kept_volume"].includes(kind) && this.#deps.claims.schedulerOf(id)) this.enqueue(id);
     if (!INPUT_KINDS.includes(kind)) return;
-    if (kind.endsWith("_variable")) workloads.invalidate();
+    if (kind.endsWith("_variable")) workloads.jobHashes.invalidate();
     if (this.#isResyncDue || node.count("kept_volume") === 0) return;
     this.#isResyncDue = true;
     this.#resyncs.addAfter(ALL_SPACES, RESYNC_DELAY_MS);
@@ -158,7 +159,7 @@ export class Reconciler {
       const needsPolling = instances.some(({ state, services }) =>
         state === "pending" || (services && state === "running")
       );
-      if (!isConverged || needsPolling || (instances.length > 0 && workloads.hasNewInputs(space))) {
+      if (!isConverged || needsPolling || (instances.length > 0 && workloads.jobHashes.hasNewInputs(space))) {
         this.enqueue(space.space_id);
       }
     }

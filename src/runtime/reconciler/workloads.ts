@@ -17,32 +17,18 @@ import {
   findSpace,
   type InstanceDetails,
   receivesTemplateValues,
-  shortHash,
   sourceHash,
   type Space,
   specHash,
 } from "../../model/spaces/mod.ts";
-import {
-  isContainerJob,
-  isServicePath,
-  issuesByField,
-  type JobContainer,
-  jobMounts,
-  type RenderedJob,
-  type RenderedNomadJob,
-} from "../../model/templates/mod.ts";
+import { isServicePath, jobMounts } from "../../model/templates/mod.ts";
 import type { Claims } from "./claims/claims.ts";
-import { createHostPaths, resolveHostPath } from "./host_paths.ts";
+import { createHostPaths } from "./host_paths.ts";
+import { JobHashes } from "./job_hashes.ts";
+import { InvalidJobError, type ReadyJob, renderSpaceJob, toDriverJob, tryRenderSpaceJob } from "./rendering.ts";
 import type { RenderableSpace, TemplateValues } from "./template_values.ts";
 import { type LedgerEntry, parseBinding, type VolumeLedger } from "../volumes/mod.ts";
-import { type PersistentDirectories, persistentDirectories, withWorkspaceVolume } from "./workspace_volume.ts";
-
-type ReadyJob = Extract<RenderedJob | RenderedNomadJob, { kind: "ready" }>;
-
-/** A template that cannot be turned into a workload. Retrying does not help. */
-export class InvalidJobError extends Error {
-  override readonly name = "InvalidJobError";
-}
+import { type PersistentDirectories, persistentDirectories } from "./workspace_volume.ts";
 
 /** Dependencies of {@link Workloads}. */
 export interface WorkloadsDeps {
@@ -58,15 +44,14 @@ export interface WorkloadsDeps {
   readonly defaultLimits?: DefaultLimits;
 }
 
-/** Renders templates into workloads, and detects when a space's rendered job has changed. */
+/** Turns spaces into workloads, whose volumes it records in the ledger, and describes their instances. */
 export class Workloads {
+  readonly jobHashes: JobHashes;
   readonly #deps: WorkloadsDeps;
-  /** The hash of each space's current job, and the inputs it was rendered from. */
-  readonly #jobHashes = new Map<string, { readonly inputs: string; readonly hash: string | undefined }>();
-  #variablesVersion = 0;
 
   constructor(deps: WorkloadsDeps) {
     this.#deps = deps;
+    this.jobHashes = new JobHashes(deps);
   }
 
   /**
@@ -126,7 +111,7 @@ export class Workloads {
     }
     // All three read the records before the first await, so they see the same versions.
     const isMember = receivesTemplateValues(node, space);
-    const [rendered, jobHash] = await Promise.all([this.render(space), this.#jobHash(space)]);
+    const [rendered, jobHash] = await Promise.all([this.render(space), this.jobHashes.of(space)]);
     const hasHadJob = space.state?.has_started && Object.values(ledger.get(space.space_id)?.origins ?? {})
       .some(({ user_id, job_hash }) => user_id === space.user_id && job_hash === jobHash);
     if (isMember || hasHadJob) return { ...rendered, jobHash };
@@ -138,22 +123,11 @@ export class Workloads {
    *
    * @throws {InvalidJobError}
    */
-  async render(
+  render(
     space: RenderableSpace,
     overrides: { first_boot?: boolean } = {},
   ): Promise<{ template: Template; job: ReadyJob }> {
-    const { resources, values } = this.#deps;
-    const template = resources.templates.get(OPERATOR, space.template_id);
-    if (template === undefined) throw new InvalidJobError("The space's template was deleted. Choose another template.");
-    const all = values.of(space, template);
-    const isHcl = template.platform === "nomad" && !isContainerJob(template.job);
-    const job = await (isHcl ? resources.renderNomadJob : resources.renderJob)(template, {
-      ...all,
-      space: { ...all.space, ...overrides },
-    });
-    if (job.kind === "ready") return { template, job: "nomad" in job ? job : withWorkspaceVolume(job, space) };
-    const [problem] = Object.entries(issuesByField(job.problems));
-    throw new InvalidJobError(`The template "${template.name}" cannot be used: ${problem.join(" ")}`);
+    return renderSpaceJob(this.#deps, space, overrides);
   }
 
   /** Combines a rendered job with the runtime names of its volumes, which `names` maps from their rendered names. */
@@ -170,7 +144,7 @@ export class Workloads {
       volumes: [...names.values()],
       volumeSizes: Object.fromEntries(job.volumes.map(({ name, sizeBytes }) => [names.get(name), sizeBytes])),
       defaultLimits: this.#deps.defaultLimits,
-      job: this.#driverJob(space, job, names),
+      job: toDriverJob(space, job, { names, environmentOf: this.#deps.environment }),
     };
   }
 
@@ -187,7 +161,7 @@ export class Workloads {
     ]);
     for (const template_id of templateIds) {
       const standIn = { ...space, template_id, state: undefined, volume_data: {} };
-      const rendered = await this.#tryRender(standIn);
+      const rendered = await tryRenderSpaceJob(this.#deps, standIn);
       if (rendered === undefined || ("nomad" in rendered.job && driver.name !== "nomad")) continue;
       const { template, job } = rendered;
       return {
@@ -204,7 +178,7 @@ export class Workloads {
 
   /** Lists the directories of a space's current instance that can hold a repository. */
   async directoriesOf(space: Space): Promise<PersistentDirectories> {
-    const job = (await this.#tryRender(space))?.job;
+    const job = (await tryRenderSpaceJob(this.#deps, space))?.job;
     const mounted = detailsOf(space)?.directories.map((path) => path.replace(/\/+$/, ""));
     if (job === undefined || "nomad" in job) return { private: [], shared: mounted ?? [] };
     // The job may have gained volumes since the instance was created.
@@ -212,41 +186,12 @@ export class Workloads {
     return { ...directories, private: directories.private.filter((path) => mounted?.includes(path) ?? true) };
   }
 
-  #driverJob(space: Space, job: ReadyJob, names: ReadonlyMap<string, string>): Workload["job"] {
-    if ("nomad" in job) {
-      return {
-        ...job.nomad,
-        volumes: job.nomad.volumes.map((volume) => ({ ...volume, name: names.get(volume.source) ?? volume.name })),
-      };
-    }
-    const { environment, workingDir } = job.container;
-    const isOverridden = (entry: string) => environment.some((own) => own.startsWith(`${entry.split("=")[0]}=`));
-    const defaults = [...this.#deps.environment(space), ...(workingDir ? [`KNOT_WORKDIR=${workingDir}`] : [])];
-    const resolve = (source: string) =>
-      job.paths?.includes(source) ? resolveHostPath(source, space) : names.get(source) ?? source;
-    const withSources = (container: JobContainer) => ({
-      ...container,
-      mounts: container.mounts.map((mount) => ({ ...mount, source: resolve(mount.source) })),
-    });
-    return {
-      kind: "container",
-      container: {
-        ...withSources(job.container),
-        environment: [...defaults.filter((entry) => !isOverridden(entry)), ...environment],
-      },
-      pull: job.pull,
-      login: job.login,
-      services: job.services?.map((service) => ({ ...service, container: withSources(service.container) })),
-      podOverlay: job.podOverlay,
-    };
-  }
-
   /** Determines the owners of volumes that are only known by name: those of knot 0.2, upstream knot or a former host. */
   async identifyVolumes(): Promise<void> {
     const { node, ledger } = this.#deps;
     for (const entry of ledger.list().filter(({ is_identified }) => !is_identified)) {
       const space = findSpace(node, entry.space_id) ?? { ...entry.space, space_id: entry.space_id, state: undefined };
-      const rendered = await this.#tryRender(space);
+      const rendered = await tryRenderSpaceJob(this.#deps, space);
       if (rendered === undefined) continue;
       const isSameSpec = !space.state?.made_from || space.state.made_from === specHash(space, rendered.template);
       await ledger.identify(entry.space_id, rendered.job.volumes, { isSameSpec });
@@ -257,7 +202,7 @@ export class Workloads {
   async describe(space: Space, instance: Instance): Promise<InstanceDetails> {
     const { node, resources, ledger } = this.#deps;
     const template = resources.templates.get(OPERATOR, space.template_id), currentSpec = specHash(space, template);
-    const currentJob = await this.#jobHash(space);
+    const currentJob = await this.jobHashes.of(space);
     if (ledger.get(space.space_id)?.is_identified === false) await this.identifyVolumes();
     // An instance of an earlier release has no job hash. If its spec is unchanged, today's job becomes the baseline.
     if (currentJob !== undefined && instance.specHash === currentSpec && receivesTemplateValues(node, space)) {
@@ -282,45 +227,6 @@ export class Workloads {
       )).sort((a, b) => a.host_port - b.host_port || a.protocol.localeCompare(b.protocol)),
     };
   }
-
-  /** Checks whether anything that the job depends on has changed since it was last rendered. */
-  hasNewInputs(space: Space): boolean {
-    return this.#jobHashes.get(space.space_id)?.inputs !== this.#inputsOf(space);
-  }
-
-  /** Marks all jobs for rendering again, after a variable has changed. */
-  invalidate(): void {
-    this.#variablesVersion++;
-  }
-
-  forget(spaceId: string): void {
-    this.#jobHashes.delete(spaceId);
-  }
-
-  /** Returns undefined if the job cannot be rendered. */
-  async #jobHash(space: Space): Promise<string | undefined> {
-    if (!this.hasNewInputs(space)) return this.#jobHashes.get(space.space_id)?.hash;
-    const inputs = this.#inputsOf(space);
-    const rendered = await this.#tryRender(space);
-    const hash = rendered && hashJob(rendered.template, rendered.job);
-    this.#jobHashes.set(space.space_id, { inputs, hash });
-    return hash;
-  }
-
-  async #tryRender(space: RenderableSpace): Promise<{ template: Template; job: ReadyJob } | undefined> {
-    try {
-      return await this.render(space, { first_boot: false });
-    } catch (error) {
-      if (error instanceof InvalidJobError) return undefined;
-      throw error;
-    }
-  }
-
-  #inputsOf({ name, custom_fields, template_id, user_id, repo }: Space): string {
-    const { node } = this.#deps;
-    const versions = [node.get("template", template_id)?.version, node.get("user", user_id)?.version];
-    return JSON.stringify([name, custom_fields, template_id, user_id, repo, versions, this.#variablesVersion]);
-  }
 }
 
 /** Returns what a driver needs to know about a space at every start. */
@@ -339,19 +245,4 @@ async function foreignVolumes(driver: Driver, space: Space, { volumes }: ReadyJo
   if (chosen.length === 0) return [];
   const foreign = (await driver.volumes.list()).filter(({ spaceId }) => spaceId !== space.space_id);
   return chosen.map(({ name }) => name).filter((name) => foreign.some((volume) => volume.name === name));
-}
-
-/** Hashes a job independently of key order. The default container name is not part of the job. */
-function hashJob(template: Template, job: ReadyJob): string {
-  if ("nomad" in job) return shortHash(job.nomad);
-  const { container, pull, podOverlay } = job;
-  const services = job.services?.map((
-    { name, container, pull, healthCheck },
-  ) => [name, fieldsOf(container), pull, healthCheck]);
-  const name = template.job.includes("container_name") && container.name;
-  return shortHash([template.platform, fieldsOf(container), name, pull, ...[services, podOverlay].filter(Boolean)]);
-}
-
-function fieldsOf({ name: _, ...container }: JobContainer): unknown[] {
-  return Object.entries(container).filter(([, value]) => value !== undefined).sort(([a], [b]) => a < b ? -1 : 1);
 }

@@ -3,7 +3,7 @@ import { findSpace, RETENTION_MS } from "../../model/spaces/mod.ts";
 import type { Driver, DriverRegistry } from "../drivers/mod.ts";
 import type { VolumeCopy } from "./copy_plan.ts";
 import { SpaceFates } from "./fates.ts";
-import type { LedgerEntry } from "./ledger.ts";
+import type { LedgerEntry } from "./ledger_entry.ts";
 import type { VolumeLosses } from "./losses.ts";
 import type { Protection, Verdict } from "./plan.ts";
 import { Stopwatches } from "./stopwatches.ts";

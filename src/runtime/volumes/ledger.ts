@@ -1,90 +1,31 @@
 import { isDeepStrictEqual } from "node:util";
-import { z } from "zod";
 import { Mutex } from "../../base/mod.ts";
-import { type Driver, DRIVER_NAMES, type DriverInstance, type DriverName, type Instance } from "../drivers/mod.ts";
+import type { Driver, DriverInstance, DriverName, Instance } from "../drivers/mod.ts";
 import type { Node, Write } from "../../cluster/node/mod.ts";
 import { OwnerIndex } from "../../model/accounts/mod.ts";
 import type { RecordView } from "../../cluster/records/mod.ts";
-import {
-  type DeletedSpaces,
-  RestorableFields,
-  RETENTION_MS,
-  shortHash,
-  type Space,
-  VolumeLoss,
-  volumeLossOf,
-} from "../../model/spaces/mod.ts";
+import { type DeletedSpaces, RETENTION_MS, shortHash, type Space, volumeLossOf } from "../../model/spaces/mod.ts";
 import type { JobVolume, Mount } from "../../model/templates/mod.ts";
 import { bindingOf, holds, identifyVolumes, latestMovedCopy, resolveVolume } from "./bindings.ts";
-import { PROTECTIONS } from "./plan.ts";
+import {
+  addVolume,
+  bindVolumes,
+  EntryFields,
+  extendLineage,
+  isTracked,
+  type LedgerEntry,
+  type LedgerSpace,
+  NEW_ENTRY,
+  type Provenance,
+  removeVolume,
+  setSpace,
+} from "./ledger_entry.ts";
 import { commit } from "./records.ts";
-
-const Names = z.array(z.string()).catch(() => []);
-const NameMap = z.record(z.string(), z.string()).catch(() => ({}));
-
-/** The identity of a volume that a move or restore has filled, until the runtime has been asked for its real one. */
-export const EXPECTED = "?";
-
-/** The copies of transfers further back than this are kept. */
-const LINEAGE_LENGTH_MAX = 32;
-
-const Fields = z.object({
-  space: RestorableFields,
-  engine: z.enum(DRIVER_NAMES).catch("docker"),
-  /** Runtime names of all volumes that the space has had, by rendered name. */
-  volumes: NameMap,
-  /** Runtime names by binding; see `bindings.ts`. */
-  bindings: NameMap,
-  /** False while `volumes` has names that still have to be matched with the template. */
-  is_identified: z.boolean().catch(false),
-  /** Volumes that the current instance does not mount. */
-  dropped: Names,
-  /** Volumes that knot manages although they lack its labels. */
-  adopted: Names,
-  /** The owner and rendered job that each instance was created for, by request ID. The hash is "" if unknown. */
-  origins: z.record(z.string(), z.object({ user_id: z.string(), job_hash: z.string() })).catch(() => ({})),
-  /** Running time of this server since the space was deleted. */
-  deleted_ms: z.number().catch(0),
-  /** The space has moved to another server, so the volumes here are outdated and cannot undelete it. */
-  has_departed: z.boolean().catch(false),
-  /** Why volumes never expire, by name. */
-  protections: z.record(z.string(), z.enum(PROTECTIONS)).catch(() => ({})),
-  /** The identities of the volumes that are known to have existed, by name. Null in entries of earlier releases. */
-  seen: z.record(z.string(), z.string()).nullable().catch(null),
-  /** The transfers that each volume descends from, by name, the latest first: it was their original, or a verified copy. */
-  lineage: z.record(z.string(), z.array(z.string())).catch(() => ({})),
-  /** The users whose files are in volumes that were out of use when the space was transferred, by name. */
-  former_owners: NameMap,
-  /** The last `volume_replacement` that the bindings reflect. */
-  replacement_id: z.string().catch(""),
-  /** The space's report of lost volumes, for an undelete. */
-  loss: VolumeLoss.nullable().catch(null),
-});
-
-const NEW_ENTRY = { is_identified: true, seen: {} };
-
-/** The host's record of a space's volumes. Outlives the space and is never replicated. */
-export interface LedgerEntry extends z.output<typeof Fields> {
-  readonly space_id: string;
-}
 
 /** The source of the entries that other hosts have in a shared runtime. */
 export interface PeerClaims {
   /** Updates {@link VolumeLedger.peerEntries}. */
   refresh(driver: Driver): Promise<unknown>;
-}
-
-/** The part of a space that an entry is created from. */
-type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data">;
-
-/** Where the volumes that a space is bound to come from. */
-interface Provenance {
-  /** The transfers that they descend from, by binding. */
-  readonly lineage?: Readonly<Record<string, readonly string[]>>;
-  /** The bindings of the owner's volumes that the space only holds for other spaces. They never expire. */
-  readonly unmounted?: readonly string[];
-  /** The ID of the restore's `volume_replacement`, or "" if it is unknown. The volumes that it replaces never expire. */
-  readonly replacementId?: string;
 }
 
 /** The volumes of the instance that a space is about to get. */
@@ -140,13 +81,16 @@ export class VolumeLedger implements DeletedSpaces {
 
   /** Sets the entries of other hosts, by space ID. */
   setPeerEntries(engine: DriverName, entries: ReadonlyMap<string, unknown>): void {
-    this.#peerEntries.set(engine, [...entries].map(([space_id, fields]) => ({ space_id, ...Fields.parse(fields) })));
+    this.#peerEntries.set(
+      engine,
+      [...entries].map(([space_id, fields]) => ({ space_id, ...EntryFields.parse(fields) })),
+    );
   }
 
   /** Stores the entry of a space that was taken over, or removes that of a space that another server took over. */
   async replace(spaceId: string, fields: object | undefined): Promise<void> {
     await this.#mutex.run(async () => {
-      if (fields !== undefined) return await this.#save({ ...Fields.parse(fields), space_id: spaceId });
+      if (fields !== undefined) return await this.#save({ ...EntryFields.parse(fields), space_id: spaceId });
       // Not deleted, because a tombstone is permanent and the space may return.
       const { kind } = await this.#node.write([{
         op: "update",
@@ -169,7 +113,7 @@ export class VolumeLedger implements DeletedSpaces {
   }
 
   handOver(oldId: string, newId: string): ReturnType<DeletedSpaces["handOver"]> {
-    const old = Fields.parse(this.get(oldId));
+    const old = EntryFields.parse(this.get(oldId));
     const renamed = Object.entries(old.volumes).map(([name, id]) => [name.replaceAll(oldId, newId), id]);
     const fields = { ...old, volumes: Object.fromEntries(renamed), origins: {}, deleted_ms: 0 };
     return {
@@ -191,7 +135,7 @@ export class VolumeLedger implements DeletedSpaces {
     await this.#mutex.run(async () => {
       const known = this.get(space.space_id);
       const isNew = known?.engine !== engine;
-      const fields = Fields.parse(isNew ? { ...NEW_ENTRY, space, engine, origins: known?.origins } : known);
+      const fields = EntryFields.parse(isNew ? { ...NEW_ENTRY, space, engine, origins: known?.origins } : known);
       const inherited = isNew ? Object.entries(space.volume_data).map(([rendered, { id }]) => [rendered, id]) : [];
       fields.adopted.push(...inherited.map(([, name]) => name));
       for (const [rendered, name] of [...inherited, ...found.map((name) => [name, name])]) {
@@ -206,27 +150,12 @@ export class VolumeLedger implements DeletedSpaces {
     space: LedgerSpace,
     engine: DriverName,
     names: Readonly<Record<string, string>>,
-    { lineage, unmounted, replacementId }: Provenance = {},
+    provenance: Provenance = {},
   ): Promise<void> {
     await this.adopt(space, engine, []);
     await this.update(space.space_id, (entry) => {
       setSpace(entry, space);
-      entry.replacement_id = replacementId || entry.replacement_id;
-      for (const [binding, name] of Object.entries(names)) {
-        const replaced = entry.bindings[binding] ?? name;
-        if (replaced === name && holds(entry, name)) continue;
-        if (replaced !== name) entry.dropped.push(replaced);
-        if (replaced !== name && replacementId !== undefined) entry.protections[replaced] = "restored";
-        if (lineage?.[binding]) entry.lineage[name] = [...lineage[binding]];
-        entry.bindings[binding] = name;
-        entry.dropped = entry.dropped.filter((other) => other !== name);
-        delete entry.protections[name];
-        addVolume(entry, name, name);
-        if (entry.seen) entry.seen[name] ??= EXPECTED;
-        if (!unmounted?.includes(binding)) continue;
-        entry.dropped.push(name);
-        entry.protections[name] = "user_volume";
-      }
+      bindVolumes(entry, names, provenance);
     });
   }
 
@@ -374,15 +303,7 @@ export class VolumeLedger implements DeletedSpaces {
 
   /** Forgets a volume that was deleted. */
   async forgetVolume(spaceId: string, name: string): Promise<void> {
-    const without = (map: Record<string, string>) =>
-      Object.fromEntries(Object.entries(map).filter(([, other]) => other !== name));
-    await this.update(spaceId, (entry) => {
-      entry.volumes = without(entry.volumes);
-      entry.bindings = without(entry.bindings);
-      entry.adopted = entry.adopted.filter((other) => other !== name);
-      entry.dropped = entry.dropped.filter((other) => other !== name);
-      for (const map of [entry.protections, entry.seen, entry.lineage, entry.former_owners]) delete map?.[name];
-    });
+    await this.update(spaceId, (entry) => removeVolume(entry, name));
   }
 
   /** Removes the entry of a deleted space. */
@@ -417,44 +338,8 @@ export class VolumeLedger implements DeletedSpaces {
   }
 
   #parse(record: RecordView): LedgerEntry {
-    const entry = this.#parsed.get(record) ?? { space_id: record.id, ...Fields.parse(record.fields) };
+    const entry = this.#parsed.get(record) ?? { space_id: record.id, ...EntryFields.parse(record.fields) };
     this.#parsed.set(record, entry);
     return entry;
   }
-}
-
-/** Adds a transfer to a volume's lineage. */
-export function extendLineage(transferId: string, earlier: readonly string[] = []): string[] {
-  return [transferId, ...earlier].slice(0, LINEAGE_LENGTH_MAX);
-}
-
-/** Checks whether an entry already reflects a space and its instances, as it does before most steps. */
-function isTracked(entry: LedgerEntry | undefined, space: Space, instances: readonly Instance[]): boolean {
-  if (entry === undefined) return instances.length === 0;
-  if (entry.has_departed || entry.deleted_ms > 0) return false; // A move or a rollback has brought the space back.
-  if (entry.loss?.id !== volumeLossOf(space)?.id) return false;
-  return Object.entries(entry.space).every(([name, value]) => isDeepStrictEqual(value, space[name as keyof Space])) &&
-    instances.every(({ requestId, volumes = [] }) =>
-      requestId in entry.origins &&
-      volumes.every(({ name, target, fromImage }) =>
-        holds(entry, name) && (!fromImage || bindingOf({ owner: "image", key: target }) in entry.bindings)
-      )
-    );
-}
-
-/** Updates an entry from the record of a space that this server hosts. */
-function setSpace(entry: LedgerEntry, space: LedgerSpace): void {
-  if (entry.space.user_id !== space.user_id) {
-    const outdated = entry.has_departed ? Object.values(entry.volumes) : entry.dropped;
-    for (const name of outdated) entry.former_owners[name] ??= entry.space.user_id;
-  }
-  entry.space = RestorableFields.parse(space);
-  entry.has_departed = false;
-}
-
-/** Adds a volume without displacing another one, and returns whether it is new. */
-function addVolume(entry: Pick<LedgerEntry, "volumes">, rendered: string, name: string): boolean {
-  if (holds(entry, name)) return false;
-  entry.volumes[Object.hasOwn(entry.volumes, rendered) ? name : rendered] = name;
-  return true;
 }

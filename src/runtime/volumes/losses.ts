@@ -12,7 +12,8 @@ import {
 import { authorize, findSpace, newRequestId, type Space, volumeLossOf } from "../../model/spaces/mod.ts";
 import { isCacheVolume } from "../../model/templates/mod.ts";
 import type { Driver } from "../drivers/mod.ts";
-import { EXPECTED, type LedgerEntry, type VolumeLedger } from "./ledger.ts";
+import type { VolumeLedger } from "./ledger.ts";
+import { EXPECTED, type LedgerEntry } from "./ledger_entry.ts";
 import { updateSpace } from "./records.ts";
 
 /** Dependencies of {@link VolumeLosses}. */

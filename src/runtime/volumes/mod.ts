@@ -7,7 +7,8 @@
 export { bindingOf, movedVolumeName, parseBinding } from "./bindings.ts";
 export type { VolumeCopies } from "./copies.ts";
 export { driverHolding, type InventoryDeps, type MoveInventory, takeInventory } from "./inventory.ts";
-export { extendLineage, type LedgerEntry, VolumeLedger } from "./ledger.ts";
+export { VolumeLedger } from "./ledger.ts";
+export { extendLineage, type LedgerEntry } from "./ledger_entry.ts";
 export type { VolumeLosses } from "./losses.ts";
 export { updateSpace } from "./records.ts";
 export { UNUSED_REASONS, type UnusedVolume, UnusedVolumes } from "./unused.ts";

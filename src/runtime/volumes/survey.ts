@@ -9,7 +9,8 @@ import type { VolumeCopies } from "./copies.ts";
 import type { VolumeCopy } from "./copy_plan.ts";
 import { SpaceFates } from "./fates.ts";
 import type { HostConfirmations } from "./host_confirmations.ts";
-import type { LedgerEntry, PeerClaims, VolumeLedger } from "./ledger.ts";
+import type { PeerClaims, VolumeLedger } from "./ledger.ts";
+import type { LedgerEntry } from "./ledger_entry.ts";
 import { type HolderFacts, type MoveFacts, planVolume, type Protection, type Verdict } from "./plan.ts";
 
 /** Dependencies of {@link surveyVolumes}. */

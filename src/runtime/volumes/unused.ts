@@ -14,7 +14,8 @@ import { canManageFor, RestorableFields } from "../../model/spaces/mod.ts";
 import { parseBinding } from "./bindings.ts";
 import type { VolumeCollector } from "./collector.ts";
 import { SpaceFates } from "./fates.ts";
-import type { LedgerEntry, VolumeLedger } from "./ledger.ts";
+import type { VolumeLedger } from "./ledger.ts";
+import type { LedgerEntry } from "./ledger_entry.ts";
 import type { Verdict } from "./plan.ts";
 import type { SurveyedVolume } from "./survey.ts";
 

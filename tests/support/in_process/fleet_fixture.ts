@@ -131,13 +131,13 @@ export async function fleetFixture(template: Record<string, unknown> = {}) {
   };
 }
 
-/** Calls a tool of Ann's `knot mcp`, and returns the result as JSON. */
-export async function callMcpTool(fleet: Awaited<ReturnType<typeof fleetFixture>>, name: string, args: object) {
+/** Calls a tool of `knot mcp`, and returns the result as JSON. */
+export async function callMcpTool(fleet: Awaited<ReturnType<typeof fleetFixture>>, user: string, params: object) {
   const hello = { protocolVersion: "2025-06-18", capabilities: {}, clientInfo: { name: "test", version: "1" } };
   const messages = [
     { id: 1, method: "initialize", params: hello },
     { method: "notifications/initialized" },
-    { id: 2, method: "tools/call", params: { name, arguments: args } },
+    { id: 2, method: "tools/call", params },
   ];
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>(), input = writable.getWriter();
   void input.write(
@@ -150,6 +150,6 @@ export async function callMcpTool(fleet: Awaited<ReturnType<typeof fleetFixture>
     result = JSON.stringify(message.result);
     void input.close();
   };
-  await fleet.knot("ann", "mcp", { io: { inputBytes: () => readable, writeBytes } });
+  await fleet.knot(user, "mcp", { io: { inputBytes: () => readable, writeBytes } });
   return result;
 }

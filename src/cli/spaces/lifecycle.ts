@@ -1,0 +1,69 @@
+/** The commands that start, stop, restart and update spaces. */
+import { Command } from "commander";
+import { printable } from "../../base/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io/io.ts";
+import { ApiFailure, type Remote, remoteOf } from "../client/remote.ts";
+import { confirm } from "../io/confirm.ts";
+import { addBulkOptions, type BulkOptions, isBulk, runBulk } from "./bulk.ts";
+import { addressOf, settled } from "./space.ts";
+import { warnOfVolumeLoss } from "./volume_loss.ts";
+
+/** Creates `knot spaces start` or `restart`. */
+export function actionCommand(io: Io, action: "start" | "restart", description: string): Command {
+  return new Command(action)
+    .description(description)
+    .argument("<NAME>", "name or ID")
+    .option("--no-wait", "return without waiting for completion")
+    .action(async (name: string, { wait }: { wait: boolean }) => {
+      const remote = remoteOf(io);
+      try {
+        await act(remote, io, { name, shown: name, action, wait });
+      } catch (error) {
+        if (!await confirmRequiredUpdate(remote, io, name, error)) throw error;
+        await act(remote, io, { name, shown: name, action: "update", wait });
+      }
+      io.stdout(wait ? `Space "${name}" is running\n` : "");
+    });
+}
+
+/** Asks on a terminal whether to update a space, if `error` is the rejection of its start for that reason. */
+async function confirmRequiredUpdate(remote: Remote, io: Io, name: string, error: unknown): Promise<boolean> {
+  if (!(error instanceof ApiFailure) || error.status !== 423 || !io.stdinIsTerminal) return false;
+  const space = await remote.read({ path: addressOf(name), errorPrefix: `Cannot show space "${name}"` });
+  if (!space.update_required || !error.message.includes("requires an update")) return false;
+  io.stderr("The template requires an update before the next start. Files outside volumes are discarded.\n");
+  return await confirm(io, `Update and start space "${name}"?`);
+}
+
+/** Creates `knot spaces stop` or `update`, which also act on many spaces. */
+export function bulkCommand(io: Io, action: "stop" | "update", description: string): Command {
+  const command = new Command(action)
+    .description(description)
+    .argument("[NAME...]", "names or IDs; omit them to select spaces with filters")
+    .option("--no-wait", "return without waiting for completion");
+  return addBulkOptions(command, action).action(async (names: string[], options: BulkOptions) => {
+    if (isBulk(names, options)) return await runBulk(io, action, names, options);
+    const [name] = names, { wait } = options;
+    await act(remoteOf(io), io, { name, shown: name, action, wait });
+    io.stdout(wait ? `Space "${name}" ${action === "stop" ? "has stopped" : "is running"}\n` : "");
+  });
+}
+
+/** Requests a lifecycle action and, by default, waits for its result. `shown` names the space in messages. */
+export async function act(
+  remote: Remote,
+  io: Io,
+  { name, shown, action, wait = true }: { name: string; shown: string; action: string; wait?: boolean },
+): Promise<void> {
+  const errorPrefix = `Cannot ${action} space "${shown}"`;
+  await remote.call({ method: "POST", path: `${addressOf(name)}/${action}`, errorPrefix });
+  if (!wait) return;
+  const space = await settled(remote, io, { name, errorPrefix, state: action === "stop" ? "stopped" : "running" });
+  warnOfVolumeLoss(io, space);
+  if (action !== "update" || !space.update_failed) return;
+  throw new CommandFailure([
+    printable(`${errorPrefix}: ${space.update_failed}`),
+    "The space is still running its previous version",
+  ]);
+}

@@ -1,0 +1,142 @@
+/** The commands that create, edit and delete spaces. */
+import { Command } from "commander";
+import { collect } from "../collect.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io/io.ts";
+import { printJson } from "../io/print_json.ts";
+import { Names } from "../records/names.ts";
+import { type Fields, type Remote, remoteOf } from "../client/remote.ts";
+import { followSetup } from "./setup.ts";
+import { addressOf } from "./space.ts";
+import { chooseZone } from "./zones.ts";
+import { act } from "./lifecycle.ts";
+
+interface CreateOptions {
+  readonly json?: true;
+  readonly template: string;
+  readonly description?: string;
+  readonly zone?: string;
+  readonly repo?: string;
+  readonly branch?: string;
+  readonly set?: readonly string[];
+  readonly start?: true;
+}
+
+interface EditOptions {
+  readonly name?: string;
+  readonly description?: string;
+  readonly template?: string;
+  readonly repo?: string;
+  readonly branch?: string;
+  readonly set?: readonly string[];
+}
+
+/** Creates `knot spaces create`. */
+export function createCommand(io: Io): Command {
+  return new Command("create")
+    .description("create a space from a template")
+    .argument("<NAME>", "letters, digits and hyphens")
+    .requiredOption("--template <NAME>", "template name or ID (see knot templates list)")
+    .option("--description <TEXT>", "description of the space")
+    .option("--zone <ZONE>", `zone to run in, or "nearest" (default: the connected server's)`)
+    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
+    .option("--repo <URL>", "Git repository to clone; for private ones, see git-key and git-credentials")
+    .option("--branch <NAME>", "branch or tag to check out")
+    .option("--start", "start the space and wait until it is running")
+    .option("--json", "print the ID as JSON")
+    .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set size=large --start")
+    .action(async (name: string, { template, set = [], start, json, ...given }: CreateOptions) => {
+      const remote = remoteOf(io);
+      const errorPrefix = `Cannot create space "${name}"`;
+      const fields = {
+        name,
+        template_id: await templateIdOf(remote, { name: template, errorPrefix }),
+        ...given,
+        zone: await chooseZone(io, template, given.zone),
+        custom_fields: set.map((text) => parseCustomField(text)),
+      };
+      const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, errorPrefix });
+      if (start) await startNewSpace(remote, io, { id: String(space_id), name });
+      if (json) printJson(io, { space_id });
+      if (start) await followSetup(remote, io, { name, print: io.stderr });
+      if (!json) {
+        io.stdout(
+          start ? `Space "${name}" is running\n` : `Created space "${name}". Start it with knot spaces start ${name}\n`,
+        );
+      }
+    });
+}
+
+async function startNewSpace(remote: Remote, io: Io, { id, name }: { id: string; name: string }): Promise<void> {
+  try {
+    await act(remote, io, { name: id, shown: name, action: "start" });
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error;
+    throw new CommandFailure([error.message, `The space was created. Retry with knot spaces start ${name}`]);
+  }
+}
+
+/** Creates `knot spaces edit`. */
+export function editCommand(io: Io): Command {
+  return new Command("edit")
+    .description("edit a space; custom field changes apply at the next knot spaces update")
+    .argument("<NAME>", "name or ID")
+    .option("--repo <URL>", "Git repository to clone at the next start or setup retry")
+    .option("--branch <NAME>", "branch or tag to check out if the repository is not cloned yet")
+    .option("--name <NAME>", "rename the space")
+    .option("--template <NAME>", "switch templates at the next start; only volumes are kept")
+    .option("--description <TEXT>", "description of the space")
+    .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
+    .action(
+      async (name: string, { set = [], template, ...given }: EditOptions) => {
+        const remote = remoteOf(io);
+        const errorPrefix = `Cannot edit space "${name}"`;
+        const space = await remote.read({ path: addressOf(name), errorPrefix });
+        const before = new Map((space.custom_fields as ReadonlyArray<Fields>).map((field) => [field.name, field]));
+        for (const field of set.map((text) => parseCustomField(text))) before.set(field.name, field);
+        const json = {
+          ...given,
+          ...(template !== undefined && { template_id: await templateIdOf(remote, { name: template, errorPrefix }) }),
+          ...(set.length > 0 && { custom_fields: [...before.values()] }),
+        };
+        if (Object.keys(json).length === 0) {
+          throw new CommandFailure(
+            `${errorPrefix}: specify --name, --description, --template, --repo, --branch or --set`,
+            "usage",
+          );
+        }
+        await remote.call({ method: "PUT", path: addressOf(String(space.space_id)), json, errorPrefix });
+        io.stdout(`Updated space "${given.name ?? name}"\n`);
+      },
+    );
+}
+
+async function templateIdOf(
+  remote: Remote,
+  { name, errorPrefix }: { name: string; errorPrefix: string },
+): Promise<unknown> {
+  const templates = { path: "/api/templates", idName: "template_id" };
+  return (await new Names(remote).idsOf(templates, name, { errorPrefix, present: [] }))[0];
+}
+
+/** Creates `knot spaces delete`. */
+export function deleteCommand(io: Io): Command {
+  return new Command("delete")
+    .description("delete a stopped space; its volumes are kept for 7 days")
+    .argument("<NAME>", "name or ID")
+    .action(async (name: string) => {
+      const errorPrefix = `Cannot delete space "${name}"`;
+      const remote = remoteOf(io);
+      const { has_ever_started, host_state } = await remote.read({ path: addressOf(name), errorPrefix });
+      await remote.call({ method: "DELETE", path: addressOf(name), errorPrefix });
+      const canUndelete = has_ever_started && host_state !== "removed"; // Only its host can restore a space.
+      const hint = canUndelete ? `. Restore it within 7 days with knot spaces undelete ${name}` : "";
+      io.stdout(`Deleted space "${name}"${hint}\n`);
+    });
+}
+
+function parseCustomField(text: string): { readonly name: string; readonly value: string } {
+  const at = text.indexOf("=");
+  if (at < 1) throw new CommandFailure(`Invalid --set "${text}": expected FIELD=VALUE`, "usage");
+  return { name: text.slice(0, at), value: text.slice(at + 1) };
+}
