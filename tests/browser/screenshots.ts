@@ -4,7 +4,7 @@
  */
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { SESSION_COOKIE } from "../../src/server/http/mod.ts";
-import { ADMIN, type ApiClient, Cluster } from "../support/mod.ts";
+import { ADMIN, type ApiClient, Cluster, until } from "../support/mod.ts";
 import { openBrowser } from "../support/browser/browser.ts";
 import { newSender, signInAs } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
@@ -27,6 +27,7 @@ const LOOKS: Readonly<Record<string, BrowserContextOptions>> = {
 
 /** Time limit for a stopped server to be declared dead. */
 const DEAD_WITHIN_MS = 30_000;
+const STOPPED_WITHIN_MS = 30_000;
 
 const JOB = `image: registry.example.com/dev/node:22
 command: ["sleep", "infinity"]
@@ -143,7 +144,8 @@ export async function shootSpaces(cameras: readonly Camera[]): Promise<void> {
     "cluster-with-spaces": "/cluster-info",
     "busy-dashboard": "/",
   };
-  const all = { "spaces-empty": "/spaces", "templates-empty": "/templates", ...pages, ...administered };
+  const stopped = { "update-stopped-space": "/spaces/ana--notebook/update" };
+  const all = { "spaces-empty": "/spaces", "templates-empty": "/templates", ...pages, ...administered, ...stopped };
   if (!Object.keys(all).some(wanted)) return;
   await using scene = await spaceScene();
   await using bare = await serveUi({ runsSpaces: true });
@@ -157,6 +159,12 @@ export async function shootSpaces(cameras: readonly Camera[]): Promise<void> {
   await shoot(cameras, scene.url, pages);
   for (const { page } of cameras) await signInAs(page, await newSender(scene));
   await shoot(cameras, scene.url, administered);
+  await scene.spaces.service.act(scene.ana, scene.ids.notebook, "stop");
+  await until("the space has stopped", STOPPED_WITHIN_MS, () => {
+    scene.clock.advance(500);
+    return scene.spaces.service.get(scene.ana, scene.ids.notebook)?.state?.phase === "stopped";
+  });
+  await shoot(cameras, scene.url, stopped);
 }
 
 if (import.meta.main) {

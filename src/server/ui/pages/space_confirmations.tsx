@@ -49,15 +49,18 @@ export function updateSpacePage(
       <>
         {view.isUpdateRequired && <p class="notice">The template requires this update before the next start.</p>}
         <p>
-          The container is recreated from the current template. Running processes end, and installed programs and other
-          files outside volumes are lost. If the new container fails to start, the space keeps the old one.
+          {isStopped
+            ? "The space starts in a new container from the current template. "
+            : "The container is recreated from the current template, which ends its processes. "}
+          Installed programs and other files outside volumes are lost. If the new container fails to start, the space
+          keeps the old one.
         </p>
         <Volumes site={site} view={view} stay="are kept" />
         {isStopped && view.isOutdated && (
           <CheckField
             name="keep_stopped"
             label="Keep the space stopped"
-            hint="The old container is removed now, so the next start cannot fall back to it."
+            hint="The old container is then removed immediately, so the next start cannot fall back to it."
             checked={false}
             errors={{}}
           />

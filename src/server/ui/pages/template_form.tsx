@@ -96,7 +96,7 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
         open={item === undefined || item.in_conflict}
         view={view}
       />
-      <Part title="Container" holds={textOf(values.platform)} open>
+      <Part title="Container" holds={`platform: ${textOf(values.platform)}`} open>
         <CodeArea name="job" label={FIELDS.job.label} value={textOf(values.job)} rows={14} errors={errors}>
           {view.warnings?.map((warning) => <p class="notice" role="status">Warning: {warning}</p>)}
           {view.checked === true && !view.warnings?.length && Object.keys(errors).length === 0
