@@ -21,7 +21,7 @@ const RETRY_MS = 10_000;
 const CONCURRENCY = 4;
 const CLOSE_TIMEOUT_MS = 1_000;
 
-/** The keys of the queue, besides the IDs of retained copies to ask about. */
+/** The keys of the queue, besides the IDs of copies to ask about. */
 const COUNT = "count", ABORTED = "aborted", CHECK = "check", RECHECK = "recheck";
 
 /** Dependencies of {@link VolumeCollector}. */
@@ -117,6 +117,7 @@ export class VolumeCollector {
     } else {
       const copy = copies.list().find(({ id }) => id === key);
       if (copy?.stage === "retained") await this.#confirm(copy);
+      else if (copy && copies.stageOf(copy) === "aborted") await this.#awaitHost(copy);
     }
   }
 
@@ -124,11 +125,17 @@ export class VolumeCollector {
     const { copies, confirmations, drivers } = this.#deps;
     const aborted = copies.list().filter((copy) => copies.stageOf(copy) === "aborted");
     for (const copy of aborted) {
-      if (await confirmations.refresh(copy) === "failed") this.#queue.addAfter(ABORTED, RETRY_MS);
+      if (await confirmations.refresh(copy) === "failed") this.#queue.addAfter(copy.id, RETRY_MS);
     }
     for (const name of new Set(aborted.map(({ driver }) => driver))) {
       await this.#collect(drivers.require(name), (verdict) => verdict.reason === "move_aborted");
     }
+  }
+
+  /** Asks about an aborted copy until its space's host responds, without listing the runtime's volumes meanwhile. */
+  async #awaitHost(copy: VolumeCopy): Promise<void> {
+    if (await this.#deps.confirmations.refresh(copy) === "failed") this.#queue.addAfter(copy.id, RETRY_MS);
+    else this.#queue.add(ABORTED);
   }
 
   /** Saves the elapsed time first, because a space whose time is up can no longer be undeleted. */

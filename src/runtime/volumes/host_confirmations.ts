@@ -47,15 +47,16 @@ export class HostConfirmations {
 
   /**
    * Asks the host about a retained or aborted copy. A host that fails, or that runs an earlier release, confirms
-   * nothing. Returns `failed` if a reachable host gave no response.
+   * nothing. Returns `failed` if a host that is still a member gave no response.
    */
   async refresh(copy: VolumeCopy): Promise<"done" | "failed"> {
     const { node, nodeId, links, clock } = this.#deps;
     const space = new SpaceFates(this.#deps).current(copy.space_id);
     const attempt = copy.stage === "retained" ? copy.verified_as : copy.transfer_id;
-    if (!space || attempt === undefined || hostStateOf(node, space) !== "reachable") {
+    const hostState = space && attempt !== undefined ? hostStateOf(node, space) : undefined;
+    if (!space || attempt === undefined || hostState !== "reachable") {
       this.forget(copy);
-      return "done";
+      return hostState === "unreachable" ? "failed" : "done";
     }
     const { space_id, node_id: hostId } = space;
     const response = hostId === nodeId ? this.#lineageInUse(space_id) : links?.call(hostId, LINEAGE_SERVICE, space_id);
