@@ -1,6 +1,7 @@
 import type { Clock, Entropy, Logger } from "../../base/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import { AttemptLimiter } from "./sign_in/attempt_limiter.ts";
+import { Authenticator } from "./sign_in/authenticator.ts";
 import { AuditLog, type AuditService } from "./audit/audit_log.ts";
 import { type AuditStore, memoryAuditStore } from "./audit/audit_store.ts";
 import { OwnerIndex } from "./owner_index.ts";
@@ -23,6 +24,7 @@ import { SignInLinks } from "./sign_in/sign_in_links.ts";
 export interface Accounts {
   readonly sessions: ReturnType<typeof createSessionService>;
   readonly signIn: SignIn;
+  readonly authenticator: Authenticator;
   readonly signInAge: SignInAge;
   readonly signInLinks: SignInLinks;
   /** Issuer of the OpenID Connect provider; undefined without single sign-on. */
@@ -106,6 +108,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
   const setup = new Setup({ node, clock, entropy, log, hasher, file, addresses, url, timezone, audit, sealer });
   const ownPassword = new CurrentPasswordCheck({ hasher, clock });
   const access = new UserAccess({ node, entropy, hasher, sealer, sessions: store, tokens, ownPassword, audit });
+  const authenticator = new Authenticator({ node, sessions: store, tokens, signInAge });
   const signIn = new SignIn({
     node,
     clock,
@@ -115,7 +118,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     hasher,
     sealer,
     sessions: store,
-    tokens,
+    authenticator,
     addresses: config.ipRateLimiting ? addresses : undefined,
     totp: config.totp,
     ssoOnly: config.oidc?.ssoOnly,
@@ -125,6 +128,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
   return {
     sessions: createSessionService({ node, store, access, audit }),
     signIn,
+    authenticator,
     signInAge,
     signInLinks: new SignInLinks({ clock, entropy, url }),
     oidcIssuer: config.oidc?.issuer || undefined,

@@ -59,7 +59,7 @@ Deno.test("createUser() accepts roles by name or ID, and reports unknown roles a
   ok("username" in (taken as { fields: Record<string, string> }).fields);
 });
 
-Deno.test("createUser() sets an empty server up", async () => {
+Deno.test("createUser() performs the initial setup of an empty server", async () => {
   await using fixture = await accountsFixture({ ready: false });
   deepStrictEqual(created(await adminOf(fixture).createUser(anna)), { admin: true, setUp: true });
   deepStrictEqual(fixture.resources.users.get(OPERATOR, "anna")!.roles, [ADMIN_ROLE_ID]);
@@ -103,7 +103,7 @@ Deno.test("setPassword() finds the user by ID, username or email, and ends the s
     const signIn = await fixture.accounts.signIn.signIn({ email: "anna@example.com", password }, CALLER);
     strictEqual(signIn.kind, "signed_in");
   }
-  strictEqual(fixture.accounts.signIn.authenticate({ sessionToken, ...CALLER }), undefined);
+  strictEqual(fixture.accounts.authenticator.authenticate({ sessionToken, ...CALLER }), undefined);
   deepStrictEqual(await admin.setPassword({ user: "nobody", password: PASSWORD }), { kind: "not_found" });
 });
 

@@ -28,7 +28,7 @@ export const ACCESS_ENDED = "Your access to this space has ended";
 /** Dependencies of {@link AccessGuard}. */
 export interface AccessGuardDeps {
   readonly node: Node;
-  readonly accounts: Pick<Accounts, "signIn" | "signInAge" | "sshKeys" | "audit">;
+  readonly accounts: Pick<Accounts, "authenticator" | "signInAge" | "sshKeys" | "audit">;
   readonly clock: Clock;
 }
 
@@ -137,13 +137,13 @@ export class AccessGuard {
 
   #principalOf({ caller, sshKey }: ConnectRequest): Principal | undefined {
     if (caller === undefined) return undefined;
-    const { signIn, sshKeys } = this.#deps.accounts;
+    const { authenticator, sshKeys } = this.#deps.accounts;
     const { userId, credential } = caller;
     if (credential.kind === "operator") return OPERATOR;
     if (sshKey !== undefined && sshKeys.authenticate(userId, sshKey) === undefined) return undefined;
     const principal = credential.kind === "ssh_key"
       ? sshKeys.authenticate(userId, credential.id)
-      : signIn.resume(credential);
+      : authenticator.resume(credential);
     if (principal?.userId !== userId) return undefined;
     return withinScopes(principal, { permission: Permission.UseSpaces, reading: true, forEveryToken: false });
   }

@@ -18,7 +18,7 @@ export const CALLBACK_PATH = "/.knot/callback";
 /** Dependencies of {@link PortSignIn}. */
 export interface PortSignInDeps {
   readonly node: Node;
-  readonly accounts: Pick<Accounts, "signIn">;
+  readonly accounts: Pick<Accounts, "authenticator">;
   readonly hosts: PortHosts;
   readonly entropy: Entropy;
   /** `server.url`. */
@@ -57,17 +57,19 @@ export class PortSignIn {
   /** Identifies the sender by a bearer token or the host's cookie. */
   identify(request: Request, target: Target, ip: string): Visitor {
     const { headers } = request;
-    const { signIn } = this.#deps.accounts;
+    const { authenticator } = this.#deps.accounts;
     const byToken = (bearer: string | null | undefined) =>
-      bearer ? signIn.authenticate({ bearer, ip, userAgent: "" }) : undefined;
+      bearer ? authenticator.authenticate({ bearer, ip, userAgent: "" }) : undefined;
     const initiator = initiatorOf(request, (page) => this.#isTrustedPage(page, target));
     const bearer = /^Bearer +(.+)$/i.exec(headers.get("authorization") ?? "")?.[1];
     const byBearer = byToken(bearer);
     const principal = byBearer ?? byToken(headers.get(SESSION_COOKIE)) ??
       (initiator === "foreign" ? undefined : this.#byCookie(headers, target));
-    const suspension = bearer !== undefined && byBearer === undefined ? signIn.suspension({ bearer }) : undefined;
+    const suspension = bearer !== undefined && byBearer === undefined
+      ? authenticator.suspension({ bearer })
+      : undefined;
     const hasKnotBearer = bearer !== undefined &&
-      (byBearer !== undefined || signIn.isUnverifiable({ bearer }) || suspension !== undefined);
+      (byBearer !== undefined || authenticator.isUnverifiable({ bearer }) || suspension !== undefined);
     return { principal, initiator, hasKnotBearer, suspension };
   }
 
@@ -103,7 +105,7 @@ export class PortSignIn {
   #byCookie(headers: Headers, target: Target): Principal | undefined {
     for (const cookie of this.#sessions.cookiesFor(target, headers)) {
       const id = this.#sessions.sessionIdOf(target, cookie);
-      const principal = id && this.#deps.accounts.signIn.resume({ kind: "session", id });
+      const principal = id && this.#deps.accounts.authenticator.resume({ kind: "session", id });
       if (principal) return principal;
     }
   }

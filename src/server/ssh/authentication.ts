@@ -36,7 +36,7 @@ function loginsFor(deps: AuthenticationDeps, username: string, fingerprint: stri
   const { tunneled, accounts } = deps;
   if (!tunneled) return preferOwnSpaces(findLogins(deps, username, fingerprint));
   // The tunnel may have been opened long before its access was revoked.
-  const principal = accounts.signIn.resume(tunneled.principal.credential);
+  const principal = accounts.authenticator.resume(tunneled.principal.credential);
   const space = findSpace(deps.node, tunneled.space.space_id);
   return principal && space && accounts.sshKeys.authenticate(principal.userId, fingerprint)
     ? [{ principal, space }]

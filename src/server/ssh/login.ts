@@ -12,7 +12,7 @@ export interface Login {
 /** The records that logins are resolved from. */
 export interface LoginDeps {
   readonly node: Node;
-  readonly accounts: Pick<Accounts, "signIn" | "sshKeys">;
+  readonly accounts: Pick<Accounts, "authenticator" | "sshKeys">;
   readonly shareIndex: ShareIndex;
 }
 

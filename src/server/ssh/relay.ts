@@ -92,7 +92,7 @@ export class SessionRelay {
   /** Authorizes against the current records, because the request can arrive minutes after the handshake. */
   async #connect({ isNew, key = "" }: RelayRequest): Promise<SpaceConnection> {
     const { node, accounts, connector } = this.#deps, { port } = this.#client;
-    const principal = accounts.signIn.resume(this.#client.principal.credential);
+    const principal = accounts.authenticator.resume(this.#client.principal.credential);
     const space = findSpace(node, this.#client.space.space_id);
     const expired = accounts.signInAge.rejection(this.#client.principal.userId);
     if (!principal || !space) throw new ConnectError("forbidden", expired ?? ACCESS_ENDED);

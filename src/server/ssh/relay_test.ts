@@ -69,7 +69,7 @@ Deno.test("server.ssh.resumable = false applies on the entry server and on the h
   const { attach, ann, accounts } = fixture;
   assert.equal(await attach(ann, { isNew: true }), "unsupported");
   assert.equal(await attach(ann, { isNew: true, port: 80 }), "attached");
-  using connection = await fixture.connect(accounts.signIn.resume(ann.credential), "ssh");
+  using connection = await fixture.connect(accounts.authenticator.resume(ann.credential), "ssh");
   await assert.rejects(connection.session({ id: "any", isClientSsh: true }), /server\.ssh\.resumable/);
 });
 

@@ -17,12 +17,12 @@ export function signedIn(site: Site): MiddlewareHandler<SignedIn> {
   return async (c, next) => {
     const principal = principalOf(c, site);
     if (principal === undefined) {
-      if (site.accounts.signIn.isUnverifiable({ sessionToken: sessionCookie(c) })) {
+      if (site.accounts.authenticator.isUnverifiable({ sessionToken: sessionCookie(c) })) {
         return await staleAccessPage(c, site);
       }
       const sent = await sentForm(c);
       if (sent !== undefined) return await signInAgainPage(c, site, sent);
-      if (site.accounts.signIn.suspension({ sessionToken: sessionCookie(c) }) !== undefined) {
+      if (site.accounts.authenticator.suspension({ sessionToken: sessionCookie(c) }) !== undefined) {
         const detail = "Your API tokens and SSH keys work again once you have signed in.";
         setFlash(c, "Your single sign-on has expired.", { problem: true, detail });
       }

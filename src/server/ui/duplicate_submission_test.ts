@@ -61,7 +61,10 @@ Deno.test("deletion, password change and token creation tolerate duplicate submi
   const create = async () => await (await root.post("/account/tokens", token)).text();
   const shown = [await create(), await create()];
   const bearer = /knot_[\w-]+/.exec(shown[1])![0];
-  assert.ok(fixture.accounts.signIn.authenticate({ bearer, ip: "", userAgent: "" }), "the one that is seen works");
+  assert.ok(
+    fixture.accounts.authenticator.authenticate({ bearer, ip: "", userAgent: "" }),
+    "the one that is seen works",
+  );
   assert.deepEqual(shown.map((html) => /shown earlier is no longer valid/.test(html)), [false, true]);
   assert.equal((await (await root.get("/account")).text()).match(/Delete token backup/g)?.length, 1);
   const password = { current_password: "correct horse", password: "battery staple", password_again: "battery staple" };

@@ -6,5 +6,5 @@ import type { Site } from "./site.ts";
 /** Authenticates the request's session cookie. The result is never cached. */
 export function principalOf(c: Context, site: Site): Principal | undefined {
   const sessionToken = sessionCookie(c);
-  return sessionToken && site.accounts.signIn.authenticate({ sessionToken, ...callerOf(c) }) || undefined;
+  return sessionToken && site.accounts.authenticator.authenticate({ sessionToken, ...callerOf(c) }) || undefined;
 }

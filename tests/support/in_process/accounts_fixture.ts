@@ -73,8 +73,8 @@ export async function accountsFixture(
     },
     passwords: scrypt ? undefined : quickPasswords,
   });
-  const parts = { node, clock, entropy: systemEntropy, accounts, zone, timezone: "Europe/Zurich", log };
-  const resources = createResources(parts);
+  const deps = { node, clock, entropy: systemEntropy, accounts, zone, timezone: "Europe/Zurich", log };
+  const resources = createResources(deps);
   const idOf = (outcome: { readonly kind: string; readonly id?: string }) => {
     if (outcome.kind !== "created") throw new Error(JSON.stringify(outcome));
     return outcome.id!;
@@ -97,7 +97,7 @@ export async function accountsFixture(
       const outcome = await accounts.signIn.signIn({ email: `${username}@example.com`, password: PASSWORD }, CALLER);
       if (outcome.kind !== "signed_in") throw new Error(JSON.stringify(outcome));
       const { sessionToken } = outcome;
-      return { sessionToken, principal: accounts.signIn.authenticate({ sessionToken, ...CALLER })! };
+      return { sessionToken, principal: accounts.authenticator.authenticate({ sessionToken, ...CALLER })! };
     },
     async [Symbol.asyncDispose]() {
       resources.close();

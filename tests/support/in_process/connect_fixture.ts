@@ -18,7 +18,7 @@ export async function connectFixture(deps: Partial<SpacesDeps> = {}, options?: P
   const signUp = async (name: string) => {
     await fixture.user(name, { roles: [roleId] });
     const { sessionToken } = await fixture.signIn(name);
-    const principal = accounts.signIn.authenticate({ sessionToken, ip: "", userAgent: "" });
+    const principal = accounts.authenticator.authenticate({ sessionToken, ip: "", userAgent: "" });
     assert.ok(principal);
     return principal;
   };

@@ -10,15 +10,15 @@ import {
 const WHO = { username: "root", email: "root@example.com", password: PASSWORD };
 
 /** Waits for the token file to be complete or removed, and returns its contents. */
-async function tokenFile(fixture: AccountsFixture, wanted: "there" | "gone"): Promise<string> {
+async function tokenFile(fixture: AccountsFixture, expected: "there" | "gone"): Promise<string> {
   const deadline = Date.now() + 5_000;
   while (Date.now() < deadline) {
     const text = await Deno.readTextFile(`${fixture.dataDir}/setup-token`).catch(() => undefined);
-    if (wanted === "gone" && text === undefined) return "";
-    if (wanted === "there" && text?.endsWith("\n")) return text.trim();
+    if (expected === "gone" && text === undefined) return "";
+    if (expected === "there" && text?.endsWith("\n")) return text.trim();
     await new Promise((resolve) => setTimeout(resolve, 2));
   }
-  throw new Error(`The setup token's file is not ${wanted} in time`);
+  throw new Error(`The setup token's file is not ${expected} in time`);
 }
 
 Deno.test("an empty server prints one setup link and stores the token in a private file", async () => {
@@ -85,14 +85,14 @@ Deno.test("the token is removed after setup on another server, and recreated if 
   fixture.node.setReadiness({ kind: "setup_needed", tried: [{ address: "knot2:3100", result: "no answer" }] });
   const second = await tokenFile(fixture, "there");
   assert.notEqual(second, first);
-  assert.ok(JSON.stringify(fixture.log.lines.at(-1)).includes("knot2:3100"), "the log says what was tried");
+  assert.ok(JSON.stringify(fixture.log.lines.at(-1)).includes("knot2:3100"), "the log lists the connection attempts");
   assert.ok(!fixture.accounts.setup.checkToken(first));
 });
 
-Deno.test("a server with data removes a token that an earlier start left", async () => {
+Deno.test("a populated server removes a leftover setup token", async () => {
   await using earlier = await accountsFixture();
   await Deno.writeTextFile(`${earlier.dataDir}/setup-token`, "left behind\n");
-  await using _bench = await accountsFixture({ config: { dataDir: earlier.dataDir } });
+  await using _fixture = await accountsFixture({ config: { dataDir: earlier.dataDir } });
   await tokenFile(earlier, "gone");
 });
 

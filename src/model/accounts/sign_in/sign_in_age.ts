@@ -6,7 +6,7 @@ import { passwordHashOf } from "../credentials/imported_password.ts";
 const DAY_MS = 86_400_000;
 /** Users are warned during the last quarter of the maximum age, but for a week at most. */
 const WARNING_SHARE = 1 / 4, WARNING_MS_MAX = 7 * DAY_MS;
-/** A sign-in that lies further in the future was recorded by a wrong clock, and does not count. */
+/** A sign-in time further in the future comes from a wrong clock, and is ignored. */
 const CLOCK_TOLERANCE_MS = DAY_MS;
 /** Singleton record of the time at which the cluster first had a maximum age. */
 const ENABLED_RECORD = { kind: "cluster", id: "sign_in_age" } as const;
@@ -48,7 +48,7 @@ export class SignInAge {
     const latestMs = node.agreedWallMs() + CLOCK_TOLERANCE_MS;
     const newest = (times: number[]) => Math.max(0, ...times.filter((ms) => ms <= latestMs));
     const enabledAtMs = node.get(ENABLED_RECORD.kind, ENABLED_RECORD.id)?.createdAtMs ?? 0;
-    // Enabling the limit must not lock anybody out unwarned.
+    // Enabling the limit must not lock users out without warning.
     return Math.max(newest(signInTimes(user)) + maxAgeMs, newest([enabledAtMs]) + this.#warningMs);
   }
 

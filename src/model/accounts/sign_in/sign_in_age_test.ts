@@ -24,7 +24,7 @@ async function link({ resources }: AccountsFixture, username: string): Promise<v
 
 Deno.test("sessions, tokens and keys are suspended at the maximum age, until the next single sign-on", async () => {
   await using fixture = await accountsFixture({ config });
-  const { accounts: { signIn, signInAge, sshKeys }, clock } = fixture;
+  const { accounts: { authenticator, signIn, signInAge, sshKeys }, clock } = fixture;
   const id = await fixture.user("ann", { ssh_public_key: newKey().publicKey });
   await fixture.user("local");
   const { sessionToken, principal } = await fixture.signIn("ann");
@@ -33,10 +33,10 @@ Deno.test("sessions, tokens and keys are suspended at the maximum age, until the
   await link(fixture, "ann");
   const accepted = () =>
     [
-      signIn.authenticate({ sessionToken, ...CALLER }),
-      signIn.authenticate({ bearer: token.secret, ...CALLER }),
-      signIn.resume(principal.credential),
-      signIn.resume({ kind: "token", id: token.id, scopes: [] }),
+      authenticator.authenticate({ sessionToken, ...CALLER }),
+      authenticator.authenticate({ bearer: token.secret, ...CALLER }),
+      authenticator.resume(principal.credential),
+      authenticator.resume({ kind: "token", id: token.id, scopes: [] }),
       sshKeys.authenticate(id, sshKeys.list(id)[0].fingerprint),
     ].filter(Boolean).length;
   clock.advance(3 * HOUR_MS - 1);
@@ -54,7 +54,7 @@ Deno.test("sessions, tokens and keys are suspended at the maximum age, until the
   assert.deepEqual([accepted(), signInAge.warning(id)], [5, undefined]);
 });
 
-Deno.test("enabling the limit leaves users of earlier releases one warning period, and a restart no other", async () => {
+Deno.test("enabling the limit gives existing users one warning period, which a restart does not renew", async () => {
   await using fixture = await accountsFixture();
   const { node, clock } = fixture;
   const fields = { username: "ann", oidc_key: "key", password_hash: "", last_login_at: clock.wallMs() };
@@ -108,7 +108,7 @@ Deno.test("the CLI warns once per command, and names the remedy after the expiry
   assert.match(rejected.stderr, EXPIRED);
 });
 
-Deno.test("SSH warns in a terminal, and tells the key's holder the remedy after the expiry", async () => {
+Deno.test("SSH warns in a terminal, and reports the remedy to the key's owner after expiry", async () => {
   await using ssh = await sshServerFixture({ config });
   const key = newKey();
   await ssh.developer("ann", key.publicKey);

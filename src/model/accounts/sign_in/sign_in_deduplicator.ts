@@ -3,9 +3,9 @@ import type { Clock } from "../../../base/mod.ts";
 import type { SignInOutcome } from "../contract.ts";
 
 /** How long a repeated submission counts as a duplicate. */
-const REMEMBERED_MS = 60_000;
+const CACHE_TTL_MS = 60_000;
 /** Maximum number of cached results (about 1 MB). */
-const REMEMBERED_MAX = 1_000;
+const CACHE_ENTRIES_MAX = 1_000;
 
 /**
  * Deduplicates double-submitted sign-in forms. The browser shows the last response, but a one-time code works once and
@@ -19,8 +19,8 @@ export class SignInDeduplicator {
   /** Runs `signIn`, or returns the cached result for the same `input`. Failures are not cached. */
   async once(input: object, signIn: () => Promise<SignInOutcome>): Promise<SignInOutcome> {
     const atMs = this.clock.monotonicMs();
-    for (const [key, { atMs: madeMs }] of this.#outcomes) {
-      if (atMs - madeMs < REMEMBERED_MS && this.#outcomes.size < REMEMBERED_MAX) break;
+    for (const [key, { atMs: createdMs }] of this.#outcomes) {
+      if (atMs - createdMs < CACHE_TTL_MS && this.#outcomes.size < CACHE_ENTRIES_MAX) break;
       this.#outcomes.delete(key);
     }
     const key = createHash("sha256").update(JSON.stringify(input)).digest("base64");

@@ -14,8 +14,8 @@ const TOTP_ON = { totp: { enabled: true, window: 1, issuer: "Knot" } } as const;
 
 const signIn = (fixture: AccountsFixture, more: Record<string, string> = {}, ip: string = CALLER.ip) =>
   fixture.accounts.signIn.signIn({ email: "ann@example.com", password: PASSWORD, ...more }, { ...CALLER, ip });
-const whoIs = (fixture: AccountsFixture, sessionToken: string) =>
-  fixture.accounts.signIn.authenticate({ sessionToken, ...CALLER });
+const userOfSession = (fixture: AccountsFixture, sessionToken: string) =>
+  fixture.accounts.authenticator.authenticate({ sessionToken, ...CALLER });
 
 Deno.test("signing in with scrypt creates a session that identifies the user", async () => {
   await using fixture = await accountsFixture({ scrypt: true });
@@ -32,18 +32,18 @@ Deno.test("signing in with scrypt creates a session that identifies the user", a
 Deno.test("a rejected sign-in logs its reason but not the input", async () => {
   await using fixture = await accountsFixture();
   const userId = await fixture.user("ann");
-  const why = async (more: Record<string, string>) => {
+  const reason = async (more: Record<string, string>) => {
     const outcome = await signIn(fixture, more);
     const { message, fields } = fixture.log.lines.at(-1)!;
     return [outcome.kind, message, fields];
   };
   const ip = CALLER.ip;
   const rejected = ["rejected", "Sign-in was rejected"];
-  assert.deepEqual(await why({ password: "oops" }), [...rejected, { ip, userId, reason: "wrong password" }]);
-  assert.deepEqual(await why({ email: "my password" }), [...rejected, { ip, reason: "no user has this email" }]);
+  assert.deepEqual(await reason({ password: "oops" }), [...rejected, { ip, userId, reason: "wrong password" }]);
+  assert.deepEqual(await reason({ email: "my password" }), [...rejected, { ip, reason: "no user has this email" }]);
   await fixture.user("root", { roles: [ADMIN_ROLE_ID] });
   await fixture.resources.users.update(OPERATOR, userId, { active: false });
-  assert.deepEqual(await why({}), [...rejected, { ip, userId, reason: "the user is not active" }]);
+  assert.deepEqual(await reason({}), [...rejected, { ip, userId, reason: "the user is not active" }]);
 });
 
 Deno.test("sign-in is unavailable while a change of the user could not be stored", async () => {
@@ -73,17 +73,17 @@ Deno.test("authorization reflects the user's current roles, permissions and stat
   const role = await fixture.role("vars", [Permission.ManageVariables, 4000]);
   const id = await fixture.user("ann", { roles: [role] });
   const { sessionToken } = await fixture.signIn("ann");
-  const held = () => [0, 4, 6, 4000].filter((number) => whoIs(fixture, sessionToken)!.can(number));
+  const held = () => [0, 4, 6, 4000].filter((number) => userOfSession(fixture, sessionToken)!.can(number));
   assert.deepEqual(held(), [6, 4000]);
   await fixture.resources.roles.update(OPERATOR, role, { permissions: [Permission.ManageGroups] });
   assert.deepEqual(held(), [4]);
   await fixture.resources.roles.delete(OPERATOR, role);
   assert.deepEqual(held(), []);
   await fixture.resources.users.update(OPERATOR, id, { active: false });
-  assert.equal(whoIs(fixture, sessionToken), undefined);
+  assert.equal(userOfSession(fixture, sessionToken), undefined);
   assert.equal((await signIn(fixture)).kind, "rejected");
   await fixture.resources.users.update(OPERATOR, id, { active: true });
-  assert.equal(whoIs(fixture, sessionToken), undefined, "a revoked session stays revoked");
+  assert.equal(userOfSession(fixture, sessionToken), undefined, "a revoked session stays revoked");
 });
 
 Deno.test("a replicated deactivation or deletion immediately invalidates sessions and tokens", async () => {
@@ -100,12 +100,12 @@ Deno.test("a replicated deactivation or deletion immediately invalidates session
     else await elsewhere.resources.users.delete(OPERATOR, id);
     fixture.node.accept([elsewhere.node.states.get(`user\0${id}`)!]);
     assert.equal(fixture.node.count("session"), 1);
-    assert.equal(whoIs(fixture, sessionToken), undefined);
-    assert.equal(fixture.accounts.signIn.authenticate({ bearer: created.secret!, ...CALLER }), undefined);
+    assert.equal(userOfSession(fixture, sessionToken), undefined);
+    assert.equal(fixture.accounts.authenticator.authenticate({ bearer: created.secret!, ...CALLER }), undefined);
   }
 });
 
-Deno.test("a changed password ends all sessions but the one it was changed in", async () => {
+Deno.test("changing the password ends all sessions except the current one", async () => {
   await using fixture = await accountsFixture();
   const id = await fixture.user("ann");
   const here = await fixture.signIn("ann");
@@ -113,10 +113,10 @@ Deno.test("a changed password ends all sessions but the one it was changed in", 
   fixture.clock.advance(1000);
   const change = { password: "another horse", current_password: PASSWORD };
   assert.equal((await fixture.resources.users.update(here.principal, id, change)).kind, "updated");
-  assert.ok(whoIs(fixture, here.sessionToken));
-  assert.equal(whoIs(fixture, there.sessionToken), undefined);
+  assert.ok(userOfSession(fixture, here.sessionToken));
+  assert.equal(userOfSession(fixture, there.sessionToken), undefined);
   await fixture.resources.users.update(OPERATOR, id, { password: "third horse" });
-  assert.equal(whoIs(fixture, here.sessionToken), undefined);
+  assert.equal(userOfSession(fixture, here.sessionToken), undefined);
 });
 
 Deno.test("a session created with the old password ends when the password change is replicated", async () => {
@@ -132,7 +132,7 @@ Deno.test("a session created with the old password ends when the password change
   cutOff.node.accept([before]);
   const { sessionToken } = await cutOff.signIn("ann");
   cutOff.node.accept([changed]);
-  assert.equal(whoIs(cutOff, sessionToken), undefined);
+  assert.equal(userOfSession(cutOff, sessionToken), undefined);
 });
 
 Deno.test("an active session is extended with one write per day, and expires after 14 idle days", async () => {
@@ -142,18 +142,18 @@ Deno.test("an active session is extended with one write per day, and expires aft
   const writes = () => fixture.node.written.length;
   const before = writes();
   fixture.clock.advance(DAY_MS / 2);
-  whoIs(fixture, sessionToken);
+  userOfSession(fixture, sessionToken);
   await Promise.resolve();
   assert.equal(writes(), before);
   fixture.clock.advance(12 * DAY_MS);
-  for (let i = 0; i < 5; i++) assert.ok(whoIs(fixture, sessionToken));
+  for (let i = 0; i < 5; i++) assert.ok(userOfSession(fixture, sessionToken));
   while (writes() === before) await Promise.resolve();
   assert.equal(writes(), before + 1);
   fixture.clock.advance(13.5 * DAY_MS);
-  assert.ok(whoIs(fixture, sessionToken));
+  assert.ok(userOfSession(fixture, sessionToken));
   for (let i = 0; i < 10; i++) await Promise.resolve();
   fixture.clock.advance(14 * DAY_MS + 1);
-  assert.equal(whoIs(fixture, sessionToken), undefined);
+  assert.equal(userOfSession(fixture, sessionToken), undefined);
 });
 
 Deno.test("signing in on an unwritable store creates a server-local session", async () => {
@@ -165,7 +165,7 @@ Deno.test("signing in on an unwritable store creates a server-local session", as
   assert.equal(fixture.accounts.sessions.list(principal).length, 1);
   fixture.node.failures.push({ kind: "storage_failed", reason: "disk full" });
   await fixture.accounts.sessions.delete(principal, principal.credential.id);
-  assert.equal(whoIs(fixture, sessionToken), undefined);
+  assert.equal(userOfSession(fixture, sessionToken), undefined);
 });
 
 Deno.test("signing out works on an unwritable store", async () => {
@@ -174,7 +174,7 @@ Deno.test("signing out works on an unwritable store", async () => {
   const { sessionToken, principal } = await fixture.signIn("ann");
   fixture.node.failures.push({ kind: "unavailable", reason: "The clock is off" });
   assert.equal((await fixture.accounts.sessions.delete(principal, principal.credential.id)).kind, "deleted");
-  assert.equal(whoIs(fixture, sessionToken), undefined);
+  assert.equal(userOfSession(fixture, sessionToken), undefined);
 });
 
 Deno.test("only the winner of an email conflict can sign in with that email", async () => {
@@ -187,7 +187,7 @@ Deno.test("only the winner of an email conflict can sign in with that email", as
     timestamp: lost.get(name)!.timestamp.replace(/^.{16}/, (t) => t.slice(0, 12) + "fff0"),
   });
   lost.set("email", later("email"));
-  lost.set("password_hash", state.fields.get("github_username")!); // Whatever it is, it must not be asked.
+  lost.set("password_hash", state.fields.get("github_username")!); // The value is arbitrary, because it must not be checked.
   lost.delete("username");
   fixture.node.accept([{ ...state, id: "01920000-0000-7000-8000-00000000abcd", fields: lost }]);
   fixture.clock.advance(1000);
@@ -203,8 +203,8 @@ Deno.test("addresses and accounts are rate-limited separately, and a correct pas
   for (let i = 0; i < 30; i++) {
     assert.equal((await signIn(fixture, { email: `nobody${i}@example.com` })).kind, "rejected");
   }
-  const refused = await signIn(fixture, { email: "bob@example.com" });
-  assert.ok(refused.kind === "rate_limited" && refused.retryAfterSeconds === 10);
+  const rejected = await signIn(fixture, { email: "bob@example.com" });
+  assert.ok(rejected.kind === "rate_limited" && rejected.retryAfterSeconds === 10);
   assert.equal((await signIn(fixture)).kind, "signed_in", "a user with a session from this address");
   assert.equal(
     (await signIn(fixture, { email: "bob@example.com" }, "198.51.100.1")).kind,
@@ -277,8 +277,8 @@ Deno.test("a user can create a burst of 500 sessions, then one every three minut
   await fixture.user("ann");
   await fixture.user("bob");
   for (let i = 0; i < 500; i++) assert.equal((await signIn(fixture)).kind, "signed_in");
-  const refused = await signIn(fixture);
-  assert.ok(refused.kind === "rate_limited" && refused.retryAfterSeconds === 180);
+  const rejected = await signIn(fixture);
+  assert.ok(rejected.kind === "rate_limited" && rejected.retryAfterSeconds === 180);
   assert.equal((await signIn(fixture, { email: "bob@example.com" })).kind, "signed_in");
   fixture.clock.advance(180_000);
   assert.equal((await signIn(fixture)).kind, "signed_in");
@@ -334,7 +334,7 @@ Deno.test("a recovery code replaces the TOTP code once, and its use is audited",
   const noted = await fixture.accounts.audit.find({ text: "with a recovery code" }, { start: 0, itemsMax: 10 });
   assert.equal(noted.count, 1);
 
-  const shown = await fixture.accounts.access.recoveryCodes(whoIs(fixture, done.sessionToken)!, PASSWORD);
+  const shown = await fixture.accounts.access.recoveryCodes(userOfSession(fixture, done.sessionToken)!, PASSWORD);
   assert.deepEqual(shown, { kind: "codes", codes: first.recoveryCodes.slice(1) });
   await fixture.accounts.access.resetTotp(OPERATOR, id);
   await signIn(fixture);
@@ -358,9 +358,12 @@ Deno.test("on a full disk, signing out works, but ending another session reports
     return fixture.accounts.sessions.delete(here.principal, credential.id);
   };
   assert.equal((await end(there)).kind, "storage_failed");
-  assert.ok(whoIs(fixture, there.sessionToken), "the session stays listed because other servers still accept it");
+  assert.ok(
+    userOfSession(fixture, there.sessionToken),
+    "the session stays listed because other servers still accept it",
+  );
   assert.equal((await end(here)).kind, "deleted");
-  assert.equal(whoIs(fixture, here.sessionToken), undefined);
+  assert.equal(userOfSession(fixture, here.sessionToken), undefined);
 });
 
 Deno.test("signing in for the 51st time ends the oldest session", async () => {
@@ -372,7 +375,7 @@ Deno.test("signing in for the 51st time ends the oldest session", async () => {
     await signIn(fixture);
   }
   assert.equal(fixture.node.count("session"), 50);
-  assert.equal(whoIs(fixture, oldest.sessionToken), undefined);
+  assert.equal(userOfSession(fixture, oldest.sessionToken), undefined);
 });
 
 Deno.test("hostile credentials neither authenticate nor throw", async () => {
@@ -382,8 +385,8 @@ Deno.test("hostile credentials neither authenticate nor throw", async () => {
     assert.equal((await signIn(fixture, { email })).kind, "rejected", email.slice(0, 20));
   }
   for (const sessionToken of ["", "x", "x".repeat(100_000), "\0", "__proto__"]) {
-    assert.equal(whoIs(fixture, sessionToken), undefined);
-    assert.equal(fixture.accounts.signIn.authenticate({ bearer: sessionToken, ...CALLER }), undefined);
+    assert.equal(userOfSession(fixture, sessionToken), undefined);
+    assert.equal(fixture.accounts.authenticator.authenticate({ bearer: sessionToken, ...CALLER }), undefined);
   }
 });
 
@@ -394,7 +397,7 @@ Deno.test("a bearer credential can be a token or a session, and overrides the co
   const created = await fixture.resources.tokens.create(principal, { name: "script" });
   assert.ok(created.kind === "created");
   const by = (bearer: string) =>
-    fixture.accounts.signIn.authenticate({ bearer, sessionToken, ...CALLER })?.credential.kind;
+    fixture.accounts.authenticator.authenticate({ bearer, sessionToken, ...CALLER })?.credential.kind;
   assert.equal(by(created.secret!), "token");
   assert.equal(by(sessionToken), "session");
   assert.equal(by("wrong"), undefined);
@@ -415,7 +418,7 @@ Deno.test("a duplicate sign-in creates one session, also during TOTP enrollment 
   assert.equal(fixture.node.count("session"), 2);
   assert.equal((await signIn(fixture, { request: "a thief's", totpCode: code })).kind, "rejected");
 
-  const principal = whoIs(fixture, sessionToken)!;
+  const principal = userOfSession(fixture, sessionToken)!;
   await fixture.accounts.sessions.delete(principal, principal.credential.id);
   assert.equal((await signIn(fixture, { request: "second form", totpCode: code })).kind, "rejected", "it is over");
 });

@@ -15,8 +15,12 @@ Deno.test("a token is shown once, looked up by its value and stored as a hash", 
   assert.ok(!JSON.stringify(fixture.node.list("api_token").map(({ fields }) => fields)).includes(created.secret!));
   const [listed] = fixture.resources.tokens.owned(principal);
   assert.deepEqual([listed.id, listed.name, [...listed.scopes]], [created.id, "script", []]);
-  const who = fixture.accounts.signIn.authenticate({ bearer: created.secret!, ...CALLER })!;
-  assert.deepEqual([who.username, who.credential.kind, who.credential.id], ["ann", "token", created.id]);
+  const authenticated = fixture.accounts.authenticator.authenticate({ bearer: created.secret!, ...CALLER })!;
+  assert.deepEqual([authenticated.username, authenticated.credential.kind, authenticated.credential.id], [
+    "ann",
+    "token",
+    created.id,
+  ]);
 });
 
 Deno.test("a token expires 14 days after its last use, and outlives a change of password", async () => {
@@ -26,7 +30,7 @@ Deno.test("a token expires 14 days after its last use, and outlives a change of 
   const created = await fixture.resources.tokens.create(principal, { name: "script" });
   assert.ok(created.kind === "created");
   const use = async () => {
-    const known = fixture.accounts.signIn.authenticate({ bearer: created.secret!, ...CALLER }) !== undefined;
+    const known = fixture.accounts.authenticator.authenticate({ bearer: created.secret!, ...CALLER }) !== undefined;
     for (let i = 0; i < 10; i++) await Promise.resolve();
     return known;
   };
@@ -74,8 +78,8 @@ Deno.test("token names and scopes are validated, and a user has at most 100 toke
   for (let i = 0; i < 100; i++) {
     assert.equal((await tokens.create(principal, { name: "t", scopes: null })).kind, "created");
   }
-  const refused = await tokens.create(principal, { name: "t" });
-  assert.ok(refused.kind === "invalid" && refused.fields.name.includes("100"));
+  const rejected = await tokens.create(principal, { name: "t" });
+  assert.ok(rejected.kind === "invalid" && rejected.fields.name.includes("100"));
   assert.equal((await tokens.create(OPERATOR, { name: "t" })).kind, "forbidden");
 });
 
@@ -86,7 +90,7 @@ Deno.test("a token with only unknown scopes grants no access", async () => {
   assert.ok(created.kind === "created");
   for (const scopes of [[{ name: "read" }], "read", { read: true }]) {
     await fixture.node.write([{ op: "update", kind: "api_token", id: created.id, fields: { scopes } }]);
-    const { credential } = fixture.accounts.signIn.authenticate({ bearer: created.secret!, ...CALLER })!;
+    const { credential } = fixture.accounts.authenticator.authenticate({ bearer: created.secret!, ...CALLER })!;
     assert.ok(credential.kind === "token" && credential.scopes.length > 0);
   }
 });
@@ -115,11 +119,11 @@ Deno.test("a token with a fixed expiry is valid exactly until then, regardless o
   await fixture.user("ann");
   const { principal } = await fixture.signIn("ann");
   const { tokens } = fixture.resources;
-  const { signIn } = fixture.accounts;
+  const { authenticator } = fixture.accounts;
   const end = new Date(fixture.clock.wallMs() + 40 * DAY_MS).toISOString();
   const created = await tokens.create(principal, { name: "scraper", expires_after: end });
   assert.ok(created.kind === "created");
-  const works = () => signIn.authenticate({ bearer: created.secret!, ...CALLER }) !== undefined;
+  const works = () => authenticator.authenticate({ bearer: created.secret!, ...CALLER }) !== undefined;
   fixture.clock.advance(39 * DAY_MS);
   assert.ok(works());
   await Promise.resolve();
@@ -129,8 +133,8 @@ Deno.test("a token with a fixed expiry is valid exactly until then, regardless o
   for (
     const expires_after of ["soon", "2020-01-01", "2026-99-99", "2099-02-30", "2099-02-30T12:00:00Z", 7, "1767225600"]
   ) {
-    const refused = await tokens.create(principal, { name: "t", expires_after });
-    assert.ok(refused.kind === "invalid" && "expires_after" in refused.fields, String(expires_after));
+    const rejected = await tokens.create(principal, { name: "t", expires_after });
+    assert.ok(rejected.kind === "invalid" && "expires_after" in rejected.fields, String(expires_after));
   }
   for (const expires_after of [null, "", undefined, "2099-12-31"]) {
     assert.equal((await tokens.create(principal, { name: "t", expires_after })).kind, "created");
@@ -142,12 +146,12 @@ Deno.test("a token's last use is recorded with a precision of one hour", async (
   await fixture.user("ann");
   const { principal } = await fixture.signIn("ann");
   const { tokens } = fixture.resources;
-  const { signIn } = fixture.accounts;
+  const { authenticator } = fixture.accounts;
   const created = await tokens.create(principal, { name: "script" });
   assert.ok(created.kind === "created");
   assert.equal(tokens.owned(principal)[0].last_used_at, null);
   const use = async () => {
-    signIn.authenticate({ bearer: created.secret!, ...CALLER });
+    authenticator.authenticate({ bearer: created.secret!, ...CALLER });
     for (let i = 0; i < 10; i++) await Promise.resolve();
     return tokens.owned(principal)[0].last_used_at;
   };
@@ -165,7 +169,7 @@ Deno.test("an admin's password reset revokes all tokens and sessions, including 
     const id = await fixture.user("ann");
     const { principal, sessionToken } = await fixture.signIn("ann");
     const { tokens, users } = fixture.resources;
-    const { signIn } = fixture.accounts;
+    const { authenticator } = fixture.accounts;
     const created = await tokens.create(principal, { name: "script" });
     assert.ok(created.kind === "created");
     const late = [...fixture.node.states.values()].filter(({ kind }) => kind === "api_token" || kind === "session");
@@ -175,8 +179,8 @@ Deno.test("an admin's password reset revokes all tokens and sessions, including 
     assert.equal(outcome.kind, "updated");
     assert.equal(fixture.node.count("api_token") + fixture.node.count("session"), 0);
     for (const state of late) fixture.node.states.set(`${state.kind}\0${state.id}`, state); // From a server that was cut off.
-    assert.equal(signIn.authenticate({ bearer: created.secret!, ...CALLER }), undefined, reset);
-    assert.equal(signIn.authenticate({ sessionToken, ...CALLER }), undefined, reset);
+    assert.equal(authenticator.authenticate({ bearer: created.secret!, ...CALLER }), undefined, reset);
+    assert.equal(authenticator.authenticate({ sessionToken, ...CALLER }), undefined, reset);
   }
 });
 
@@ -191,8 +195,8 @@ Deno.test("a user can create a burst of 100 tokens, then one every 15 minutes", 
     return created;
   };
   for (let i = 0; i < 100; i++) assert.equal((await makeAndDelete()).kind, "created");
-  const refused = await makeAndDelete();
-  assert.ok(refused.kind === "rate_limited" && refused.retryAfterSeconds === 900);
+  const rejected = await makeAndDelete();
+  assert.ok(rejected.kind === "rate_limited" && rejected.retryAfterSeconds === 900);
   fixture.clock.advance(900_000);
   assert.equal((await makeAndDelete()).kind, "created");
 });
@@ -206,12 +210,12 @@ Deno.test("user managers can list and revoke the credentials of users they may e
   await fixture.user("bob");
   const { tokens } = fixture.resources;
   const { sessions } = fixture.accounts;
-  const people = new Map<string, Principal>();
+  const principals = new Map<string, Principal>();
   for (const name of ["ann", "root", "mia", "bob"]) {
-    people.set(name, (await fixture.signIn(name)).principal);
-    await tokens.create(people.get(name)!, { name: `of ${name}` });
+    principals.set(name, (await fixture.signIn(name)).principal);
+    await tokens.create(principals.get(name)!, { name: `of ${name}` });
   }
-  const [mia, bob] = [people.get("mia")!, people.get("bob")!];
+  const [mia, bob] = [principals.get("mia")!, principals.get("bob")!];
   assert.deepEqual(tokens.owned(mia, ann).map(({ name }) => name), ["of ann"]);
   assert.equal(sessions.list(mia, ann).length, 1);
   assert.deepEqual([tokens.owned(mia, root), sessions.list(mia, root)], [[], []], "she cannot manage an admin");

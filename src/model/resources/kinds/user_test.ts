@@ -65,7 +65,7 @@ Deno.test("create() reports every invalid field", async () => {
 
 Deno.test("usernames follow upstream's rules", async () => {
   await using fixture = await accountsFixture();
-  const refused = async (username: unknown) => {
+  const rejected = async (username: unknown) => {
     const outcome = await fixture.resources.users.create(OPERATOR, {
       username,
       email: "x@y",
@@ -75,9 +75,9 @@ Deno.test("usernames follow upstream's rules", async () => {
     return outcome.kind === "invalid" && "username" in outcome.fields;
   };
   for (const name of ["a", "whoami", "WhoAmI", "1ab", "a_b", "a b", "a..b", "a--b", "", "x".repeat(65), 7, null]) {
-    assert.equal(await refused(name), true, String(name));
+    assert.equal(await rejected(name), true, String(name));
   }
-  for (const name of ["ab", "A1", "a-b.c", "x".repeat(64)]) assert.equal(await refused(name), false, name);
+  for (const name of ["ab", "A1", "a-b.c", "x".repeat(64)]) assert.equal(await rejected(name), false, name);
 });
 
 Deno.test("create() reports both a duplicate username and a duplicate email", async () => {
@@ -353,7 +353,7 @@ Deno.test("changing one's own password, email or TOTP requires the current passw
   const { users } = fixture.resources;
   for (const change of [{ password: "another horse" }, { email: "new@x" }]) {
     for (
-      const [current_password, why] of [
+      const [current_password, reason] of [
         [undefined, "is required for this change"],
         ["", "is required for this change"],
         ["wrong horse", "is incorrect"],
@@ -361,7 +361,7 @@ Deno.test("changing one's own password, email or TOTP requires the current passw
     ) {
       assert.deepEqual(await users.update(principal, id, { ...change, current_password }), {
         kind: "invalid",
-        fields: { current_password: why },
+        fields: { current_password: reason },
       });
     }
   }
@@ -396,20 +396,20 @@ Deno.test("a token with the users scope cannot edit its own user", async () => {
   await fixture.user("bob", { roles: [ADMIN_ROLE_ID] });
   const { principal } = await fixture.signIn("ann");
   const { tokens, users } = fixture.resources;
-  const { signIn } = fixture.accounts;
+  const { authenticator } = fixture.accounts;
   const bearerOf = async (scopes: string[]) => {
     const created = await tokens.create(principal, { name: "t", scopes });
     assert(created.kind === "created" && created.secret !== undefined);
-    return signIn.authenticate({ bearer: created.secret!, ...CALLER })!;
+    return authenticator.authenticate({ bearer: created.secret!, ...CALLER })!;
   };
   const changes = [{ ssh_public_key: "" }, { github_username: "x" }, { roles: [] }];
   for (const change of changes) {
-    const narrowed = withinScopes(await bearerOf(["users"]), {
+    const scoped = withinScopes(await bearerOf(["users"]), {
       permission: Permission.ManageUsers,
       reading: false,
       forEveryToken: false,
     })!;
-    assert.equal((await users.update(narrowed, "ann", change)).kind, "forbidden");
+    assert.equal((await users.update(scoped, "ann", change)).kind, "forbidden");
   }
   assert.equal((await users.update(await bearerOf([]), "ann", { github_username: "x" })).kind, "updated");
 });

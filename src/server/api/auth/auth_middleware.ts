@@ -127,9 +127,9 @@ export function credentialsOf(c: Context) {
 
 function authenticate(c: Context, deps: ApiDeps): Principal {
   const credentials = credentialsOf(c);
-  const principal = deps.accounts.signIn.authenticate(credentials);
-  if (!principal && deps.accounts.signIn.isUnverifiable(credentials)) throw staleAccessError();
-  const suspension = principal ? undefined : deps.accounts.signIn.suspension(credentials);
+  const principal = deps.accounts.authenticator.authenticate(credentials);
+  if (!principal && deps.accounts.authenticator.isUnverifiable(credentials)) throw staleAccessError();
+  const suspension = principal ? undefined : deps.accounts.authenticator.suspension(credentials);
   if (suspension !== undefined) throw new ApiError(401, suspension, { fields: { single_sign_on: "has expired" } });
   if (!principal) throw unauthenticatedError(deps);
   if (credentials.sessionToken !== undefined && isCrossSite(c.req.raw, deps.url)) {

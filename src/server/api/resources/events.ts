@@ -31,7 +31,7 @@ export function eventRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: Hono
     const credentials = credentialsOf(c);
     const feed = new Feed(
       deps,
-      () => deps.accounts.signIn.authenticate(credentials),
+      () => deps.accounts.authenticator.authenticate(credentials),
       (stream) => streams.delete(stream),
     );
     streams.set(feed.stream, principal.userId);
@@ -122,7 +122,7 @@ class Feed {
   #ofRecord({ kind, id, change }: RecordChange, principal: Principal) {
     const collection = this.#collections.get(kind)!;
     const { permission = 0, readFor } = collection.kind;
-    const logged = (what: string) => ({ type: `${apiPath(collection.kind)}:${what}`, payload: { id } });
+    const logged = (action: string) => ({ type: `${apiPath(collection.kind)}:${action}`, payload: { id } });
     if (readFor !== "everybody") {
       const isAllowed = principal.can(permission) || (readFor === "self" && id === principal.userId);
       return isAllowed ? logged(change) : undefined;

@@ -109,13 +109,13 @@ Deno.test("a new token is shown once and works, and deleting it requires confirm
   const root = await fixture.visitor("root");
   const html = await (await root.post("/account/tokens", { name: "backup" })).text();
   const bearer = /class="secret">([^<]+)</.exec(html)![1];
-  assert.equal(fixture.accounts.signIn.authenticate({ bearer, ip: "", userAgent: "" })?.username, "root");
+  assert.equal(fixture.accounts.authenticator.authenticate({ bearer, ip: "", userAgent: "" })?.username, "root");
   const listed = await (await root.get("/account")).text();
   assert.ok(listed.includes("backup") && !listed.includes(bearer));
   const path = /href="(\/account\/tokens\/[^"]+\/delete)"/.exec(listed)![1];
   assert.match(await (await root.get(path)).text(), /Delete token “backup”\?/);
   assert.equal((await root.post(path)).status, 303);
-  assert.equal(fixture.accounts.signIn.authenticate({ bearer, ip: "", userAgent: "" }), undefined);
+  assert.equal(fixture.accounts.authenticator.authenticate({ bearer, ip: "", userAgent: "" }), undefined);
 });
 
 Deno.test("the page that upstream's `knot connect` opens creates a token", async () => {
