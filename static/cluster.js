@@ -1,4 +1,4 @@
-// Keeps the Cluster Info page up to date from server-sent events, touching only what changed.
+// Updates the Cluster Info page from server-sent events, patching only what changed.
 
 import { setServerClock } from "./moments.js";
 import { update } from "./update.js";
@@ -51,7 +51,7 @@ function show({ wallMs, order, rows, picture, summary }) {
   announce(changes);
 }
 
-const lookAgainMs = 3_000;
+const retryDelayMs = 3_000;
 let events;
 
 function connect() {
@@ -60,25 +60,27 @@ function connect() {
     if (live.textContent !== "Live") live.textContent = "Live";
     show(JSON.parse(event.data));
   });
-  // Signed out, or the permission is gone: the page says which.
+  // The session ended or the permission was revoked. The reloaded page explains which.
   events.addEventListener("end", () => location.reload());
   events.addEventListener("error", () => {
     live.textContent = "Connection lost, reconnecting…";
     // The browser reconnects after a network error, but not after an error response.
-    if (events.readyState === EventSource.CLOSED) setTimeout(lookAgain, lookAgainMs);
+    if (events.readyState === EventSource.CLOSED) setTimeout(reconnect, retryDelayMs);
   });
 }
 
 /** Polls until the server responds again, then reconnects. */
-async function lookAgain() {
+async function reconnect() {
   try {
-    const answer = await fetch(location.href, { redirect: "manual" });
-    if (answer.type === "opaqueredirect" || answer.status === 403 || answer.status === 404) return location.reload();
-    if (answer.ok) return connect();
+    const response = await fetch(location.href, { redirect: "manual" });
+    if (response.type === "opaqueredirect" || response.status === 403 || response.status === 404) {
+      return location.reload();
+    }
+    if (response.ok) return connect();
   } catch {
     // Still unreachable.
   }
-  setTimeout(lookAgain, lookAgainMs);
+  setTimeout(reconnect, retryDelayMs);
 }
 
 connect();

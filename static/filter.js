@@ -1,4 +1,4 @@
-// Searches a list while typing: loads the page that the form would load, and takes its results.
+// Filters a list while the user types, by fetching the form's target page and copying its results.
 
 for (const form of document.querySelectorAll("form[data-filter]")) {
   let isSearching = false;
@@ -6,14 +6,14 @@ for (const form of document.querySelectorAll("form[data-filter]")) {
   const search = async () => {
     const url = new URL(form.action);
     url.search = new URLSearchParams(new FormData(form)).toString();
-    let answer, page;
+    let response, page;
     try {
-      answer = await fetch(url, { headers: { Accept: "text/html" } });
-      page = await answer.text();
+      response = await fetch(url, { headers: { Accept: "text/html" } });
+      page = await response.text();
     } catch {
       return; // Offline. The submit button still works after reconnecting.
     }
-    if (!answer.ok || answer.redirected) return location.assign(url);
+    if (!response.ok || response.redirected) return location.assign(url);
     const loaded = new DOMParser().parseFromString(page, "text/html");
     const results = loaded.querySelector("#results");
     if (results === null) return location.assign(url);
@@ -22,7 +22,7 @@ for (const form of document.querySelectorAll("form[data-filter]")) {
     document.querySelector("#count").textContent = loaded.querySelector("#count").textContent;
     history.replaceState(null, "", url);
   };
-  // One search at a time: what was typed meanwhile comes with the next.
+  // Serialize searches. Input that arrives during one triggers the next.
   form.addEventListener("input", async () => {
     isChanged = true;
     if (isSearching) return;

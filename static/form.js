@@ -6,19 +6,19 @@ const forms = [...document.querySelectorAll("main form[method=post]")];
 const UNCOUNTED = ["hidden", "submit", "fieldset", "password"];
 
 /** The form being submitted, which may leave the page without a warning. */
-let sent;
+let submitted;
 let countTimer;
 
 /** Returns a control's current or initial value. */
-function valueOf(control, { isFirst }) {
-  if (control.type === "checkbox") return isFirst ? control.defaultChecked : control.checked;
-  if (control.options === undefined) return isFirst ? control.defaultValue : control.value;
+function valueOf(control, { isInitial }) {
+  if (control.type === "checkbox") return isInitial ? control.defaultChecked : control.checked;
+  if (control.options === undefined) return isInitial ? control.defaultValue : control.value;
   const options = [...control.options];
-  return (options.find((option) => isFirst ? option.defaultSelected : option.selected) ?? options[0])?.value;
+  return (options.find((option) => isInitial ? option.defaultSelected : option.selected) ?? options[0])?.value;
 }
 
 /** Returns a form's values by record field. Non-empty rows are grouped into one field. */
-function contentOf(form, options = { isFirst: false }) {
+function contentOf(form, options = { isInitial: false }) {
   const content = new Map();
   for (const control of form.elements) {
     if (control.name === "" || UNCOUNTED.includes(control.type)) continue;
@@ -30,9 +30,9 @@ function contentOf(form, options = { isFirst: false }) {
   return content;
 }
 
-const loaded = new Map(forms.map((form) => [form, contentOf(form, { isFirst: true })]));
+const loaded = new Map(forms.map((form) => [form, contentOf(form, { isInitial: true })]));
 
-/** Names of the fields that differ from the record, those of a form that was refused or checked among them. */
+/** Returns the names of the fields that differ from the record, including edits from a rejected or validated form. */
 function changesOf(form) {
   const [before, now] = [loaded.get(form), contentOf(form)];
   const names = new Set(form.querySelector("[data-changes]")?.dataset.changes.split(" ").filter(Boolean));
@@ -42,28 +42,28 @@ function changesOf(form) {
 
 function count() {
   for (const form of forms) {
-    const place = form.querySelector("[data-changes]");
-    if (place === null) continue;
+    const counter = form.querySelector("[data-changes]");
+    if (counter === null) continue;
     const { size } = changesOf(form);
     const text = size === 0 ? "" : size === 1 ? "1 change" : `${size} changes`;
-    if (place.textContent !== text) place.textContent = text;
+    if (counter.textContent !== text) counter.textContent = text;
   }
 }
 
 addEventListener("beforeunload", (event) => {
-  if (forms.some((form) => form !== sent && changesOf(form).size > 0)) event.preventDefault();
+  if (forms.some((form) => form !== submitted && changesOf(form).size > 0)) event.preventDefault();
 });
-addEventListener("submit", (event) => sent = event.target);
+addEventListener("submit", (event) => submitted = event.target);
 addEventListener("input", ({ target }) => {
-  sent = undefined; // The submission failed or has completed.
+  submitted = undefined; // The submission failed or has completed.
   const day = target.closest(".week");
-  if (day !== null) drawHours(day);
+  if (day !== null) drawSchedule(day);
   // Inserting many lines fires one event per line.
   clearTimeout(countTimer);
   countTimer = setTimeout(count);
 });
 
-/** The row after this one, still empty. */
+/** Creates an empty row to follow `row`. */
 function nextRow(row) {
   const next = row.cloneNode(true);
   for (const element of [next, ...next.querySelectorAll("[id], [for], [aria-label]")]) {
@@ -76,7 +76,7 @@ function nextRow(row) {
   return next;
 }
 
-/** Shows the first of the spare rows, and keeps one behind the last. */
+/** Reveals the first spare row, and appends a new spare one. */
 function addRow(list, values = []) {
   const row = list.querySelector(".spare");
   const last = [...list.querySelectorAll(".spare")].at(-1);
@@ -94,7 +94,7 @@ function removeRow(list, row) {
 }
 
 /** Redraws a day's schedule bar, matching the server's rendering. */
-function drawHours(day) {
+function drawSchedule(day) {
   const [isOn, from, to] = [...day.querySelectorAll("input")].map((cell) =>
     cell.type === "checkbox" ? cell.checked : cell.valueAsNumber / 864_000
   );
@@ -108,7 +108,7 @@ function copyFirstDay(list) {
   for (const cells of days) {
     cells.forEach((cell, at) => Object.assign(cell, { checked: first[at].checked, value: first[at].value }));
   }
-  list.querySelectorAll(".week").forEach(drawHours);
+  list.querySelectorAll(".week").forEach(drawSchedule);
 }
 
 addEventListener("click", ({ target }) => {
@@ -122,11 +122,11 @@ addEventListener("click", ({ target }) => {
   list.dispatchEvent(new Event("input", { bubbles: true }));
 });
 
-/** After Back, or a reload, the browser fills in what was typed, also into spare rows. */
+/** After Back or a reload, the browser restores input, including that of spare rows. */
 addEventListener("pageshow", () => {
   for (const row of document.querySelectorAll(".spare")) {
     if ([...row.querySelectorAll("input")].some(({ value }) => value !== "")) addRow(row.parentElement);
   }
-  sent = undefined;
+  submitted = undefined;
   count();
 });

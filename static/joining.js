@@ -2,17 +2,17 @@
 
 const pauseMs = 2_000;
 
-async function look() {
+async function poll() {
   try {
-    const answer = await fetch(location.href, { headers: { Accept: "text/html" } });
-    if (answer.status !== 503 || answer.redirected) return location.reload();
-    const loaded = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("#tried");
+    const response = await fetch(location.href, { headers: { Accept: "text/html" } });
+    if (response.status !== 503 || response.redirected) return location.reload();
+    const loaded = new DOMParser().parseFromString(await response.text(), "text/html").querySelector("#tried");
     const shown = document.querySelector("#tried");
     if (loaded !== null && loaded.innerHTML !== shown.innerHTML) shown.replaceChildren(...loaded.childNodes);
   } catch {
     // The server is restarting; retry.
   }
-  setTimeout(look, pauseMs);
+  setTimeout(poll, pauseMs);
 }
 
-setTimeout(look, pauseMs);
+setTimeout(poll, pauseMs);

@@ -2,26 +2,26 @@
 
 import { update } from "./update.js";
 
-const lookAgainMs = 3_000;
-const line = document.querySelector("#line");
-const news = document.querySelector("#news");
+const retryDelayMs = 3_000;
+const connectionStatus = document.querySelector("#line");
+const announcement = document.querySelector("#news");
 
 /** Returns the live regions. The first sets the polling interval. */
-const liveParts = (page = document) => [...page.querySelectorAll("[data-live]")];
+const liveRegions = (page = document) => [...page.querySelectorAll("[data-live]")];
 const parse = (html) => new DOMParser().parseFromString(html, "text/html");
 
-const said = () => [...document.querySelectorAll("[data-said]")].map((element) => element.dataset.said);
+const statusTexts = () => [...document.querySelectorAll("[data-said]")].map((element) => element.dataset.said);
 
 /** Updates regions and announces changes to screen readers. */
-function show(parts) {
-  const before = new Set(said());
+function show(regions) {
+  const before = new Set(statusTexts());
   const focused = document.activeElement;
-  const place = focused.closest("[id]")?.id;
-  for (const [shown, next] of parts) update(shown, next);
-  // The button under the focus may have become another one.
-  if (!focused.isConnected) document.getElementById(place)?.querySelector("form .button")?.focus();
-  const changes = said().filter((text) => !before.has(text));
-  if (changes.length > 0) news.textContent = changes.join(", ");
+  const focusedId = focused.closest("[id]")?.id;
+  for (const [shown, next] of regions) update(shown, next);
+  // The focused button may have been replaced.
+  if (!focused.isConnected) document.getElementById(focusedId)?.querySelector("form .button")?.focus();
+  const changes = statusTexts().filter((text) => !before.has(text));
+  if (changes.length > 0) announcement.textContent = changes.join(", ");
   dispatchEvent(new Event("knot:updated"));
 }
 
@@ -29,56 +29,56 @@ let timer;
 /** Request sequence number, used to discard stale responses. */
 let latest = 0;
 /** Number of pending form submissions, whose responses take priority over polling. */
-let unanswered = 0;
+let pendingSubmissions = 0;
 
 /** A reload would cancel the user's navigation. */
 addEventListener("beforeunload", () => {
   latest++;
-  timer = setTimeout(refresh, lookAgainMs);
+  timer = setTimeout(refresh, retryDelayMs);
 });
 
 async function refresh() {
   clearTimeout(timer);
-  if (unanswered > 0) return;
-  const turn = ++latest;
+  if (pendingSubmissions > 0) return;
+  const requestId = ++latest;
   const url = new URL(location.href);
   url.searchParams.set("part", "live");
-  let pauseMs = lookAgainMs;
+  let pauseMs = retryDelayMs;
   try {
-    const answer = await fetch(url);
-    if (turn !== latest) return;
-    // Signed out, deleted, or not allowed any more: the page says which.
-    if (answer.redirected || answer.status === 403 || answer.status === 404) return location.reload();
-    if (!answer.ok) throw new Error(answer.statusText);
-    const next = liveParts(parse(await answer.text()));
-    if (turn !== latest) return;
-    show(next.map((part) => [document.getElementById(part.id), part]));
-    line.textContent = "";
+    const response = await fetch(url);
+    if (requestId !== latest) return;
+    // The session ended, the record was deleted or access was revoked. The reloaded page explains which.
+    if (response.redirected || response.status === 403 || response.status === 404) return location.reload();
+    if (!response.ok) throw new Error(response.statusText);
+    const next = liveRegions(parse(await response.text()));
+    if (requestId !== latest) return;
+    show(next.map((region) => [document.getElementById(region.id), region]));
+    connectionStatus.textContent = "";
     if (events.readyState === EventSource.CLOSED) connect(); // Browsers do not reconnect after an error response.
-    pauseMs = Number(liveParts()[0].dataset.live);
+    pauseMs = Number(liveRegions()[0].dataset.live);
   } catch {
-    if (turn !== latest) return;
-    line.textContent = "Connection lost, reconnecting…";
+    if (requestId !== latest) return;
+    connectionStatus.textContent = "Connection lost, reconnecting…";
   }
   timer = setTimeout(refresh, pauseMs);
 }
 
 /** Submits a form and displays the response. */
 async function send(address, body) {
-  const turn = ++latest;
-  unanswered++;
+  const requestId = ++latest;
+  pendingSubmissions++;
   try {
-    const answer = await fetch(address, { method: "POST", body });
-    const next = parse(await answer.text()).querySelector("main");
-    if (turn !== latest) return;
-    if (new URL(answer.url).pathname !== location.pathname) return location.assign(answer.url);
+    const response = await fetch(address, { method: "POST", body });
+    const next = parse(await response.text()).querySelector("main");
+    if (requestId !== latest) return;
+    if (new URL(response.url).pathname !== location.pathname) return location.assign(response.url);
     show([[document.querySelector("main"), next]]);
   } catch {
-    line.textContent = "The server did not respond. Try again.";
+    connectionStatus.textContent = "The server did not respond. Try again.";
   } finally {
-    unanswered--;
+    pendingSubmissions--;
   }
-  if (liveParts().length > 0) void refresh(); // Catch up on changes during the submission.
+  if (liveRegions().length > 0) void refresh(); // Catch up on changes during the submission.
 }
 
 let isSending = false;
@@ -123,7 +123,7 @@ function connect() {
 function listen() {
   events?.close();
   clearTimeout(timer);
-  if (document.hidden || liveParts().length === 0) return;
+  if (document.hidden || liveRegions().length === 0) return;
   connect();
   void refresh();
 }

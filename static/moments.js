@@ -1,8 +1,8 @@
-// Keeps relative times ("3 s ago") ticking, against the server's clock as it stood when the page was made.
+// Keeps relative times ("3 s ago") current, based on the server's clock at render time.
 
 import { relativeTime } from "./relative_time.js";
 
-/** The server's clock minus ours: a wrong clock here must not show in the times. */
+/** The server's clock offset, which compensates for a wrong local clock. */
 let clockOffsetMs = Number(document.documentElement.dataset.wallMs) - Date.now();
 
 let timer;
@@ -18,12 +18,12 @@ function tick() {
   clearTimeout(timer);
   timer = setTimeout(tick, 1_000);
   const nowMs = Date.now() + clockOffsetMs;
-  for (const moment of document.querySelectorAll("time[data-moment]")) {
-    const atMs = Date.parse(moment.dateTime);
+  for (const element of document.querySelectorAll("time[data-moment]")) {
+    const atMs = Date.parse(element.dateTime);
     // Clock skew must not put past events in the future.
-    const isEarly = moment.dataset.moment === "past" && atMs > nowMs;
+    const isEarly = element.dataset.moment === "past" && atMs > nowMs;
     const text = isEarly ? "just now" : relativeTime({ atMs, nowMs });
-    if (moment.textContent !== text) moment.textContent = text;
+    if (element.textContent !== text) element.textContent = text;
   }
 }
 

@@ -1,4 +1,4 @@
-// Search and commands over any page, by Ctrl-K. Without scripts the same links lead to a page of its own.
+// The command palette, opened with Ctrl-K. Without scripts, its links lead to the search page.
 
 const pauseMs = 80;
 
@@ -20,15 +20,15 @@ let latest = 0;
 let shown = Promise.resolve();
 
 async function search() {
-  const turn = ++latest;
+  const requestId = ++latest;
   let results;
   try {
-    const answer = await fetch(`/search?q=${encodeURIComponent(input.value)}`, { headers: { Accept: "text/html" } });
-    results = new DOMParser().parseFromString(await answer.text(), "text/html").querySelector("#found");
+    const response = await fetch(`/search?q=${encodeURIComponent(input.value)}`, { headers: { Accept: "text/html" } });
+    results = new DOMParser().parseFromString(await response.text(), "text/html").querySelector("#found");
   } catch {
     // Offline; reported below.
   }
-  if (turn !== latest) return;
+  if (requestId !== latest) return;
   // Do not navigate, because the page may have unsaved input.
   if (results) found.replaceChildren(...results.childNodes);
   else found.textContent = "The server did not respond, or your session has expired.";

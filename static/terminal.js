@@ -9,9 +9,9 @@ import { Terminal } from "./vendor/xterm.mjs";
 
 const main = document.querySelector("main");
 const find = (selector) => main.querySelector(selector);
-const [host, state, shells, search, distance] = ["#terminal", "#state", "#shell", "#search", "#distance"].map(find);
+const [host, state, shells, search, latency] = ["#terminal", "#state", "#shell", "#search", "#distance"].map(find);
 
-// xterm.js makes style elements while it runs. The page's policy lets in those with its nonce, and no others.
+// xterm.js creates style elements at run time, and the page's CSP allows only those with its nonce.
 const create = document.createElement;
 document.createElement = function (name, options) {
   const element = create.call(this, name, options);
@@ -21,7 +21,7 @@ document.createElement = function (name, options) {
 
 const scrollbackLines = 10_000;
 const terminal = new Terminal({
-  allowProposedApi: true, // For the width of new characters.
+  allowProposedApi: true, // Required for Unicode 11 character widths.
   cursorBlink: !matchMedia("(prefers-reduced-motion: reduce)").matches,
   fontFamily: getComputedStyle(main).getPropertyValue("--code"),
   fontSize: 13,
@@ -73,23 +73,25 @@ for (const event of ["online", "pageshow", "focus"]) addEventListener(event, () 
 // Connection
 
 function show(kind, label) {
-  const mark = state.firstElementChild;
-  if (mark.textContent === label) return;
-  mark.className = `state ${kind}`;
-  mark.textContent = label;
+  const indicator = state.firstElementChild;
+  if (indicator.textContent === label) return;
+  indicator.className = `state ${kind}`;
+  indicator.textContent = label;
 }
 
-const remark = (text) => terminal.write(`\x1b[0m\r\n\x1b[2m${text}\x1b[0m\r\n`);
+const printNotice = (text) => terminal.write(`\x1b[0m\r\n\x1b[2m${text}\x1b[0m\r\n`);
 
-/** The shell has ended: Enter goes on. */
-let again;
+/** The action that Enter runs after the session has ended. */
+let onEnter;
 
 client.on("opened", ({ isContinuous, isSame, isReplaced }) => {
   sessionStorage.setItem("shell", client.name);
-  if (!isContinuous && isSame) terminal.reset(); // More was written meanwhile than the server keeps.
-  if (!isSame) terminal.write("\x1b[?1049l\x1b[!p"); // What a program that is gone has left.
+  if (!isContinuous && isSame) terminal.reset(); // The missed output exceeded the server's buffer.
+  if (!isSame) terminal.write("\x1b[?1049l\x1b[!p"); // Reset the modes that the previous program left behind.
   if (isReplaced) {
-    remark("The previous session ended while disconnected, and unsent input was discarded. Started a new session.");
+    printNotice(
+      "The previous session ended while disconnected, and unsent input was discarded. Started a new session.",
+    );
   }
 });
 client.on("output", ({ bytes, done }) => {
@@ -102,35 +104,35 @@ client.on("started", (names) => {
     ...names.toSorted().map((name) => new Option(name, name, name === names[0], name === names[0])),
   );
 });
-client.on("latency", (ms) => distance.textContent = `${Math.max(1, Math.round(ms))} ms · `);
+client.on("latency", (ms) => latency.textContent = `${Math.max(1, Math.round(ms))} ms · `);
 client.on("lost", (failures) => {
   show("warn", "Reconnecting");
-  if (failures > 0) lookAtPage();
+  if (failures > 0) reloadIfRejected();
 });
 client.on("ended", ({ type, reason, exit_code: code }) => {
   show("off", "Ended");
   if (type === "taken") {
-    remark("This session was opened in another window. Press Enter to reattach.");
+    printNotice("This session was opened in another window. Press Enter to reattach.");
     const { name } = client;
-    again = () => client.open({ name });
+    onEnter = () => client.open({ name });
     return;
   }
-  remark(
+  printNotice(
     type === "exited"
       ? `The shell exited${code ? ` with ${code}` : ""}. Press Enter to start a new session.`
       : `${reason}. Press Enter to retry.`,
   );
-  again = () => client.open();
-  lookAtPage();
+  onEnter = () => client.open();
+  reloadIfRejected();
 });
 
-/** Where the space has stopped, or somebody has signed out, the page says so, and what to do. */
-async function lookAtPage() {
+/** Reloads the page if the space has stopped or the user has signed out, to show the cause and remedy. */
+async function reloadIfRejected() {
   try {
     const { type, status } = await fetch(location.href, { redirect: "manual" });
     if (type === "opaqueredirect" || (status >= 400 && status < 500)) location.reload();
   } catch {
-    // Nobody answers yet.
+    // The server is still unreachable.
   }
 }
 
@@ -145,13 +147,13 @@ function holdCtrl(isHeld) {
 }
 
 terminal.onData((data) => {
-  if (again !== undefined) {
+  if (onEnter !== undefined) {
     if (data !== "\r") return;
-    const goOn = again;
-    again = undefined;
-    return goOn();
+    const action = onEnter;
+    onEnter = undefined;
+    return action();
   }
-  // As terminals have it: Ctrl takes away all but the last five bits.
+  // As in hardware terminals, Ctrl keeps only the low five bits.
   const isLetter = isCtrlHeld && /^[@-~]$/.test(data);
   if (isCtrlHeld) holdCtrl(false);
   client.type(isLetter ? String.fromCharCode(data.charCodeAt(0) & 31) : data);
@@ -161,10 +163,10 @@ terminal.onBinary((data) => client.type(Uint8Array.from(data, (letter) => letter
 terminal.attachCustomKeyEventHandler((event) => {
   if (event.type !== "keydown") return true;
   const key = event.key.toLowerCase();
-  const isOurs = event.metaKey || (event.ctrlKey && event.shiftKey);
-  if (isOurs && key === "f") openSearch();
-  else if (key === "c" && (isOurs || event.ctrlKey) && terminal.hasSelection()) copy();
-  else return !(isOurs && key === "v"); // The browser pastes.
+  const isShortcut = event.metaKey || (event.ctrlKey && event.shiftKey);
+  if (isShortcut && key === "f") openSearch();
+  else if (key === "c" && (isShortcut || event.ctrlKey) && terminal.hasSelection()) copy();
+  else return !(isShortcut && key === "v"); // Let the browser paste.
   event.preventDefault();
   return false;
 });
@@ -173,26 +175,26 @@ async function copy() {
   const text = terminal.getSelection();
   terminal.clearSelection();
   if (navigator.clipboard !== undefined) return await navigator.clipboard.writeText(text);
-  // Without https there is the old way alone.
+  // The Clipboard API is missing on plain HTTP.
   terminal.textarea.value = text;
   terminal.textarea.select();
   document.execCommand("copy");
   terminal.textarea.value = "";
 }
 
-const letters = { Up: "A", Down: "B", Right: "C", Left: "D" };
+const arrowCodes = { Up: "A", Down: "B", Right: "C", Left: "D" };
 
 for (const button of main.querySelectorAll("[data-key]")) {
-  button.addEventListener("pointerdown", (event) => event.preventDefault()); // The phone's keyboard stays.
+  button.addEventListener("pointerdown", (event) => event.preventDefault()); // Keep the on-screen keyboard open.
   button.addEventListener("click", () => {
     const { key } = button.dataset;
     if (key === "Control") return holdCtrl(!isCtrlHeld);
-    const arrow = `\x1b${terminal.modes.applicationCursorKeysMode ? "O" : "["}${letters[key]}`;
+    const arrow = `\x1b${terminal.modes.applicationCursorKeysMode ? "O" : "["}${arrowCodes[key]}`;
     terminal.input({ Escape: "\x1b", Tab: "\t" }[key] ?? arrow);
   });
 }
 
-// What stands around it
+// Toolbar
 
 shells.addEventListener("change", () => {
   terminal.reset();
@@ -200,20 +202,20 @@ shells.addEventListener("change", () => {
   terminal.focus();
 });
 
-const searched = search.querySelector("input");
+const searchInput = search.querySelector("input");
 
 function openSearch() {
   search.hidden = false;
-  searched.select();
-  searched.focus();
+  searchInput.select();
+  searchInput.focus();
 }
 
 find("#find").addEventListener("click", openSearch);
-find("#previous").addEventListener("click", () => finder.findPrevious(searched.value));
-searched.addEventListener("input", () => finder.findNext(searched.value, { incremental: true }));
+find("#previous").addEventListener("click", () => finder.findPrevious(searchInput.value));
+searchInput.addEventListener("input", () => finder.findNext(searchInput.value, { incremental: true }));
 search.addEventListener("submit", (event) => {
   event.preventDefault();
-  finder.findNext(searched.value);
+  finder.findNext(searchInput.value);
 });
 search.addEventListener("keydown", (event) => {
   if (event.key !== "Escape") return;
@@ -227,20 +229,20 @@ find("#enlarge").addEventListener("click", async () => {
   terminal.focus();
 });
 
-const aloud = find("#aloud");
+const screenReaderButton = find("#aloud");
 
-function readAloud(isOn) {
+function setScreenReaderMode(isOn) {
   terminal.options.screenReaderMode = isOn;
-  aloud.setAttribute("aria-pressed", String(isOn));
+  screenReaderButton.setAttribute("aria-pressed", String(isOn));
   localStorage.setItem("terminal-aloud", isOn ? "yes" : "");
 }
 
-readAloud(localStorage.getItem("terminal-aloud") === "yes");
-aloud.addEventListener("click", () => readAloud(!terminal.options.screenReaderMode));
+setScreenReaderMode(localStorage.getItem("terminal-aloud") === "yes");
+screenReaderButton.addEventListener("click", () => setScreenReaderMode(!terminal.options.screenReaderMode));
 
 new ResizeObserver(() => fit.fit()).observe(host);
 terminal.onResize(() => client.resize());
-// A phone's keyboard covers a part of the page.
+// An on-screen keyboard shrinks the visual viewport.
 visualViewport?.addEventListener("resize", () => main.style.height = `${visualViewport.height}px`);
 
 // A reloaded page keeps its session. Another window gets the one that its link names, a detached one or a new one.

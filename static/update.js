@@ -1,6 +1,6 @@
 // Patches the DOM in place, preserving focus, scroll position, open menus and input.
 
-function isAlike(a, b) {
+function isSameKind(a, b) {
   return a.nodeName === b.nodeName && a.id === b.id && a.getAttribute?.("class") === b.getAttribute?.("class");
 }
 
@@ -19,22 +19,22 @@ export function update(shown, next) {
   let at = shown.firstChild;
   for (const child of [...next.childNodes]) {
     let same = at;
-    while (same !== null && !isAlike(same, child)) same = same.nextSibling;
+    while (same !== null && !isSameKind(same, child)) same = same.nextSibling;
     if (same === null) {
       shown.insertBefore(child, at);
       continue;
     }
     while (at !== same) {
-      const gone = at;
+      const removed = at;
       at = at.nextSibling;
-      gone.remove();
+      removed.remove();
     }
     update(at, child);
     at = at.nextSibling;
   }
   while (at !== null) {
-    const gone = at;
+    const removed = at;
     at = at.nextSibling;
-    gone.remove();
+    removed.remove();
   }
 }

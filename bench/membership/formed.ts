@@ -30,7 +30,7 @@ export async function formedCluster(count: number, seed = SEED): Promise<Simulat
   const found = formed.get(count) ?? form(count, seed);
   formed.set(count, found);
   const simulation = await found;
-  simulation.conditions.setUsual(HEALTHY_LINK);
+  simulation.conditions.setBaseline(HEALTHY_LINK);
   await simulation.clock.run(SETTLE_MS);
   return simulation;
 }

@@ -55,7 +55,7 @@ async function run({ servers, loss, seconds, streams, seed }: LossyPlan): Promis
     if (message === "Probe failed") failed++;
     if (message === "Member changed state" && fields.state === "dead") deaths++;
   });
-  simulation.conditions.setUsual({ ...HEALTHY_LINK, loss });
+  simulation.conditions.setBaseline({ ...HEALTHY_LINK, loss });
   simulation.conditions.streamsBlocked = !streams;
   await simulation.clock.run(seconds * 1_000);
   return { probes: Math.round(servers * seconds), failed, deaths }; // One probe each second.

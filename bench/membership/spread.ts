@@ -25,7 +25,7 @@ export async function* measureSpread(effort: Effort): AsyncGenerator<Row> {
 /** Returns the delay from a join's first observer to each other member. */
 async function spread(count: number, { joins, loss }: { joins: number; loss: number }): Promise<number[]> {
   const simulation = await formedCluster(count);
-  simulation.conditions.setUsual({ ...HEALTHY_LINK, loss });
+  simulation.conditions.setBaseline({ ...HEALTHY_LINK, loss });
   const received = new Map<string, number[]>();
   const deaf = simulation.log.onLine(({ message, fields, atMs }) => {
     if (message === "Member found") received.get(String(fields.member))?.push(atMs);

@@ -105,10 +105,10 @@ export function findingCost(sent: Sent, control: Sent): FindingCost {
   const parts: string[] = [];
   let packetBytes = 0;
   for (const [kind, { count, bytes }] of sent.packets) {
-    const usual = control.packets.get(kind);
+    const baseline = control.packets.get(kind);
     const isUsual = MEMBERSHIP_KINDS.has(kind);
-    if (isUsual && usual === undefined) continue;
-    const more = isUsual ? bytes - count * usual!.bytes / usual!.count : bytes;
+    if (isUsual && baseline === undefined) continue;
+    const more = isUsual ? bytes - count * baseline!.bytes / baseline!.count : bytes;
     packetBytes += more;
     if (Math.round(more) !== 0) parts.push(`${count} ${kind} ${Math.round(more)}`);
   }

@@ -51,9 +51,9 @@ function readOptions(args: readonly string[]): { rounds: number; seed: number } 
 }
 
 function verdict({ writes: book, faults, agreedAfterMs, groups, findings }: ChaosReport): number {
-  console.log(`           acknowledged   refused   unanswered`);
-  for (const [what, { acknowledged, refused, unanswered }] of Object.entries(book.tally)) {
-    const [first, second, third] = [acknowledged, refused, unanswered].map(String);
+  console.log(`           acknowledged  rejected      unknown`);
+  for (const [what, { acknowledged, rejected, unknown }] of Object.entries(book.tally)) {
+    const [first, second, third] = [acknowledged, rejected, unknown].map(String);
     console.log(`  ${what.padEnd(8)} ${first.padStart(12)} ${second.padStart(9)} ${third.padStart(12)}`);
   }
   console.log(`  faults: ${[...faults].map(([kind, count]) => `${kind} ${count}`).join(", ")}`);

@@ -64,7 +64,7 @@ export async function startServer(
     exit.resolve(1);
   };
   await using stack = new AsyncDisposableStack();
-  const former = options.fresh && await setAside(config, options.fresh);
+  const former = options.fresh && await archiveForFreshStart(config, options.fresh);
   const store = stack.use(await openKvStore({ dataDir, log: logger("storage"), clock }));
   const certificate = await openCertificate(config, stack, options.signal);
   const web = openWeb(config, certificate);
@@ -146,9 +146,9 @@ export async function startServer(
   };
 }
 
-async function setAside({ server: { dataDir, cluster } }: KnotConfig, how: FreshStart) {
+async function archiveForFreshStart({ server: { dataDir, cluster } }: KnotConfig, mode: FreshStart) {
   const peers = cluster.advertiseAddr === "" ? [] : otherPeers(cluster.peers, cluster.advertiseAddr);
-  return await archiveLocalData({ how, dataDir, peers, clock, log: logger("storage") });
+  return await archiveLocalData({ how: mode, dataDir, peers, clock, log: logger("storage") });
 }
 
 /** Waits for the exit code, then stops all components in reverse start order. */

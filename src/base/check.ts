@@ -39,7 +39,7 @@ function explain(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case "invalid_type":
       if (issue.input === undefined) return "is required";
-      return `must be ${TYPE_WORDS[issue.expected] ?? issue.expected}`;
+      return `must be ${TYPE_NAMES[issue.expected] ?? issue.expected}`;
     case "too_small":
       if (issue.minimum === 1 && issue.origin !== "number") return "is required"; // An empty string or list.
       return issue.origin === "string"
@@ -57,7 +57,7 @@ function explain(issue: z.core.$ZodRawIssue): string | undefined {
   }
 }
 
-const TYPE_WORDS: Readonly<Record<string, string>> = {
+const TYPE_NAMES: Readonly<Record<string, string>> = {
   string: "text",
   number: "a number, such as 1000",
   int: "a whole number",

@@ -18,7 +18,7 @@ const EMOJI = /\p{RGI_Emoji}/gv;
 const JOINER =
   /(?<=[[\p{L}\p{M}]--[\p{scx=Latin}\p{scx=Greek}\p{scx=Cyrillic}]])[\u200c\u200d](?=[[\p{L}\p{M}]--[\p{scx=Latin}\p{scx=Greek}\p{scx=Cyrillic}]])/gv;
 
-/** Cyrillic and Greek letters that look the same as Latin ones: a part of the confusables of Unicode TS 39. */
+/** Cyrillic and Greek homoglyphs of Latin letters: a subset of the confusables in Unicode TS 39. */
 const CONFUSABLES = "АВЕЅІЈКМНОРСТХҮаеіјорсухѕһԁԛԝΑΒΕΖΗΙΚΜΝΟΡΤΥΧορν";
 const LATIN = "ABESIJKMHOPCTXYaeijopcyxshdqwABEZHIKMNOPTYXopv";
 const CONFUSABLE = new RegExp(`[${CONFUSABLES}]`);

@@ -4,9 +4,9 @@ const DEPTH_MAX = 6;
 const ITEMS_MAX = 100;
 /** Maximum string length logged. */
 const TEXT_CHARS_MAX = 2_000;
-/** Bytes shown, as hex. */
+/** Maximum number of bytes to log, in hex. */
 const BYTES_SHOWN_MAX = 32;
-/** Causes of an error followed, outermost first. */
+/** Maximum depth of an error's cause chain to log. */
 const CAUSES_MAX = 4;
 
 /** Converts any value to bounded JSON data: errors to messages, bytes to hex, cycles truncated. Never throws. */
@@ -67,7 +67,7 @@ function readable(value: object, key: string, inner: (item: unknown) => unknown)
   }
 }
 
-/** `message: cause: cause`, leaving out a cause that the message quotes already. */
+/** Formats an error as `message: cause: cause`, omitting a cause that the message already quotes. */
 function errorText(error: Error): string {
   let text = error.message || error.name;
   let cause = error.cause;

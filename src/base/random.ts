@@ -42,7 +42,7 @@ export function seededRandom(seed: number): Random {
   };
 }
 
-/** A new array with the items of `items` in uniformly random order (Fisher–Yates). */
+/** Returns a uniformly shuffled copy of `items` (Fisher–Yates). */
 export function shuffled<T>(items: readonly T[], random: Random): T[] {
   const result = [...items];
   for (let i = result.length - 1; i > 0; i--) {

@@ -6,12 +6,12 @@ const NAME_LENGTH_MAX = 64;
  * prefixes.
  */
 export function closestMatch(name: string, candidates: Iterable<string>): string | undefined {
-  const wanted = plain(name);
+  const target = plain(name);
   let best: { candidate: string; distance: number } | undefined;
   for (const candidate of candidates) {
     const known = plain(candidate);
-    const distance = editDistance(wanted, known);
-    const near = distance <= distanceMax(wanted) || (isPrefix(wanted, known) && wanted.length >= 3);
+    const distance = editDistance(target, known);
+    const near = distance <= distanceMax(target) || (isPrefix(target, known) && target.length >= 3);
     if (near && (best === undefined || distance < best.distance)) best = { candidate, distance };
   }
   return best?.candidate;
@@ -30,7 +30,7 @@ function distanceMax(name: string): number {
   return Math.max(1, Math.floor(name.length / 3));
 }
 
-/** Insertions, deletions, substitutions and swaps of neighbours (optimal string alignment) from `a` to `b`. */
+/** Returns the optimal string alignment distance: insertions, deletions, substitutions and adjacent transpositions. */
 export function editDistance(a: string, b: string): number {
   let beforePrevious: number[] = [];
   let previous = Array.from({ length: b.length + 1 }, (_, column) => column);

@@ -3,7 +3,7 @@ export class TextEncodingError extends Error {
   override readonly name = "NotTextError";
 }
 
-/** Byte order marks (Unicode §23.8). The longer one comes first: it begins like the other. */
+/** Byte order marks (Unicode §23.8). The longer one is listed first, because the other is its prefix. */
 const BYTE_ORDER_MARKS: ReadonlyArray<readonly [mark: readonly number[], encoding: string]> = [
   [[0xff, 0xfe, 0, 0], "utf-32"],
   [[0, 0, 0xfe, 0xff], "utf-32"],

@@ -9,10 +9,10 @@ export function yieldToEventLoop(): Promise<void> {
 }
 
 /** Iterates over `items`, yielding to the event loop every few milliseconds. */
-export async function forEachYielding<T>(items: Iterable<T>, look: (item: T) => void): Promise<void> {
+export async function forEachYielding<T>(items: Iterable<T>, visit: (item: T) => void): Promise<void> {
   let startedMs = performance.now();
   for (const item of items) {
-    look(item);
+    visit(item);
     if (performance.now() - startedMs < TIME_SLICE_MS) continue;
     await yieldToEventLoop();
     startedMs = performance.now();

@@ -12,7 +12,7 @@ export interface Backend {
 /** Dependencies available to every command. */
 export interface CommandDeps extends Backend {
   readonly io: Io;
-  readonly life: ServerState;
+  readonly serverState: ServerState;
   readonly program: () => Command;
 }
 
@@ -23,8 +23,8 @@ type CommandLoader = (deps: CommandDeps) => Promise<Command | Command[]>;
  * Modules are imported on demand, so that one command does not pay for the libraries of the others.
  */
 const LOADERS: Readonly<Record<string, CommandLoader>> = {
-  server: async ({ io, startServer, life }) =>
-    (await import("./server/server.ts")).serverCommand(io, startServer, life),
+  server: async ({ io, startServer, serverState }) =>
+    (await import("./server/server.ts")).serverCommand(io, startServer, serverState),
   scaffold: async ({ io }) => (await import("./server/scaffold.ts")).scaffoldCommand(io),
   genkey: async ({ io }) => (await import("./server/genkey.ts")).genkeyCommand(io),
   validate: async ({ io }) => (await import("./server/validate.ts")).validateCommand(io),

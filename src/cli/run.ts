@@ -16,19 +16,19 @@ const STRAY_ERRORS_LIMIT = { perKeyMs: 10_000, keysMax: 16, clock: systemClock }
  * @returns the exit code: 0 for success, 1 for failure, 2 for a usage or configuration error
  */
 export async function run(args: readonly string[], io: Io, backend: Backend): Promise<number> {
-  const life: ServerState = { exitCode: EXIT.done };
+  const serverState: ServerState = { exitCode: EXIT.done };
   const program = createProgram(io);
   const strayErrors = rateLimited(logger("server"), STRAY_ERRORS_LIMIT);
   const unsubscribe = io.onUncaughtError((error) => {
-    if (life.running) strayErrors.error("Uncaught error", { error }, readable(error));
+    if (serverState.running) strayErrors.error("Uncaught error", { error }, readable(error));
     else io.exitNow(reported(error, io));
   });
   try {
-    await loadCommands(args[0] ?? "help", { ...backend, io, life, program: () => program });
+    await loadCommands(args[0] ?? "help", { ...backend, io, serverState, program: () => program });
     adopt(program);
     if (args.length === 0) program.outputHelp();
     else await program.parseAsync([...args], { from: "user" });
-    return life.exitCode;
+    return serverState.exitCode;
   } catch (error) {
     return reported(error, io);
   } finally {
@@ -73,8 +73,8 @@ function oneLine(text: string, command: string): string {
   const line = text.trimEnd().replace(/^error: /, "knot: ").replace(/\n\(Did you mean (.*)\?\)/, ": did you mean $1?");
   if (/: (?:did you mean|there is) /.test(line)) return `${line}\n`;
   const [, option] = /[ ,][–—]([a-z][a-z-]*)/.exec(line) ?? []; // Word processors turn two hyphens into a dash.
-  const way = option === undefined ? `see ${command} --help` : `long options start with two hyphens: --${option}`;
-  return `${line.replace(/\.$/, "")}: ${way}\n`;
+  const hint = option === undefined ? `see ${command} --help` : `long options start with two hyphens: --${option}`;
+  return `${line.replace(/\.$/, "")}: ${hint}\n`;
 }
 
 /** Help is the same in every terminal and in tests. */

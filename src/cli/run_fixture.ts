@@ -85,7 +85,7 @@ export async function runIn(world: World, ...args: string[]): Promise<Ran> {
   return { code, stdout: out.join(""), stderr: err.join("") };
 }
 
-/** A server that ends with code 0 when it is stopped, or by `finish`. */
+/** Creates a fake server that exits with code 0 when it is stopped. `finish` also makes it exit. */
 export function fakeServer() {
   const finished = Promise.withResolvers<number>();
   const state: { config?: KnotConfig; stops: number; renewals: number } = { stops: 0, renewals: 0 };

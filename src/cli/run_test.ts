@@ -53,7 +53,7 @@ Deno.test("knot admin --help lists alternatives to upstream-only commands", asyn
 });
 
 Deno.test("a usage error prints a one-line hint and exits with code 2", async () => {
-  const mistakes: Array<[args: string[], line: RegExp]> = [
+  const usageErrors: Array<[args: string[], line: RegExp]> = [
     [["srever"], /^knot: unknown command 'srever': did you mean server\?\n$/],
     [["help", "srever"], /^knot: unknown command 'srever'; available commands: server, .*\n$/],
     [["help", "admin", "nobody"], /^knot: unknown command 'nobody'; available commands: create-user, .*\n$/],
@@ -66,7 +66,7 @@ Deno.test("a usage error prints a one-line hint and exits with code 2", async ()
     [["admin", "create-user", "ann"], /^knot: missing required argument 'EMAIL': see knot admin create-user --help\n$/],
     [["completion", "tcsh"], /^knot: .*'tcsh'.*bash, zsh, fish.*\n$/],
   ];
-  for (const [args, line] of mistakes) {
+  for (const [args, line] of usageErrors) {
     const { code, stdout, stderr } = await runIn({}, ...args);
     assert.equal(code, 2, args.join(" "));
     assert.equal(stdout, "");

@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { CBOR_DEPTH_MAX, CBOR_ITEMS_MAX, decodeCbor, encodeCbor, FormatError } from "./mod.ts";
 
-const assertRejects = (bytes: Uint8Array, what?: string) => assert.throws(() => decodeCbor(bytes), FormatError, what);
+const assertRejects = (bytes: Uint8Array, description?: string) =>
+  assert.throws(() => decodeCbor(bytes), FormatError, description);
 
 Deno.test("decodeCbor() throws only FormatError", () => {
-  // Heads of arrays, maps, texts and numbers come up more often than in random bytes.
+  // Generates headers of arrays, maps, strings and numbers more often than random bytes would.
   const byte = fc.oneof(fc.nat(255), fc.constantFrom(0, 0x18, 0x1b, 0x41, 0x61, 0x78, 0x82, 0x98, 0xa1, 0xf9, 0xfb));
   const anyBytes = fc.array(byte, { maxLength: 40 }).map((bytes) => Uint8Array.from(bytes));
   fc.assert(

@@ -177,10 +177,10 @@ export function decodeShape<S extends Shape>(shape: S, plain: readonly unknown[]
   return value as ObjectOf<S>;
 }
 
-function malformed(what: string): FormatError {
-  return new FormatError(`Cannot read message: ${what}`);
+function malformed(label: string): FormatError {
+  return new FormatError(`Cannot read message: ${label}`);
 }
 
-function tooLarge(what: string, found: number, allowed: number): FormatError {
-  return new FormatError(`Cannot read message: a ${what} has ${found}, ${allowed} are allowed`, "too_large");
+function tooLarge(label: string, found: number, allowed: number): FormatError {
+  return new FormatError(`Cannot read message: a ${label} has ${found}, ${allowed} are allowed`, "too_large");
 }

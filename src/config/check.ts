@@ -35,8 +35,8 @@ export function checkConsistency(checked: CheckContext): Findings {
 
 function checkKeys({ values, name }: CheckContext): Findings {
   const warnings = (["server.encrypt", "server.cluster.key"] as const).flatMap((key) => {
-    const why = weakness(values[key]);
-    return why === undefined ? [] : [`${name(key)} is ${why}: use the output of "knot genkey"`];
+    const reason = weakness(values[key]);
+    return reason === undefined ? [] : [`${name(key)} is ${reason}: use the output of "knot genkey"`];
   });
   return { problems: [], warnings };
 }

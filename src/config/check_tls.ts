@@ -23,7 +23,7 @@ export function checkTls(checked: CheckContext): Findings {
     const file = readPem(checked, key, content);
     if (typeof file === "string") problems.push(file);
     else if (file !== undefined) {
-      warnings.push(...permissionWarnings(file.facts, { path: values[key], isSecret: content === "PRIVATE KEY" }));
+      warnings.push(...permissionWarnings(file.ownership, { path: values[key], isSecret: content === "PRIVATE KEY" }));
       return file.pem;
     }
   };
@@ -55,12 +55,12 @@ export function readPem(
   { values, invalid, name, cwd, readFile }: CheckContext,
   key: FileKey,
   content: "CERTIFICATE" | "PRIVATE KEY",
-): string | { readonly pem: string; readonly facts: FileOwnership | undefined } | undefined {
+): string | { readonly pem: string; readonly ownership: FileOwnership | undefined } | undefined {
   const path = values[key];
   if (path === "" || invalid.has(key)) return undefined;
-  let facts: FileOwnership | undefined;
+  let ownership: FileOwnership | undefined;
   try {
-    const pem = readFile(resolve(cwd, path), (file) => facts = file);
+    const pem = readFile(resolve(cwd, path), (file) => ownership = file);
     if (/^(?:-----BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED)/m.test(pem)) {
       return `${
         name(key)
@@ -68,7 +68,7 @@ export function readPem(
     }
     // Accept prefixed labels such as "EC PRIVATE KEY" and "TRUSTED CERTIFICATE".
     const found = pem.includes("-----BEGIN ") && pem.includes(`${content}-----`);
-    return found ? { pem, facts } : `${name(key)}: "${path}" contains no PEM ${content}`;
+    return found ? { pem, ownership } : `${name(key)}: "${path}" contains no PEM ${content}`;
   } catch (error) {
     return `${name(key)}: cannot read "${path}": ${reasonOf(error)}`;
   }

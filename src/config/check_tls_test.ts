@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000;
 const KEYS = "[server.tls]\ncert_file = 'cert.pem'\nkey_file = 'key.pem'\nca_file = 'ca.pem'\n";
 const DAMAGED = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
 
-/** A certificate that is valid for 30 days from now on, its key and its authority, in PEM. */
+/** Creates a certificate that is valid for 30 days, with its key and CA, in PEM. */
 async function newCertificate() {
   const directory = await Deno.makeTempDir();
   try {
@@ -23,7 +23,7 @@ type Certificate = Awaited<ReturnType<typeof newCertificate>>;
 
 function load({ cert, key, ca }: Certificate, { inDays = 0, keyFacts = [] as FileOwnership[] } = {}) {
   const files = { "/work/knot.toml": KEYS, "/work/cert.pem": cert, "/work/key.pem": key, "/work/ca.pem": ca };
-  const loaded = loadWith({ files, facts: { "/work/key.pem": keyFacts }, nowMs: Date.now() + inDays * DAY_MS });
+  const loaded = loadWith({ files, ownership: { "/work/key.pem": keyFacts }, nowMs: Date.now() + inDays * DAY_MS });
   return { problems: loaded.kind === "invalid" ? loaded.problems : [], warnings: loaded.warnings };
 }
 
@@ -49,7 +49,7 @@ Deno.test("loadConfig() warns of certificates that are invalid or expire soon", 
   const inOneFile = { ...certificate, cert: certificate.key + certificate.cert };
   assert.match(load(inOneFile, { inDays: 31 }).warnings[0], /cert_file: .* expired on/);
   for (
-    const [inDays, says] of [
+    const [inDays, expected] of [
       [10, undefined],
       [20, /expires on \d{4}-\d\d-\d\d, in 9 days: renew it$/],
       [28.5, /, in 1 day: renew it$/],
@@ -59,11 +59,11 @@ Deno.test("loadConfig() warns of certificates that are invalid or expire soon", 
   ) {
     const { problems, warnings } = load(certificate, { inDays });
     assert.deepEqual(problems, []);
-    assert.equal(warnings.length, says === undefined ? 0 : 2, warnings.join("\n"));
-    if (says === undefined) continue;
+    assert.equal(warnings.length, expected === undefined ? 0 : 2, warnings.join("\n"));
+    if (expected === undefined) continue;
     assert.match(warnings[0], /^knot\.toml:2: server\.tls\.cert_file: the certificate in "cert\.pem" /);
     assert.match(warnings[1], /^knot\.toml:4: server\.tls\.ca_file: the certificate in "ca\.pem" /);
-    for (const warning of warnings) assert.match(warning, says);
+    for (const warning of warnings) assert.match(warning, expected);
   }
 });
 

@@ -13,7 +13,7 @@ export interface FileOwnership {
  * Before reading, the callback receives the metadata of the path and then of the opened file, and may throw to reject
  * it. It is not called on Windows.
  */
-export type ReadFile = (path: string, look?: (file: FileOwnership) => void) => string;
+export type ReadFile = (path: string, onOwnership?: (file: FileOwnership) => void) => string;
 
 const GROUP_OR_OTHERS_WRITE = 0o022;
 const OTHERS_READ = 0o004;

@@ -36,16 +36,16 @@ export function lookupPaths({ cwd, home }: Pick<FileLookup, "cwd" | "home">): st
 }
 
 /** Finds, reads and parses the configuration file. */
-export function readConfigFile(places: FileLookup): FileResult {
-  const { named, cwd, readFile } = places;
+export function readConfigFile(lookup: FileLookup): FileResult {
+  const { named, cwd, readFile } = lookup;
   if (named !== undefined) {
     const content = attempt(readFile, resolve(cwd, named));
     if (content.kind === "missing") return failed(named, `Cannot read config "${named}": no such file`);
     return takenIn(named, content);
   }
-  for (const path of lookupPaths(places)) {
+  for (const path of lookupPaths(lookup)) {
     const file = path === join(cwd, "knot.toml") ? "knot.toml" : path;
-    const content = attempt(readFile, path, (found) => refuseForeign(found, file));
+    const content = attempt(readFile, path, (found) => rejectForeignOwner(found, file));
     // After "sudo -u knot", the working directory is often inaccessible. Skip it.
     const isPassedOver = content.kind === "unreadable" && content.isHidden && path !== SYSTEM_FILE;
     if (content.kind !== "missing" && !isPassedOver) return takenIn(file, content);
@@ -54,25 +54,25 @@ export function readConfigFile(places: FileLookup): FileResult {
 }
 
 /** Rejects another user's file. One planted in a shared directory could redirect passwords to another server. */
-function refuseForeign({ uid, isOurs }: FileOwnership, file: string): void {
+function rejectForeignOwner({ uid, isOurs }: FileOwnership, file: string): void {
   if (isOurs) return;
   throw new Error(`it is owned by another user (uid ${uid}). To use it anyway, pass --config "${file}"`);
 }
 
 type Content =
-  | { readonly kind: "read"; readonly text: string; readonly facts: FileOwnership | undefined }
+  | { readonly kind: "read"; readonly text: string; readonly ownership: FileOwnership | undefined }
   | { readonly kind: "missing" }
   /** `isHidden`: the directory is inaccessible, so the file may not exist. */
   | { readonly kind: "unreadable"; readonly reason: string; readonly isHidden: boolean };
 
 function attempt(readFile: ReadFile, path: string, check: (file: FileOwnership) => void = () => {}): Content {
-  let facts: FileOwnership | undefined;
+  let ownership: FileOwnership | undefined;
   try {
     const text = readFile(path, (file) => {
       check(file);
-      facts = file;
+      ownership = file;
     });
-    return { kind: "read", text, facts };
+    return { kind: "read", text, ownership };
   } catch (error) {
     const code = error instanceof Error && "code" in error ? error.code : undefined;
     const missing = error instanceof Deno.errors.NotFound || code === "ENOENT" || code === "ENOTDIR";
@@ -83,7 +83,7 @@ function attempt(readFile: ReadFile, path: string, check: (file: FileOwnership) 
   }
 }
 
-/** The first line of an error, without the path that Deno appends: the message names the file already. */
+/** Returns an error's first line without the path that Deno appends, because the message already names the file. */
 export function reasonOf(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return message.split("\n")[0].replace(/: (open|readfile|l?stat) '.*'$/, "");
@@ -99,11 +99,11 @@ function takenIn(file: string, content: Exclude<Content, { kind: "missing" }>): 
     const walk = new FileWalk(file, tomlLines(text));
     walk.table("", parse(text));
     const isSecret = walk.given.some(({ key, value }) => definitionOf(key).secret && value !== "");
-    const warnings = [...permissionWarnings(content.facts, { path: file, isSecret }), ...walk.warnings];
+    const warnings = [...permissionWarnings(content.ownership, { path: file, isSecret }), ...walk.warnings];
     return { file, given: walk.given, problems: walk.problems, warnings, unreadable: false };
   } catch (error) {
-    const place = error instanceof TomlError ? `${file}:${error.line}:${error.column}` : file;
-    return failed(file, `${place}: ${syntaxReason(error)}`);
+    const location = error instanceof TomlError ? `${file}:${error.line}:${error.column}` : file;
+    return failed(file, `${location}: ${syntaxReason(error)}`);
   }
 }
 

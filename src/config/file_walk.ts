@@ -26,16 +26,18 @@ export class FileWalk {
     for (const [name, value] of Object.entries(table)) {
       const full = section === "" ? name : `${section}.${name}`;
       const key = keyNamed(full);
-      if (key !== undefined) this.#give(key, value, full);
-      else if (isUpstreamOnly(full)) this.warnings.push(`${this.#place(full)}: ${ignoredWarning(full, value)}`);
+      if (key !== undefined) this.#setValue(key, value, full);
+      else if (isUpstreamOnly(full)) this.warnings.push(`${this.#location(full)}: ${ignoredWarning(full, value)}`);
       else if (!isSection(full)) this.#unknown(section, name, value);
       else if (isTable(value)) this.table(full, value);
-      else this.problems.push(`${this.#place(full)}: ${full} must be a section, as in [${full}], not ${shown(value)}`);
+      else {this.problems.push(
+          `${this.#location(full)}: ${full} must be a section, as in [${full}], not ${shown(value)}`,
+        );}
     }
   }
 
-  #give(key: RawValue["key"], value: unknown, full: string): void {
-    const origin = this.#place(full);
+  #setValue(key: RawValue["key"], value: unknown, full: string): void {
+    const origin = this.#location(full);
     const twice = this.given.some((given) => given.key === key);
     if (twice) this.problems.push(`${origin}: ${full} is set twice, here and under its alias`);
     else this.given.push({ key, value, origin });
@@ -45,16 +47,16 @@ export class FileWalk {
     this.#unknownCount++;
     const full = section === "" ? name : `${section}.${name}`;
     if (this.#unknownCount <= UNKNOWN_KEYS_MAX) {
-      const what = isTable(value) ? "unknown section" : "unknown key";
-      const meant = suggestKey(section, name);
-      const hint = meant === undefined ? "" : `: did you mean "${meant}"?`;
-      this.problems.push(`${this.#place(full)}: ${what} ${shown(full)}${hint}`);
+      const problem = isTable(value) ? "unknown section" : "unknown key";
+      const suggestion = suggestKey(section, name);
+      const hint = suggestion === undefined ? "" : `: did you mean "${suggestion}"?`;
+      this.problems.push(`${this.#location(full)}: ${problem} ${shown(full)}${hint}`);
     } else if (this.#unknownCount === UNKNOWN_KEYS_MAX + 1) {
-      this.problems.push(`${this.#place(full)}: too many unknown keys: is this a knot configuration file?`);
+      this.problems.push(`${this.#location(full)}: too many unknown keys: is this a knot configuration file?`);
     }
   }
 
-  #place(full: string): string {
+  #location(full: string): string {
     const line = lineOf(this.#lines, full);
     return line === undefined ? this.#file : `${this.#file}:${line}`;
   }

@@ -128,8 +128,8 @@ function translated({ key, value, origin }: RawValue): { value: unknown; warning
 function issueLines(one: RawValue, error: z.ZodError): string[] {
   const { key, value, origin } = one;
   return error.issues.map((issue) => {
-    const place = issue.path.map((step) => typeof step === "number" ? `[${step + 1}]` : `.${String(step)}`).join("");
-    return `${origin}: ${key}${place} must ${issue.message}${notThis(one, valueAt(value, issue.path))}`;
+    const location = issue.path.map((step) => typeof step === "number" ? `[${step + 1}]` : `.${String(step)}`).join("");
+    return `${origin}: ${key}${location} must ${issue.message}${notThis(one, valueAt(value, issue.path))}`;
   });
 }
 

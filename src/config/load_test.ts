@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { CLUSTER_KEY, loadWith, problemsOf, warningsOf } from "../../tests/support/in_process/config_fixture.ts";
 
 /** Configuration errors and the single line that each must produce. */
-const MISTAKES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
+const INVALID_FILES: ReadonlyArray<{ name: string; toml: string; line: RegExp }> = [
   { name: "syntax", toml: "[server]\nlisten = :3000\n", line: /^knot\.toml:2:10: not valid TOML: invalid value/ },
   { name: "unclosed section", toml: "[server\nzone = 'au'\n", line: /^knot\.toml:1:8: not valid TOML/ },
   {
@@ -188,7 +188,7 @@ const PEM_FILES = {
   "/etc/key.pem": "-----BEGIN PRIVATE KEY-----\n-----END PRIVATE KEY-----\n",
 };
 
-for (const { name, toml, line } of MISTAKES) {
+for (const { name, toml, line } of INVALID_FILES) {
   Deno.test(`loadConfig() names file, line, key and cause: ${name}`, () => {
     const loaded = loadWith({ files: { "/work/knot.toml": toml, ...PEM_FILES } });
     assert.equal(loaded.kind, "invalid");

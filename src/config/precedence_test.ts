@@ -159,15 +159,15 @@ Deno.test("loadConfig() warns of a misspelled variable and ignores unrelated one
   ]);
 });
 
-Deno.test("loadConfig() looks for knot.toml in the working directory, the home, its .config/knot and /etc/knot", () => {
-  const places: Array<[path: string, shown: string]> = [
+Deno.test("loadConfig() searches for knot.toml in the working directory, ~, ~/.config/knot and /etc/knot", () => {
+  const locations: Array<[path: string, shown: string]> = [
     ["/work/knot.toml", "knot.toml"],
     ["/home/ann/knot.toml", "/home/ann/knot.toml"],
     ["/home/ann/.config/knot/knot.toml", "/home/ann/.config/knot/knot.toml"],
     ["/etc/knot/knot.toml", "/etc/knot/knot.toml"],
   ];
-  for (let first = 0; first < places.length; first++) {
-    const here = places.slice(first);
+  for (let first = 0; first < locations.length; first++) {
+    const here = locations.slice(first);
     const files = Object.fromEntries(here.map(([path]) => [path, `[server]\nzone = '${path}'\n`]));
     const loaded = loadWith({ files });
     assert.equal(valid(loaded).server.zone, here[0][0]);

@@ -11,8 +11,8 @@ const NAMES = [...new Set(KEY_NAMES.flatMap(prefixes))];
 export function suggestKey(section: string, name: string): string | undefined {
   const sameElsewhere = NAMES.find((known) => lastSegment(known) === name);
   if (sameElsewhere !== undefined) return sameElsewhere;
-  const beside = closestMatch(name, NAMES.filter((known) => sectionOf(known) === section).map(lastSegment));
-  if (beside !== undefined) return beside;
+  const sibling = closestMatch(name, NAMES.filter((known) => sectionOf(known) === section).map(lastSegment));
+  if (sibling !== undefined) return sibling;
   const similar = closestMatch(name, NAMES.map(lastSegment));
   return NAMES.find((known) => lastSegment(known) === similar);
 }

@@ -57,8 +57,11 @@ function warningsOf(environment: Environment): string[] {
   return unknown.flatMap((name) => {
     const flag = name.slice("KNOT_".length).toLowerCase().replaceAll("_", "-");
     if (UPSTREAM_FLAGS.includes(flag)) return environment[name] ? [ignoredWarning(name, flag)] : [];
-    const meant = closestMatch(name.slice("KNOT_".length), known.map((variable) => variable.slice("KNOT_".length)));
-    return meant === undefined ? [] : [`${name}: unknown variable, ignored: did you mean "KNOT_${meant}"?`];
+    const suggestion = closestMatch(
+      name.slice("KNOT_".length),
+      known.map((variable) => variable.slice("KNOT_".length)),
+    );
+    return suggestion === undefined ? [] : [`${name}: unknown variable, ignored: did you mean "KNOT_${suggestion}"?`];
   });
 }
 

@@ -1,4 +1,4 @@
-/** Keys that are looked up have at most four segments; a longer one is found by its beginning. */
+/** Configuration keys have at most four segments. A longer key is located by its prefix. */
 const SEGMENTS_MAX = 8;
 
 /** Maps dotted key and section names to 1-based line numbers. Requires valid TOML, and skips inline tables. */
@@ -20,7 +20,7 @@ export function tomlLines(text: string): ReadonlyMap<string, number> {
   return lines;
 }
 
-/** The line of `key`, or of the nearest section around it that stands in the text. */
+/** Returns the line of `key`, or of its nearest enclosing section in the file. */
 export function lineOf(lines: ReadonlyMap<string, number>, key: string): number | undefined {
   for (let name = key; name !== ""; name = name.slice(0, Math.max(0, name.lastIndexOf(".")))) {
     const line = lines.get(name);
@@ -36,7 +36,7 @@ function note(lines: Map<string, number>, key: readonly string[], line: number):
   }
 }
 
-/** A cursor over TOML text. Every method moves forward or stops at the end, so that loops over it end. */
+/** A cursor over TOML text. Every method advances or stops at the end, so that loops terminate. */
 class Scan {
   #at = 0;
   #line = 1;
@@ -54,7 +54,7 @@ class Scan {
     return this.#text[this.#at] ?? "";
   }
 
-  /** Goes to the next key or section; false at the end. */
+  /** Advances to the next key or section. Returns false at the end. */
   skipBlank(): boolean {
     for (let next = this.peek(); next !== ""; next = this.peek()) {
       if (next === "#") this.restOfLine();
@@ -64,7 +64,7 @@ class Scan {
     return false;
   }
 
-  /** Reads the segments of a dotted key, and stops after what ends it: `=`, or `]` of a section. */
+  /** Reads the segments of a dotted key, and consumes its terminator: `=`, or `]` for a section. */
   key(opening = ""): string[] {
     while (opening !== "" && this.peek() === opening) this.#step();
     const segments: string[] = [];
@@ -107,18 +107,18 @@ class Scan {
     return this.#text.slice(start, this.#at);
   }
 
-  /** Reads a string of any of the four forms and gives what stands between the quotes, escapes untouched. */
+  /** Reads any of the four string forms and returns its contents without processing escapes. */
   #string(): string {
     const quote = this.peek();
-    const mark = this.#text.startsWith(quote.repeat(3), this.#at) ? quote.repeat(3) : quote;
-    for (const _ of mark) this.#step();
+    const delimiter = this.#text.startsWith(quote.repeat(3), this.#at) ? quote.repeat(3) : quote;
+    for (const _ of delimiter) this.#step();
     const start = this.#at;
-    while (this.peek() !== "" && !this.#text.startsWith(mark, this.#at)) {
+    while (this.peek() !== "" && !this.#text.startsWith(delimiter, this.#at)) {
       if (quote === '"' && this.peek() === "\\") this.#step();
       this.#step();
     }
     const content = this.#text.slice(start, this.#at);
-    for (const _ of mark) this.#step();
+    for (const _ of delimiter) this.#step();
     return content;
   }
 }

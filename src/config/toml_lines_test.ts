@@ -60,7 +60,7 @@ Deno.test("tomlLines() finds every key that a parser finds", () => {
   const table = fc.dictionary(fc.stringMatching(/^[a-z"'= #\[\]]{1,6}$/), value);
   fc.assert(fc.property(table, (written) => {
     const text = stringify(written);
-    // Quotes in a key come back escaped: the scan gives names for messages, not for lookups of such keys.
+    // Quotes in a key stay escaped, because the scanner's names are meant for messages rather than lookups.
     const plain = Object.keys(parse(text)).filter((name) => !name.includes('"'));
     for (const name of plain) assert.ok(tomlLines(text).has(name), `${JSON.stringify(name)} in ${text}`);
   }));

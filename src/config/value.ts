@@ -8,7 +8,7 @@ export function text({ lengthMin = 0, lengthMax = 4096 }: { lengthMin?: number; 
   const range = lengthMin === 0 ? `at most ${lengthMax}` : `${lengthMin} to ${lengthMax}`;
   return z.string({ error: "be a quoted string" })
     .refine((value) => inRange([...value].length, lengthMin, lengthMax), { error: `have ${range} characters` })
-    // deno-lint-ignore no-control-regex -- control characters are exactly what is refused
+    // deno-lint-ignore no-control-regex -- the pattern rejects control characters
     .refine((value) => !/[\u0000-\u001f\u007f]/.test(value), { error: "not contain control characters" });
 }
 

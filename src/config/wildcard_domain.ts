@@ -12,7 +12,7 @@ export function wildcardDomainProblem(value: string): string | undefined {
 }
 
 /**
- * Estimates whether pages under the wildcard domain can set cookies for the host of `url`. An exact answer would need
+ * Estimates whether pages under the wildcard domain can set cookies for the host of `url`. An exact result would need
  * the Public Suffix List, which a warning does not justify.
  */
 export function sharesCookieDomain(wildcardDomain: string, url: string): boolean {

@@ -4,7 +4,7 @@ import { withoutComments } from "./source_text.ts";
 /** Source files by path from the repository's root, with `/` between directories. */
 export type Sources = ReadonlyMap<string, string>;
 
-/** Static, re-exporting and dynamic imports; the name of the module is the one group. */
+/** Matches static imports, re-exports and dynamic imports, and captures the specifier. */
 const IMPORT = /(?:\b(?:import|export)\b[^;"'`]*?\bfrom\s*|\bimport\s*\(?\s*)["'`]([^"'`]+)["'`]/g;
 
 /** Identifiers that pure modules must not use: clocks, randomness, async code and I/O. */
@@ -23,7 +23,7 @@ const IMPURE: ReadonlyArray<readonly [name: string, pattern: RegExp]> = [
   ["console", /\bconsole\s*\./],
 ];
 
-/** Modules of Node's that read files, clocks or sockets; a hash is pure. */
+/** Node modules that access files, clocks or sockets. Hashing is pure. */
 const PURE_NODE_MODULES: readonly string[] = ["node:buffer", "node:crypto"];
 
 /** Returns a file's module, such as `cluster/wire` or `base`, or undefined outside `src/`. */
@@ -40,7 +40,7 @@ export function moduleProblems(sources: Sources): string[] {
     if (!MODULES.includes(module)) return [`src/${module} is not on the list of modules`];
     const entry = sources.get(`src/${module}/mod.ts`);
     if (entry === undefined) return [`src/${module} has no mod.ts`];
-    return entry.startsWith("/**") ? [] : [`src/${module}/mod.ts does not begin with what the module is for`];
+    return entry.startsWith("/**") ? [] : [`src/${module}/mod.ts does not start with a docstring`];
   });
 }
 
@@ -105,19 +105,19 @@ export function mainProblems(sources: Sources): string[] {
   return statements.slice(1).map((line) => `main.ts does more than run the command line: ${line}`);
 }
 
-/** Every module that `source` names, as it is written there. */
+/** Lists the import specifiers in `source`, as written. */
 export function importedModules(source: string): string[] {
   return [...withoutComments(source, { keepStrings: true }).matchAll(IMPORT)].map((match) => match[1]);
 }
 
-/** Tests, and the fakes and fixtures that stand beside them, are not shipped. */
+/** Tests, and their fakes and fixtures, are not shipped. */
 const UNSHIPPED = /(?:_test|_fixture|\/fake_\w+)\.tsx?$/;
 
 function shipped(sources: Sources): Array<[string, string]> {
   return [...sources].filter(([path]) => (path.startsWith("src/") || path === "main.ts") && !UNSHIPPED.test(path));
 }
 
-/** The imported files of this repository, as paths from its root; style sheets and texts are no modules. */
+/** Lists the imported files of this repository, relative to its root. Style sheets and text files are excluded. */
 function localImports(path: string, source: string): string[] {
   return importedModules(source)
     .filter((module) => module.startsWith(".") && /\.tsx?$/.test(module))

@@ -1,4 +1,4 @@
-/** A `/` after one of these begins a regular expression; after anything else it divides. */
+/** A `/` after one of these starts a regular expression. Otherwise it is a division. */
 const BEFORE_REGULAR_EXPRESSION = /(?:^|[(,=:[!&|?{};+\-*%~^<>]|\b(?:return|typeof|case|in|of))\s*$/;
 
 /**
@@ -37,7 +37,7 @@ function endOfQuoted(source: string, at: number): number {
   for (let end = at + 1; end < source.length; end++) {
     if (source[end] === "\\") end++;
     else if (source[end] === quote) return end + 1;
-    else if (source[end] === "\n" && quote !== "`") return at + 1; // An apostrophe in the text of a page.
+    else if (source[end] === "\n" && quote !== "`") return at + 1; // An apostrophe in JSX text.
   }
   return at + 1;
 }

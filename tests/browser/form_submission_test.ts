@@ -36,8 +36,8 @@ Deno.test("every form can be submitted in a real browser", { ignore: !browserIsI
 
 async function openWindow(browser: Browser, javaScriptEnabled: boolean): Promise<Page> {
   // Reduced motion disables view transitions, which would dominate the run time.
-  const look = { viewport: { width: 1024, height: 768 }, reducedMotion: "reduce" } as const;
-  const page = await browser.newPage({ ...look, javaScriptEnabled });
+  const contextOptions = { viewport: { width: 1024, height: 768 }, reducedMotion: "reduce" } as const;
+  const page = await browser.newPage({ ...contextOptions, javaScriptEnabled });
   page.setDefaultTimeout(RESPONSE_MS);
   return page;
 }
@@ -71,13 +71,13 @@ async function tryForm(
       `repeated clicks ${click.moment}${click.scripts ? "" : ", without scripts,"} change nothing`,
       page,
       async () => {
-        const { makes, deletes } = form;
-        const kind = makes ?? deletes;
+        const { recordKind, deletes } = form;
+        const kind = recordKind ?? deletes;
         const count = () => kind === undefined ? 0 : server.node.count(kind);
         const countBefore = count();
         await clickAgain({ server, page, ...form }, click);
         assert.equal(await page.locator(".notice.bad").count(), 0, await page.locator("main").innerText());
-        assert.equal(count() - countBefore, makes !== undefined ? 1 : deletes !== undefined ? -1 : 0);
+        assert.equal(count() - countBefore, recordKind !== undefined ? 1 : deletes !== undefined ? -1 : 0);
       },
     );
   }
@@ -86,17 +86,17 @@ async function tryForm(
     scripted,
     async (sent) => {
       const { sender: { principal, name }, page } = sent;
-      if (form.rival !== undefined) {
-        assert.equal((await form.rival(sent.sender)).kind, "updated");
+      if (form.concurrentWrite !== undefined) {
+        assert.equal((await form.concurrentWrite(sent.sender)).kind, "updated");
         await press(page, form.button);
         await page.getByText("another user changed the same fields").waitFor();
         await checkTyped(sent);
       }
       server.node.failures.push(...Array(20).fill(DISK_IS_FULL));
       await press(page, form.button);
-      const complaint = page.getByText("Nothing was saved").first();
-      await complaint.waitFor();
-      const { y } = (await complaint.boundingBox())!;
+      const errorMessage = page.getByText("Nothing was saved").first();
+      await errorMessage.waitFor();
+      const { y } = (await errorMessage.boundingBox())!;
       assert.ok(y >= 0 && y < page.viewportSize()!.height, "the error is visible");
       server.node.failures.length = 0;
       await checkTyped(sent);
@@ -118,7 +118,7 @@ interface Sent {
   readonly typed: FieldValues;
 }
 
-/** Everything that was typed must be there, except passwords: those are typed again. */
+/** Asserts that a form kept all its input, except passwords. */
 async function checkTyped({ form, page, address, typed }: Sent): Promise<void> {
   await page.waitForLoadState(); // A long form shows its error before its button has arrived.
   if (await page.getByRole("button", { name: form.button, exact: true }).count() === 0) await page.goto(address);

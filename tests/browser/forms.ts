@@ -18,16 +18,16 @@ export interface FilledForm {
   readonly title: string;
   /** Creates the form's prerequisites and returns its URL. */
   open(sender: Sender): Promise<string>;
-  /** Fields by id, and what is typed into them. */
+  /** Input values by field ID. */
   typed?(name: string): Readonly<Record<string, string>>;
   readonly button: string;
   /** The success message. */
   readonly done: RegExp;
-  /** The kind of record that it makes or deletes. */
-  readonly makes?: string;
+  /** The kind of record that the form creates or deletes. */
+  readonly recordKind?: string;
   readonly deletes?: string;
   /** Edits the first field concurrently. */
-  rival?(sender: Sender): Promise<{ readonly kind: string }>;
+  concurrentWrite?(sender: Sender): Promise<{ readonly kind: string }>;
 }
 
 let senders = 0;
@@ -41,7 +41,7 @@ export async function newSender(server: UiServer): Promise<Sender> {
 
 /** Signs in, replacing the browser's current session. */
 export async function signInAs(page: Page, { server, sessionToken }: Sender): Promise<void> {
-  await page.goto("about:blank"); // A live page would load itself again without its cookies, and hold up the next one.
+  await page.goto("about:blank"); // A live page would reload without its cookies, and delay the next navigation.
   await page.context().clearCookies();
   await page.context().addCookies([{ name: SESSION_COOKIE, value: sessionToken, url: server.url }]);
 }
@@ -61,7 +61,7 @@ export interface RecordForms {
   readonly kind: string;
   typed(name: string): Readonly<Record<string, string>>;
   /** Returns the edited field, its new value, and a conflicting value. */
-  edited(name: string): readonly [field: string, typed: string, rival: unknown];
+  edited(name: string): readonly [field: string, typed: string, concurrentWrite: unknown];
   make(server: UiServer, name: string): Outcome;
   update(server: UiServer, id: string, input: object): Promise<{ readonly kind: string }>;
 }
@@ -81,7 +81,7 @@ function formsOf(kind: RecordForms): FilledForm[] {
       typed: (name) => kind.typed(`new${name}`),
       button: `Create ${singular}`,
       done: new RegExp(`Created ${singular} “new`),
-      makes: kind.kind,
+      recordKind: kind.kind,
     },
     {
       title: `edit of a ${singular}`,
@@ -92,7 +92,7 @@ function formsOf(kind: RecordForms): FilledForm[] {
       },
       button: "Save",
       done: new RegExp(`Saved ${singular} “old`),
-      rival({ server, name }) {
+      concurrentWrite({ server, name }) {
         const [field, , other] = edited(name);
         return kind.update(server, ids.get(name)!, { [field]: other });
       },
@@ -107,7 +107,7 @@ function formsOf(kind: RecordForms): FilledForm[] {
   ];
 }
 
-/** Every kind that has pages. */
+/** All record kinds in the web UI. */
 export const KINDS: readonly RecordForms[] = [
   {
     path: "/users",
@@ -187,7 +187,7 @@ async function otherUser({ server, name }: Sender): Promise<string> {
   return `/users/${id}/edit`;
 }
 
-/** Every form behind the sign-in that writes something. */
+/** All forms that require sign-in and write data. */
 export const FORMS: readonly FilledForm[] = [
   ...KINDS.flatMap(formsOf),
   {
@@ -211,7 +211,7 @@ export const FORMS: readonly FilledForm[] = [
     typed: () => ({ github_username: "octocat" }),
     button: "Save profile",
     done: /Saved your profile/,
-    rival: ({ server, principal }) =>
+    concurrentWrite: ({ server, principal }) =>
       server.resources.users.update(OPERATOR, principal.userId, { github_username: "hubot" }),
   },
   {
@@ -227,7 +227,7 @@ export const FORMS: readonly FilledForm[] = [
     typed: (name) => ({ name: `token of ${name}` }),
     button: "Create token",
     done: /Created token “token of/,
-    makes: "api_token",
+    recordKind: "api_token",
   },
   {
     title: "deletion of a token",

@@ -81,13 +81,13 @@ async function fillRows(page: Page, server: UiServer): Promise<void> {
   await press(page, "Copy Monday to all days");
   await page.getByText("3 changes", { exact: true }).waitFor();
 
-  const asked: string[] = [];
+  const requests: string[] = [];
   page.once("dialog", async (dialog) => {
-    asked.push(dialog.type());
+    requests.push(dialog.type());
     await dialog.dismiss();
   });
   await page.getByRole("link", { name: "Cancel" }).click();
-  assert.deepEqual(asked, ["beforeunload"], "leaving requires confirmation");
+  assert.deepEqual(requests, ["beforeunload"], "leaving requires confirmation");
   await press(page, "Create template");
   await page.getByText("Created template “rows”").waitFor();
   const { ports, schedule } = server.resources.templates.get(OPERATOR, "rows")!;
@@ -103,37 +103,40 @@ async function newPage(browser: Browser, server: UiServer, name: string, options
   return page;
 }
 
-/** Signs in, makes, edits and deletes a record of each kind, takes a new password, and signs out. Calls `arrived` on each page. */
-async function travel(page: Page, name: string, hands: InputMethod, arrived = async () => {}): Promise<void> {
+/**
+ * Signs in, creates, edits and deletes a record of each kind, changes the password, and signs out. Calls `arrived` on
+ * each page.
+ */
+async function travel(page: Page, name: string, input: InputMethod, arrived = async () => {}): Promise<void> {
   const follow = async (step: Promise<void>, text: string) => {
     await Promise.all([page.waitForEvent("load"), step]);
     await page.getByText(text).first().waitFor();
     await arrived();
   };
-  await hands.type("email", `${name}@example.com`);
-  await hands.type("password", PASSWORD);
-  await follow(hands.press("Sign in"), `Hello ${name}`);
+  await input.type("email", `${name}@example.com`);
+  await input.type("password", PASSWORD);
+  await follow(input.press("Sign in"), `Hello ${name}`);
   for (const { path, singular, typed, edited } of KINDS) {
     const created = `new${name}`;
     const plural = `${path.charAt(1).toUpperCase()}${path.slice(2)}`;
-    await follow(hands.open(plural), plural);
-    await follow(hands.open(`New ${singular}`), `New ${singular}`);
-    for (const [id, text] of Object.entries(typed(created))) await hands.type(id, text);
-    await follow(hands.press(`Create ${singular}`), `Created ${singular} “${created}”`);
-    await follow(hands.open(created), created);
+    await follow(input.open(plural), plural);
+    await follow(input.open(`New ${singular}`), `New ${singular}`);
+    for (const [id, text] of Object.entries(typed(created))) await input.type(id, text);
+    await follow(input.press(`Create ${singular}`), `Created ${singular} “${created}”`);
+    await follow(input.open(created), created);
     const [field, text] = edited(name);
-    await hands.type(field, text);
-    await follow(hands.press("Save"), `Saved ${singular} “`);
-    await follow(hands.open(field === "name" ? text : created), "Delete…");
-    await follow(hands.open("Delete…"), `Delete ${singular} “`);
-    await follow(hands.press(`Delete ${singular}`), `Deleted ${singular} “`);
+    await input.type(field, text);
+    await follow(input.press("Save"), `Saved ${singular} “`);
+    await follow(input.open(field === "name" ? text : created), "Delete…");
+    await follow(input.open("Delete…"), `Delete ${singular} “`);
+    await follow(input.press(`Delete ${singular}`), `Deleted ${singular} “`);
   }
-  await follow(hands.open(/my account/), "My account");
-  await hands.type("current_password", PASSWORD);
-  await hands.type("password", NEW_PASSWORD);
-  await hands.type("password_again", NEW_PASSWORD);
-  await follow(hands.press("Change password"), "Changed your password");
-  await follow(hands.press("Sign out"), "Sign in");
+  await follow(input.open(/my account/), "My account");
+  await input.type("current_password", PASSWORD);
+  await input.type("password", NEW_PASSWORD);
+  await input.type("password_again", NEW_PASSWORD);
+  await follow(input.press("Change password"), "Changed your password");
+  await follow(input.press("Sign out"), "Sign in");
 }
 
 function link(page: Page, name: string | RegExp): Locator {

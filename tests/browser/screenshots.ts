@@ -1,6 +1,6 @@
 /**
- * Pictures of each page, light, dark and on a phone, to be looked at beside the design: `deno task screenshots [word…]`. Words choose
- * pages by their names.
+ * Takes light, dark and mobile screenshots of each page, for visual review: `deno task screenshots [word…]`. The words
+ * filter pages by name.
  */
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { SESSION_COOKIE } from "../../src/server/http/mod.ts";
@@ -13,7 +13,7 @@ import { serveUi } from "../support/browser/ui_server.ts";
 
 const OUTPUT_DIRECTORY = new URL("../../screenshots/", import.meta.url).pathname;
 
-const LOOKS: Readonly<Record<string, BrowserContextOptions>> = {
+const VARIANTS: Readonly<Record<string, BrowserContextOptions>> = {
   light: { viewport: { width: 1440, height: 900 }, colorScheme: "light", reducedMotion: "reduce" },
   dark: { viewport: { width: 1440, height: 900 }, colorScheme: "dark", reducedMotion: "reduce" },
   phone: {
@@ -46,14 +46,14 @@ async function fill(api: ApiClient): Promise<Record<string, string>> {
   const names = ["ana", "ben", "chloe", "dario", "emre", "farah", "goran", "hana", "ivo"];
   let user = "";
   for (const [at, username] of names.entries()) {
-    const answer = await api.create("/api/users", {
+    const created = await api.create("/api/users", {
       username,
       email: `${username}@example.com`,
       password: "correct horse",
       groups: at % 3 === 0 ? [designers] : at % 3 === 1 ? [developers, designers] : [],
       active: username !== "goran",
     });
-    user = answer.user_id;
+    user = created.user_id;
   }
   const day = { enabled: true, from: "8:00am", to: "7:00pm" };
   const off = { enabled: false, from: "", to: "" };
@@ -87,42 +87,46 @@ async function signIn(page: Page, url: string): Promise<void> {
   await page.waitForURL(`${url}/`);
 }
 
-const wanted = (name: string) => Deno.args.length === 0 || Deno.args.some((word) => name.includes(word));
+const isSelected = (name: string) => Deno.args.length === 0 || Deno.args.some((word) => name.includes(word));
 
 /** A window with one viewport and color scheme. */
-interface Camera {
-  readonly look: string;
+interface VariantPage {
+  readonly variant: string;
   readonly page: Page;
 }
 
-export async function openCameras(browser: Browser): Promise<Camera[]> {
+export async function openCameras(browser: Browser): Promise<VariantPage[]> {
   return await Promise.all(
-    Object.entries(LOOKS).map(async ([look, options]) => {
+    Object.entries(VARIANTS).map(async ([variant, options]) => {
       const page = await (await browser.newContext(options)).newPage();
-      return { look, page };
+      return { variant, page };
     }),
   );
 }
 
 /** Takes a screenshot at the content's full height, so that sticky elements appear at its end. */
-async function take({ look, page }: Camera, name: string): Promise<void> {
-  const { width } = LOOKS[look].viewport!;
+async function take({ variant, page }: VariantPage, name: string): Promise<void> {
+  const { width } = VARIANTS[variant].viewport!;
   await page.setViewportSize({ width, height: await page.evaluate<number>("document.documentElement.scrollHeight") });
-  await page.screenshot({ path: `${OUTPUT_DIRECTORY}${name}-${look}.png` });
-  await page.setViewportSize(LOOKS[look].viewport!);
+  await page.screenshot({ path: `${OUTPUT_DIRECTORY}${name}-${variant}.png` });
+  await page.setViewportSize(VARIANTS[variant].viewport!);
 }
 
-async function shoot(cameras: readonly Camera[], url: string, shown: Record<string, string>): Promise<void> {
-  for (const camera of cameras) {
-    for (const [name, path] of Object.entries(shown).filter(([name]) => wanted(name))) {
-      await camera.page.goto(url + path, { waitUntil: "load" });
-      await take(camera, name);
+async function capture(
+  variantPages: readonly VariantPage[],
+  url: string,
+  shown: Record<string, string>,
+): Promise<void> {
+  for (const variantPage of variantPages) {
+    for (const [name, path] of Object.entries(shown).filter(([name]) => isSelected(name))) {
+      await variantPage.page.goto(url + path, { waitUntil: "load" });
+      await take(variantPage, name);
     }
   }
 }
 
 /** The pages of spaces need no real servers. */
-export async function shootSpaces(cameras: readonly Camera[]): Promise<void> {
+export async function captureSpaces(variantPages: readonly VariantPage[]): Promise<void> {
   const pages = {
     "spaces": "/spaces",
     "space": "/spaces/web-shop",
@@ -146,25 +150,25 @@ export async function shootSpaces(cameras: readonly Camera[]): Promise<void> {
   };
   const stopped = { "update-stopped-space": "/spaces/ana--notebook/update" };
   const all = { "spaces-empty": "/spaces", "templates-empty": "/templates", ...pages, ...administered, ...stopped };
-  if (!Object.keys(all).some(wanted)) return;
+  if (!Object.keys(all).some(isSelected)) return;
   await using scene = await spaceScene();
   await using bare = await serveUi({ runsSpaces: true });
-  for (const { page } of cameras) await signInAs(page, await newSender(bare));
-  await shoot(cameras, bare.url, { "spaces-empty": "/spaces", "templates-empty": "/templates" });
+  for (const { page } of variantPages) await signInAs(page, await newSender(bare));
+  await capture(variantPages, bare.url, { "spaces-empty": "/spaces", "templates-empty": "/templates" });
   const { sessionToken } = await scene.signIn("ana");
-  for (const { page } of cameras) {
+  for (const { page } of variantPages) {
     await page.context().clearCookies();
     await page.context().addCookies([{ name: SESSION_COOKIE, value: sessionToken, url: scene.url }]);
   }
-  await shoot(cameras, scene.url, pages);
-  for (const { page } of cameras) await signInAs(page, await newSender(scene));
-  await shoot(cameras, scene.url, administered);
+  await capture(variantPages, scene.url, pages);
+  for (const { page } of variantPages) await signInAs(page, await newSender(scene));
+  await capture(variantPages, scene.url, administered);
   await scene.spaces.service.act(scene.ana, scene.ids.notebook, "stop");
   await until("the space has stopped", STOPPED_WITHIN_MS, () => {
     scene.clock.advance(500);
     return scene.spaces.service.get(scene.ana, scene.ids.notebook)?.state?.phase === "stopped";
   });
-  await shoot(cameras, scene.url, stopped);
+  await capture(variantPages, scene.url, stopped);
 }
 
 if (import.meta.main) {
@@ -196,38 +200,41 @@ if (import.meta.main) {
     "not-found": "/nowhere",
   };
   await Deno.mkdir(OUTPUT_DIRECTORY, { recursive: true });
-  const cameras = await openCameras(browser);
-  await shootSpaces(cameras);
-  for (const camera of cameras) {
-    await visitSignedOutPages(camera.page, async (name) => void (wanted(name) && await take(camera, name)));
+  const variantPages = await openCameras(browser);
+  await captureSpaces(variantPages);
+  for (const variantPage of variantPages) {
+    await visitSignedOutPages(
+      variantPage.page,
+      async (name) => void (isSelected(name) && await take(variantPage, name)),
+    );
   }
-  await shoot(cameras, url, { "sign-in": "/login" });
-  for (const { page } of cameras) await signIn(page, url);
-  await shoot(cameras, url, { "groups-empty": "/groups" });
+  await capture(variantPages, url, { "sign-in": "/login" });
+  for (const { page } of variantPages) await signIn(page, url);
+  await capture(variantPages, url, { "groups-empty": "/groups" });
   Object.assign(pages, await fill(api));
-  await shoot(cameras, url, pages);
-  for (const camera of cameras) {
-    const { page } = camera;
-    if (wanted("template-checked")) {
+  await capture(variantPages, url, pages);
+  for (const variantPage of variantPages) {
+    const { page } = variantPage;
+    if (isSelected("template-checked")) {
       await page.goto(url + pages.template);
       await page.getByLabel("Job", { exact: true }).fill(`${JOB}\nports: [80\n`);
       await page.getByRole("button", { name: "Check" }).click();
       await page.getByRole("alert").waitFor();
-      await take(camera, "template-checked");
+      await take(variantPage, "template-checked");
     }
-    if (wanted("palette")) {
+    if (isSelected("palette")) {
       await page.goto(`${url}/users`);
       await page.keyboard.press("Control+k");
       await page.keyboard.type("des");
       await page.getByRole("dialog").getByText("designers").waitFor();
-      await take(camera, "palette");
+      await take(variantPage, "palette");
     }
   }
-  if (["cluster-dead", "dashboard-dead"].some(wanted)) {
+  if (["cluster-dead", "dashboard-dead"].some(isSelected)) {
     await third.kill();
-    await cameras[0].page.goto(`${url}/cluster-info`);
-    await cameras[0].page.getByText("Dead", { exact: true }).first().waitFor({ timeout: DEAD_WITHIN_MS });
-    await shoot(cameras, url, { "cluster-dead": "/cluster-info", "dashboard-dead": "/" });
+    await variantPages[0].page.goto(`${url}/cluster-info`);
+    await variantPages[0].page.getByText("Dead", { exact: true }).first().waitFor({ timeout: DEAD_WITHIN_MS });
+    await capture(variantPages, url, { "cluster-dead": "/cluster-info", "dashboard-dead": "/" });
   }
   console.log(`Pictures are in ${OUTPUT_DIRECTORY}`);
 }

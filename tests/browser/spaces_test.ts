@@ -5,7 +5,7 @@ import { openBrowser, problemsAt } from "../support/browser/browser.ts";
 import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { type SpaceScene, spaceScene } from "../support/browser/space_scene.ts";
 
-/** Every page of spaces that a developer sees. */
+/** All space pages that a developer can open. */
 const PATHS = [
   "/spaces",
   "/spaces?zone=gb",
@@ -32,8 +32,8 @@ Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalle
   await context.addCookies([{ name: SESSION_COOKIE, value: sessionToken, url: scene.url }]);
   const page = await context.newPage();
   page.setDefaultTimeout(10_000);
-  const complaints: string[] = [];
-  page.on("pageerror", (error) => complaints.push(String(error)));
+  const problems: string[] = [];
+  page.on("pageerror", (error) => problems.push(String(error)));
 
   await test.step("a row updates in place, keeping focus, scroll position and open menus", async () => {
     await page.goto(`${scene.url}/spaces`);
@@ -128,7 +128,7 @@ Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalle
       assert.deepEqual(await problemsAt(page, [1280, 800, 390]), [], path);
     }
   });
-  assert.deepEqual(complaints, []);
+  assert.deepEqual(problems, []);
 });
 
 function rowOf(page: Page, name: string) {

@@ -4,10 +4,10 @@ import { accessibilityProblems, openBrowser, problemsAt } from "../support/brows
 import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { recordTiming } from "../support/timings.ts";
 
-/** From a write or a crash until the page at another server shows it. */
+/** Time limit for a write or a crash to appear on a page of another server. */
 const SHOWN_WITHIN_MS = 20_000;
 
-/** Every page that an administrator sees; `/users/admin/edit` by name. */
+/** All pages that an administrator can open. `/users/admin/edit` addresses its user by name. */
 const PATHS = [
   "/",
   "/users",
@@ -37,14 +37,14 @@ Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIs
   const [here, there] = cluster.servers;
   // On a busy machine, Chromium reports aborted view transitions as page errors.
   const page = await browser.newPage({ viewport: { width: 1280, height: 900 }, reducedMotion: "reduce" });
-  const complaints: string[] = [];
+  const problems: string[] = [];
   page.on(
     "console",
-    (message) => /Content Security|TypeError/.test(message.text()) && complaints.push(message.text()),
+    (message) => /Content Security|TypeError/.test(message.text()) && problems.push(message.text()),
   );
-  page.on("pageerror", (error) => complaints.push(String(error)));
+  page.on("pageerror", (error) => problems.push(String(error)));
   page.on("request", (request) => {
-    if (!request.url().startsWith(here.url)) complaints.push(`asked ${request.url()}`);
+    if (!request.url().startsWith(here.url)) problems.push(`asked ${request.url()}`);
   });
   try {
     await test.step("signing in redirects to the requested page", async () => {
@@ -68,7 +68,7 @@ Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIs
       await page.goto(`${here.url}/users`);
       await page.getByLabel("Search").pressSequentially("ANN@");
       await page.getByRole("status").filter({ hasText: "1 of 2" }).waitFor();
-      assert.equal(await page.getByRole("row").count(), 2, "the head and ann");
+      assert.equal(await page.getByRole("row").count(), 2, "the header row and ann");
       const elsewhere = await browser.newPage();
       await elsewhere.goto(`${there.url}/login`);
       await elsewhere.getByLabel("Email", { exact: true }).fill("ann@example.com");
@@ -102,7 +102,7 @@ Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIs
       await page.getByRole("heading", { name: "admin" }).waitFor();
       await page.keyboard.press("Control+k");
       await dialog.getByRole("link", { name: "Variables" }).waitFor();
-      const choosing = { key: "ArrowDown", isComposing: true, bubbles: true }; // Among the words that Japanese keyboards offer.
+      const choosing = { key: "ArrowDown", isComposing: true, bubbles: true }; // Navigates the candidates of a Japanese input method.
       await dialog.getByLabel("Search").dispatchEvent("keydown", choosing);
       assert.equal(await dialog.getByLabel("Search").evaluate((field) => field.matches(":focus")), true);
       for (let step = 0; step < 4; step++) await page.keyboard.press("ArrowDown");
@@ -170,7 +170,7 @@ Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIs
       assert.equal(await page.evaluate("globalThis.sameDocument"), true);
     });
 
-    await test.step("the server stops in time although pages are open", async () => {
+    await test.step("open pages do not delay the server's shutdown", async () => {
       const { code, elapsedMs } = await here.stop();
       assert.equal(code, 0);
       recordTiming("graceful shutdown", elapsedMs);
@@ -181,7 +181,7 @@ Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIs
       await here.start();
       await page.getByText("Live", { exact: true }).waitFor({ timeout: SHOWN_WITHIN_MS });
     });
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(problems, []);
   } catch (error) {
     cluster.report();
     throw error;

@@ -90,7 +90,7 @@ function* routeFacts(document: OpenApi): Generator<string> {
     for (const [method, { parameters = [], requestBody = {}, responses }] of Object.entries(operations)) {
       const route = `${method.toUpperCase()} ${path.replaceAll(/\{\w+\}/g, "{}")}`;
       yield route;
-      for (const { name, in: place } of parameters) if (place !== "path") yield `${route} ${place} ${name}`;
+      for (const { name, in: location } of parameters) if (location !== "path") yield `${route} ${location} ${name}`;
       for (const [part, { content = {} }] of Object.entries<Body>({ request: requestBody, ...responses })) {
         for (const mediaType of Object.keys(content)) yield `${route} ${part} ${mediaType}`;
         const schema = content["application/json"]?.schema ?? {};

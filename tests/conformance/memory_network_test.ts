@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { seededRandom } from "../../src/base/mod.ts";
 import { VirtualClock } from "../fakes/virtual_clock.ts";
-import { type FateHook, MemoryNetwork } from "../fakes/memory_network/network.ts";
+import { type DeliveryHook, MemoryNetwork } from "../fakes/memory_network/network.ts";
 import { type Address, DialError, type Stream, type Transport } from "../../src/cluster/transport/transport.ts";
 
 const A = "10.0.0.1:3100";
@@ -9,7 +9,7 @@ const B = "10.0.0.2:3100";
 
 /** A node that records every event with its time. */
 class Node {
-  readonly heard: string[] = [];
+  readonly received: string[] = [];
   readonly streams: Stream[] = [];
 
   private constructor(readonly transport: Transport, readonly clock: VirtualClock) {}
@@ -35,16 +35,16 @@ class Node {
   }
 
   #note(what: string) {
-    this.heard.push(`${this.clock.monotonicMs()}: ${what}`);
+    this.received.push(`${this.clock.monotonicMs()}: ${what}`);
   }
 
   /** Returns the events since the last call, without their times. */
   take(): string[] {
-    return this.heard.splice(0).map((line) => line.replace(/^[^:]*: /, ""));
+    return this.received.splice(0).map((line) => line.replace(/^[^:]*: /, ""));
   }
 }
 
-async function twoNodes(fate?: FateHook) {
+async function twoNodes(delivery?: DeliveryHook) {
   const clock = new VirtualClock(0);
   const network = new MemoryNetwork({ clock, random: seededRandom(7) });
   const a = await Node.at(A, network, clock);
@@ -55,26 +55,26 @@ async function twoNodes(fate?: FateHook) {
     return await dialled;
   }
   const stream = await dial();
-  if (fate) network.fate = fate;
+  if (delivery) network.delivery = delivery;
   return { clock, network, a, b, stream, dial };
 }
 
 Deno.test("MemoryNetwork delivers one copy of a packet per delay, and drops a packet without any", async () => {
   const { clock, network, a, b } = await twoNodes();
-  network.fate = (_from, _to, _channel, bytes) => ({ delaysMs: bytes === 1 ? [] : [5, 2] });
+  network.delivery = (_from, _to, _channel, bytes) => ({ delaysMs: bytes === 1 ? [] : [5, 2] });
   a.transport.sendPacket(B, new Uint8Array([1]));
   a.transport.sendPacket(B, new Uint8Array([2, 2]));
   clock.advance(1);
   assert.deepEqual(b.take(), []);
   clock.advance(1);
-  assert.equal(b.heard.length, 1);
+  assert.equal(b.received.length, 1);
   clock.advance(3);
   assert.deepEqual(b.take(), [`packet 2 from ${A}`, `packet 2 from ${A}`]);
 });
 
 Deno.test("MemoryNetwork reorders packets, but keeps streams ordered despite loss and delay", async () => {
-  const fates = [[50], [], [1], [1]];
-  const { clock, a, b, stream } = await twoNodes(() => ({ delaysMs: fates.shift() ?? [1] }));
+  const deliveries = [[50], [], [1], [1]];
+  const { clock, a, b, stream } = await twoNodes(() => ({ delaysMs: deliveries.shift() ?? [1] }));
   for (const byte of [1, 2, 3]) stream.write(new Uint8Array([byte]));
   clock.advance(49);
   assert.deepEqual(b.take(), []);
@@ -84,7 +84,7 @@ Deno.test("MemoryNetwork reorders packets, but keeps streams ordered despite los
   assert.deepEqual(b.take(), [], "a lost segment waits for its retransmission, and those behind it wait too");
   clock.advance(50);
   assert.deepEqual(b.take(), ["data 2", "data 3"]);
-  fates.push([9], [1]);
+  deliveries.push([9], [1]);
   a.transport.sendPacket(B, new Uint8Array([1]));
   a.transport.sendPacket(B, new Uint8Array([2]));
   clock.advance(20);
@@ -135,10 +135,10 @@ Deno.test("MemoryNetwork stalls streams to a dead machine, and resets them when 
   clock.advance(30_000);
   await timedOut;
   assert.deepEqual([...a.take(), ...b.take()], []);
-  const reborn = await Node.at(B, network, clock);
+  const restarted = await Node.at(B, network, clock);
   clock.advance(10_000);
   assert.deepEqual(a.take(), ["connection reset by the peer"]);
-  assert.deepEqual([...b.take(), ...reborn.take()], []);
+  assert.deepEqual([...b.take(), ...restarted.take()], []);
 });
 
 Deno.test("MemoryNetwork completes a dial if the partition heals in time", async () => {
@@ -178,15 +178,15 @@ Deno.test("MemoryNetwork counts bytes by node and channel", async () => {
 
 Deno.test("MemoryNetwork is deterministic for a seed", async () => {
   async function run(): Promise<string[]> {
-    const dice = seededRandom(3);
-    const fate: FateHook = () => ({ delaysMs: dice.float() < 0.3 ? [] : [1 + dice.below(40)] });
-    const { clock, a, b, stream } = await twoNodes(fate);
+    const random = seededRandom(3);
+    const delivery: DeliveryHook = () => ({ delaysMs: random.float() < 0.3 ? [] : [1 + random.below(40)] });
+    const { clock, a, b, stream } = await twoNodes(delivery);
     for (let i = 0; i < 40; i++) {
       stream.write(new Uint8Array([i]));
       a.transport.sendPacket(B, new Uint8Array([i]));
     }
     clock.advance(100_000);
-    return b.heard;
+    return b.received;
   }
   const first = await run();
   assert.ok(first.length > 60);
@@ -198,6 +198,6 @@ Deno.test("MemoryNetwork closes a stream with 32 MiB queued for an unreachable p
   network.partition([A], [B]);
   for (let i = 0; i < 33; i++) stream.write(new Uint8Array(2 ** 20));
   clock.advance(10);
-  assert.equal(a.heard.length, 1);
-  assert.match(a.heard[0], /reads too slowly: more than 32 MiB/);
+  assert.equal(a.received.length, 1);
+  assert.match(a.received[0], /reads too slowly: more than 32 MiB/);
 });

@@ -10,10 +10,10 @@ import {
   type TransportHandlers,
 } from "../../src/cluster/transport/mod.ts";
 
-/** One end under test, started. */
+/** A started endpoint under test. */
 export interface End extends AsyncDisposable {
   readonly transport: Transport;
-  /** Where the other ends reach it. */
+  /** The address at which other endpoints reach it. */
   readonly address: Address;
 }
 
@@ -44,18 +44,18 @@ export async function eventually(what: string, condition: () => boolean): Promis
 /** Stream handlers that record all events. */
 export class StreamRecorder implements StreamHandlers {
   readonly chunks: Uint8Array[] = [];
-  readonly endings: string[] = [];
+  readonly closeReasons: string[] = [];
   bytes = 0;
   dataAfterEnd = false;
 
   data(chunk: Uint8Array): void {
-    this.dataAfterEnd ||= this.endings.length > 0;
+    this.dataAfterEnd ||= this.closeReasons.length > 0;
     this.chunks.push(chunk);
     this.bytes += chunk.length;
   }
 
   closed(reason: string): void {
-    this.endings.push(reason);
+    this.closeReasons.push(reason);
   }
 
   get joined(): Uint8Array {
@@ -156,7 +156,7 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
     assert.equal(stream.bufferedBytes, sent.length);
     stream.close();
     stream.write(new Uint8Array(9));
-    await eventually("the end", () => acceptor.recorders[0]?.endings.length === 1);
+    await eventually("the end", () => acceptor.recorders[0]?.closeReasons.length === 1);
     assert.equal(Buffer.compare(acceptor.recorders[0].joined, sent), 0, "what arrived differs from what was sent");
   });
 
@@ -169,7 +169,7 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
     acceptor.streams[0].write(new Uint8Array(3 * MEBIBYTE));
     stream.write(new Uint8Array(MEBIBYTE));
     stream.close();
-    await eventually("the end", () => acceptor.recorders[0].endings.length === 1);
+    await eventually("the end", () => acceptor.recorders[0].closeReasons.length === 1);
     assert.equal(acceptor.recorders[0].bytes, MEBIBYTE);
   });
 
@@ -182,19 +182,19 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
     await near.transport.dial(far.address, second);
     await eventually("two streams", () => acceptor.streams.length === 2);
     dialled.close();
-    assert.deepEqual(first.endings, [], "closed() must not be called from inside close()");
+    assert.deepEqual(first.closeReasons, [], "closed() must not be called from inside close()");
     dialled.close();
     await eventually(
       "both ends to close",
-      () => first.endings.length === 1 && acceptor.recorders[0].endings.length === 1,
+      () => first.closeReasons.length === 1 && acceptor.recorders[0].closeReasons.length === 1,
     );
     acceptor.streams[0].close();
     acceptor.streams[1].close();
-    await eventually("the dialing end to close", () => second.endings.length === 1);
+    await eventually("the dialing end to close", () => second.closeReasons.length === 1);
     await far[Symbol.asyncDispose]();
     await near[Symbol.asyncDispose]();
     const all = [first, second, ...acceptor.recorders];
-    assert.deepEqual(all.map((received) => received.endings.length), [1, 1, 1, 1]);
+    assert.deepEqual(all.map((received) => received.closeReasons.length), [1, 1, 1, 1]);
     assert.ok(all.every((received) => !received.dataAfterEnd));
   });
 
@@ -226,17 +226,17 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
     await eventually("the accepted stream", () => acceptor.streams.length === 1);
     await near[Symbol.asyncDispose]();
     await near[Symbol.asyncDispose]();
-    assert.equal(received.endings.length, 1);
+    assert.equal(received.closeReasons.length, 1);
     stream.write(new Uint8Array(1));
     near.transport.sendPacket(far.address, new Uint8Array(1));
-    await eventually("the peer's end to close", () => acceptor.recorders[0].endings.length === 1);
+    await eventually("the peer's end to close", () => acceptor.recorders[0].closeReasons.length === 1);
     await assert.rejects(near.transport.dial(far.address, new StreamRecorder()), DialError);
   });
 
   test("closes an accepted stream only if it misses the authentication timeout", async (world) => {
-    const hurried: Clock = { ...systemClock, after: (delayMs, run) => systemClock.after(delayMs / 20, run) };
+    const fastClock: Clock = { ...systemClock, after: (delayMs, run) => systemClock.after(delayMs / 20, run) };
     const strict = new Acceptor({ prove: false });
-    await using far = await world.open(strict, { clock: hurried, log: silentLogger });
+    await using far = await world.open(strict, { clock: fastClock, log: silentLogger });
     await using near = await world.open(new Acceptor(), options);
     const [proved, unproved] = [new StreamRecorder(), new StreamRecorder()];
     await near.transport.dial(far.address, proved);
@@ -245,10 +245,10 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
     await near.transport.dial(far.address, unproved);
     await eventually(
       "the unproved stream to end",
-      () => unproved.endings.length === 1 && strict.recorders[1].endings.length === 1,
+      () => unproved.closeReasons.length === 1 && strict.recorders[1].closeReasons.length === 1,
     );
-    assert.match(strict.recorders[1].endings[0], new RegExp(`authenticate.*${AUTH_TIMEOUT_MS / 1_000} s`));
-    assert.deepEqual(proved.endings, []);
+    assert.match(strict.recorders[1].closeReasons[0], new RegExp(`authenticate.*${AUTH_TIMEOUT_MS / 1_000} s`));
+    assert.deepEqual(proved.closeReasons, []);
   });
 
   test("catches exceptions from handlers", async (world) => {
@@ -279,9 +279,9 @@ export function testTransport(name: string, createWorld: () => Promise<Transport
     }
     const [first, second] = [new StreamRecorder(), new StreamRecorder()];
     await near.transport.dial(far.address, first);
-    await eventually("the unaccepted stream to end", () => first.endings.length === 1);
+    await eventually("the unaccepted stream to end", () => first.closeReasons.length === 1);
     (await near.transport.dial(far.address, second)).write(new Uint8Array(1));
-    await eventually("the failed stream to end", () => second.endings.length === 1);
+    await eventually("the failed stream to end", () => second.closeReasons.length === 1);
     await eventually("both failures in the log", () => errors.includes("data") && errors.includes("closed"));
     assert.ok(errors.includes("accepted"));
   });

@@ -3,7 +3,7 @@ import { type Admission, type WebsocketOptions, websocketTransport } from "../..
 import { makeCertificates } from "../../tools/local_cluster/certificates.ts";
 import type { TransportWorld } from "./transport_suite.ts";
 
-/** A certificate for `localhost` and 127.0.0.1, and the authority that issued it, all PEM. */
+/** A certificate for `localhost` and 127.0.0.1, and its CA, in PEM. */
 export interface Certificate {
   readonly ca: string;
   readonly cert: string;

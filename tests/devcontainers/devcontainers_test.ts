@@ -24,7 +24,7 @@ const CONFIGURATIONS = {
   "privileges, mounts, the Docker socket and initializeCommand stay inside the space": configurations.confinement,
   "a privileged container runs a further Docker": configurations.dockerInDocker,
   "nothing executes or writes as the runner's root": configurations.noRoot,
-  "a host that cannot run the runner says why": configurations.unsupportedHost,
+  "a host that cannot start the runner reports the cause": configurations.unsupportedHost,
 };
 
 Deno.test("dev containers", async (test) => {

@@ -47,9 +47,9 @@ Deno.test({
       const setPassword = (...args: string[]) =>
         knot(["admin", "set-password", "ann", ...args], { cwd: directory, env: { KNOT_PASSWORD: "correct horse" } });
 
-      const refused = await setPassword();
-      assert.equal(refused.code, 2, refused.stderr);
-      assert.match(refused.stderr, /^knot: Cannot read config "knot\.toml": .*uid 12345.*--config "knot\.toml"\n$/);
+      const rejected = await setPassword();
+      assert.equal(rejected.code, 2, rejected.stderr);
+      assert.match(rejected.stderr, /^knot: Cannot read config "knot\.toml": .*uid 12345.*--config "knot\.toml"\n$/);
       assert.deepEqual(received, []);
 
       const named = await setPassword("--config", "knot.toml");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ADMIN, denoDir, knotCommandLine, withServer } from "../support/mod.ts";
 
-Deno.test("knot connect and the commands for records work from a shell", () =>
+Deno.test("knot connect and the record commands work from a shell", () =>
   withServer(async (server) => {
     const home = await Deno.makeTempDir({ prefix: "knot-home-" });
     const shell = async (script: string): Promise<string> => {
@@ -21,7 +21,7 @@ Deno.test("knot connect and the commands for records work from a shell", () =>
       assert.match(await shell("knot users list"), /\nbob +bob@example\.com /);
       const event = shell("knot events --json");
       const isReceived = event.then(() => true);
-      let groups = 0; // The first ones may come before the command listens.
+      let groups = 0; // The first events may precede the command's subscription.
       while (!await Promise.race([isReceived, shell(`knot groups create dev${groups++}`).then(() => false)]));
       assert.match(await event, /^\{"type":"groups:changed",/);
     } finally {

@@ -18,7 +18,7 @@ clusterTest(
     assert.equal(new Set(responses.map(({ body }) => body.user_id)).size, 1);
     for (const admin of admins) {
       const users = async () => (await admin.request("GET", "/api/users")).body.users;
-      await until("ann is there", TIMEOUT_MS, async () => (await users()).length === 2);
+      await until("ann exists", TIMEOUT_MS, async () => (await users()).length === 2);
       assert.ok((await users()).every((user: { in_conflict: boolean }) => !user.in_conflict));
     }
   },

@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { type ApiClient, type Cluster, clusterTest, eachTransport, timed, until } from "../support/mod.ts";
 import { recordTiming } from "../support/timings.ts";
 
-/** Long enough for anything that arrives at all. */
+/** Long enough for any write that will ever replicate. */
 const TIMEOUT_MS = 30_000;
 
 const USER = { password: "a-long-password", roles: [], groups: [], active: true };
 
-/** How long after its acknowledgement `path` was at each of `others`, in milliseconds. */
+/** Waits for `path` to replicate to each of `others`. */
 async function seenAfterMs(others: readonly ApiClient[], path: string): Promise<number[]> {
   return await Promise.all(others.map(async (other) => {
     const seen = () => until(`${path} is at ${other.url}`, TIMEOUT_MS, () => other.get(path));
@@ -84,7 +84,7 @@ for (const transport of eachTransport) {
       await restartOneByOne(cluster);
       await cluster.allAlive(admins);
       for (const admin of admins) {
-        assert.ok(await isGone(admin), `${path} came back at ${admin.url}`);
+        assert.ok(await isGone(admin), `${path} reappeared at ${admin.url}`);
         const { users } = await admin.get("/api/users");
         assert.deepEqual(users.map((user: { username: string }) => user.username).sort(), [
           "admin",

@@ -17,7 +17,7 @@ Deno.test("a space moves between Docker and Podman with its files", async (t) =>
     knot(["spaces", ...args], { env: { KNOT_SERVER: api.url, KNOT_TOKEN: api.token! } });
   const move = (...args: string[]) => spaces("move", "shop", ...args);
 
-  await t.step("the CLI says what will not move, and requires confirmation", async () => {
+  await t.step("the CLI lists what will not move, and requires confirmation", async () => {
     const { code, stderr } = await move("--zone", "gb");
     assert.match(
       stderr,

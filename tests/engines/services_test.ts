@@ -41,7 +41,7 @@ Deno.test("a space with services on Docker and Podman", async (t) => {
   };
 
   await t.step("the setup waits for the service's health check", () => checkFirstStart(space));
-  await t.step("an export says that it omits the service", async () => {
+  await t.step("an export warns that it omits the service", async () => {
     const { code, stderr } = await knot(["spaces", "export", "shop", "-"], {
       env: { KNOT_SERVER: api.url, KNOT_TOKEN: api.token! },
     });

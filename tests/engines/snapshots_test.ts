@@ -34,7 +34,7 @@ Deno.test("a space's files survive mistakes, its host and the whole cluster", as
     );
   });
 
-  await t.step("while the host is down, files can be downloaded, and a recovery says how old they are", async () => {
+  await t.step("while the host is down, files can be downloaded, and a recovery reports their age", async () => {
     await shell(api, "echo newer >/work/unsaved");
     await fixture.kill(0);
     assert.equal(await machine.run("knot spaces snapshots shop --path '/work/[id].tsx' --output -"), "first");

@@ -4,7 +4,7 @@ import { startEngine, TEST_IMAGE } from "../support/engines/real_engine.ts";
 
 /** The image has no curl, and its wget crashes. */
 const CURL = `echo 'case "$*" in *8081*) echo refused; exit 7;; esac' >/bin/curl; chmod +x /bin/curl`;
-/** Only the container itself reaches what listens here. */
+/** Listens on loopback, so it is reachable only from inside the container. */
 const COMMAND = ["sh", "-c", `${CURL}; exec httpd -f -p 127.0.0.1:8080`];
 const JOB = `image: ${TEST_IMAGE}\ncommand: ${JSON.stringify(COMMAND)}\n`;
 const KNOWN_MS_MAX = 90_000;

@@ -7,7 +7,7 @@ import { startEngine } from "../support/engines/real_engine.ts";
 import { createSpace } from "../support/engines/space_with_terminal.ts";
 import { recordTiming } from "../support/timings.ts";
 
-/** An engine may take some seconds for anything on a busy machine. */
+/** Any engine operation can take seconds on a busy machine. */
 const SHOWN_MS_MAX = 30_000;
 const LETTERS = 30;
 
@@ -30,12 +30,12 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
     const page = await browser.newPage({ viewport: { width: 1200, height: 800 } });
     page.setDefaultTimeout(SHOWN_MS_MAX);
     await page.addInitScript(WATCHED_LINE);
-    const complaints: string[] = [];
+    const problems: string[] = [];
     page.on(
       "console",
-      (message) => /Content Security|TypeError/.test(message.text()) && complaints.push(message.text()),
+      (message) => /Content Security|TypeError/.test(message.text()) && problems.push(message.text()),
     );
-    page.on("pageerror", (error) => complaints.push(String(error)));
+    page.on("pageerror", (error) => problems.push(String(error)));
     const shows = (text: string) => page.locator(".xterm-rows").filter({ hasText: text }).waitFor();
     const run = async (text: string) => {
       await page.keyboard.type(text);
@@ -93,7 +93,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
 
     await test.step("Ctrl-C interrupts a program with endless output", async () => {
       await run("yes endless");
-      await until("the output comes", SHOWN_MS_MAX, () => page.evaluate<boolean>("receivedBytes > 2_000_000"));
+      await until("the output arrives", SHOWN_MS_MAX, () => page.evaluate<boolean>("receivedBytes > 2_000_000"));
       const pressedAt = performance.now();
       await page.keyboard.press("Control+c");
       await shows("^C");
@@ -128,7 +128,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
       await shows("/ #");
     });
 
-    await test.step("a shell outlives a crash of its server, and gets what was typed meanwhile", async () => {
+    await test.step("a session survives a server crash, and receives the input typed during the outage", async () => {
       await run("mark=kept; echo m''arked");
       await shows("marked");
       await server.kill();
@@ -147,13 +147,13 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
       await shows("new-shell");
     });
 
-    await test.step("a server stops in time although terminals are open", async () => {
+    await test.step("open terminals do not delay the server's shutdown", async () => {
       const { code, elapsedMs } = await server.stop();
       assert.equal(code, 0);
       recordTiming("graceful shutdown", elapsedMs);
     });
 
-    assert.deepEqual(complaints, []);
+    assert.deepEqual(problems, []);
   }, { args: ["--podman-host", engine.host, "--docker-host", ""] });
 });
 

@@ -1,10 +1,10 @@
 import { systemEntropy } from "../../src/base/mod.ts";
 import { createSpaces, type HostedSpaces, type SpacesDeps } from "../../src/app/hosting.ts";
 
-type Needed = "node" | "resources" | "accounts" | "clock" | "log";
+type RequiredDeps = "node" | "resources" | "accounts" | "clock" | "log";
 
 /** Creates the spaces subsystem without starting it. It has no engine by default. */
-export function idleSpaces(deps: Pick<SpacesDeps, Needed> & Partial<SpacesDeps>): HostedSpaces {
+export function idleSpaces(deps: Pick<SpacesDeps, RequiredDeps> & Partial<SpacesDeps>): HostedSpaces {
   return createSpaces({
     nodeId: deps.node.status().nodeId,
     engines: [],

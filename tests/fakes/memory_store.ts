@@ -8,7 +8,7 @@ export interface MemoryStore extends RecordStore {
   rows(): Row[];
 }
 
-/** A store in memory that begins with the rows of `initial`. */
+/** Creates an in-memory store with the rows of `initial`. */
 export function memoryStore(initial: Iterable<Row> = []): MemoryStore {
   const rows = new Map<string, Row>();
   for (const { key, value } of initial) rows.set(keyText(key), { key: [...key], value: value.slice() });

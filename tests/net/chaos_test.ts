@@ -16,9 +16,9 @@ Deno.test({
   async fn() {
     // Each run uses different faults. A failure reports the seed.
     const seed = Math.floor(Math.random() * 1_000_000);
-    const { writes: book, findings, agreedAfterMs } = await runChaos({ rounds: ROUNDS, seed });
+    const { writes: history, findings, agreedAfterMs } = await runChaos({ rounds: ROUNDS, seed });
     assert.deepEqual(findings, [], `deno task soak chaos --rounds ${ROUNDS} --seed ${seed}`);
-    const acknowledged = book.count("acknowledged");
+    const acknowledged = history.count("acknowledged");
     assert.ok(acknowledged >= ACKNOWLEDGED_MIN, `only ${acknowledged} writes were acknowledged`);
     console.log(
       `${acknowledged} acknowledged writes reached all servers ${agreedAfterMs} ms after the last fault ended`,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Cluster, eachTransport, Server, until } from "../support/mod.ts";
 
-/** From the start of the servers: an empty one waits ten seconds for a peer that has data. */
+/** Measured from the servers' start. An empty server waits ten seconds for a populated peer. */
 const TIMEOUT_MS = 25_000;
 
 async function prepared(
@@ -51,7 +51,7 @@ Deno.test("servers of different clusters do not merge, report the mismatch and k
     await Promise.all([first.start(), second.start()]);
     for (const server of [first, second]) {
       await until(
-        `${server.settings.zone} speaks of the other cluster`,
+        `${server.settings.zone} logs the cluster mismatch`,
         TIMEOUT_MS,
         () => server.process.lines.some((line) => /another cluster|different cluster/i.test(line)),
       );

@@ -24,14 +24,14 @@ function writer(admin: ApiClient, prefix: string): () => Promise<string[]> {
 
 /** Polls the member states, and returns every observation of a server that was not alive. */
 function aliveWatch(admins: readonly ApiClient[], count: number): () => Promise<string[]> {
-  const lapses: string[] = [];
+  const failures: string[] = [];
   let isOver = false;
   const done = (async () => {
     while (!isOver) {
       for (const admin of admins) {
         const members: Array<{ state: string }> = await admin.get("/api/cluster-info");
         const alive = members.filter(({ state }) => state === "Alive").length;
-        if (alive !== count) lapses.push(`${admin.url} saw ${alive} of ${count}`);
+        if (alive !== count) failures.push(`${admin.url} saw ${alive} of ${count}`);
       }
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
@@ -39,7 +39,7 @@ function aliveWatch(admins: readonly ApiClient[], count: number): () => Promise<
   return async () => {
     isOver = true;
     await done;
-    return lapses;
+    return failures;
   };
 }
 

@@ -9,13 +9,13 @@ const ROOT = join(import.meta.dirname!, "..", "..");
 /** A backstop in case the demo's own stall detection fails. */
 const ENDED_MS_MAX = 600_000;
 
-interface Surroundings {
+interface DemoEnvironment {
   readonly env?: Record<string, string>;
   /** Commands that run before it, in the same shell. */
   readonly first?: string;
 }
 
-function demo(args: readonly string[], { env, first = ":" }: Surroundings = {}): Deno.ChildProcess {
+function demo(args: readonly string[], { env, first = ":" }: DemoEnvironment = {}): Deno.ChildProcess {
   const [, ...words] = settings.tasks.demo.command.split(" ");
   const shell = ["-c", `${first}; exec "$@"`, "sh", Deno.execPath(), ...words, ...args];
   return new Deno.Command("sh", {
@@ -28,8 +28,8 @@ function demo(args: readonly string[], { env, first = ":" }: Surroundings = {}):
 }
 
 /** Runs the demo, asserts that it fails, and returns its stderr. */
-async function failure(args: readonly string[], surroundings: Surroundings = {}): Promise<string> {
-  const { code, stdout, stderr } = await demo(args, surroundings).output();
+async function failure(args: readonly string[], environment: DemoEnvironment = {}): Promise<string> {
+  const { code, stdout, stderr } = await demo(args, environment).output();
   const [output, errors] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
   assert.equal(code, 1, output + errors);
   return errors;
@@ -158,7 +158,7 @@ Deno.test("a stalled cluster start names the server and the awaited step", async
     const progress = new ProgressWatch({ stalledAfterMs: 300 });
     const onFailure = () => {};
     await assert.rejects(Cluster.start({ servers: 1, transport: "udp", binary, progress, onFailure }), {
-      message: /^Gave up waiting until server au at http:\S+ responds \(last: .*\): nothing has moved for 0.3 s$/,
+      message: /^Gave up waiting until server au at http:\S+ responds \(last: .*\): no progress for 0.3 s$/,
     });
   });
 });

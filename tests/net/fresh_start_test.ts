@@ -21,11 +21,11 @@ clusterTest("knot server --reseed restores a corrupt database from the cluster",
 
   await withFlag(victim, "--reseed");
   await holdsGroups(admins[2], GROUPS);
-  const aside = [...Deno.readDirSync(victim.dataDir)].map(({ name }) => name).filter((name) =>
+  const archived = [...Deno.readDirSync(victim.dataDir)].map(({ name }) => name).filter((name) =>
     /^knot\.db\.\d{8}T/.test(name)
   );
-  assert.ok(aside.length > 0, "the old file is kept");
-  assert.ok(victim.process.lines.some((line) => line.includes(aside[0])), "the log names it");
+  assert.ok(archived.length > 0, "the old file is kept");
+  assert.ok(victim.process.lines.some((line) => line.includes(archived[0])), "the log names it");
 });
 
 clusterTest("a reseeded server removes its former ID from the cluster", {
@@ -110,9 +110,9 @@ clusterTest("a server starts despite unreadable rows, and replication restores t
   assert.match(after.stdout, /^set aside as damaged +7$/m);
 
   await damageRows(victim, ["meta", "lineage"], 1);
-  const refused = await knot(["server", "--config", victim.configFile]);
-  assert.equal(refused.code, 1);
-  assert.match(refused.stderr, /row "meta\/lineage" of .*checksum mismatch.*--reseed/);
+  const rejected = await knot(["server", "--config", victim.configFile]);
+  assert.equal(rejected.code, 1);
+  assert.match(rejected.stderr, /row "meta\/lineage" of .*checksum mismatch.*--reseed/);
   const [problem] = [await knot(["admin", "check", "--config", victim.configFile])];
   assert.match(problem.stderr, /row "meta\/lineage".*--reseed/s);
 });

@@ -25,7 +25,7 @@ Deno.test({
       await cluster.allAlive([elsewhere, admin]);
       await admin.create("/api/groups", { name: "before" });
       await disk.fill();
-      await refusesWrites(admin);
+      await assertRejectsWrites(admin);
 
       await until(
         "/readyz reports the full disk",
@@ -55,13 +55,13 @@ Deno.test({
         TIMEOUT_MS,
         async () => (await small.api.request("GET", "/readyz")).status === 200,
       );
-      await until("it has what it missed", TIMEOUT_MS, async () => {
+      await until("the server has caught up", TIMEOUT_MS, async () => {
         const names = await groupNames(admin);
         return names.filter((name) => name.startsWith("meanwhile")).length === GROUPS_MEANWHILE;
       });
       await admin.create("/api/groups", { name: "after" });
-      const complaints = small.process.lines.filter((line) => /disk is full|not writable/.test(line));
-      assert.ok(complaints.length > 0 && complaints.length <= LINES_MAX, complaints.join("\n"));
+      const problems = small.process.lines.filter((line) => /disk is full|not writable/.test(line));
+      assert.ok(problems.length > 0 && problems.length <= LINES_MAX, problems.join("\n"));
       assert.ok(!small.process.lines.some((line) => /^\s+at /.test(line)), "no stack traces");
     }),
 });
@@ -71,16 +71,16 @@ interface Member {
   readonly metadata: Readonly<Record<string, string>>;
 }
 
-/** A disk of its own, which only the server's process sees. */
+/** A small private disk, which is mounted only for the server's process. */
 interface Disk {
   fill(): Promise<void>;
   free(): Promise<void>;
 }
 
 /** Small writes may still fit in the existing WAL. */
-async function refusesWrites(admin: ApiClient): Promise<void> {
+async function assertRejectsWrites(admin: ApiClient): Promise<void> {
   let index = 0;
-  const rejection = await until("the server refuses", TIMEOUT_MS, async () => {
+  const rejection = await until("the server rejects writes", TIMEOUT_MS, async () => {
     const variable = { name: `filler_${index++}`, value: "x".repeat(50_000), zones: [] };
     const response = await admin.request("POST", "/api/templatevars", variable);
     return response.status === 201 ? undefined : response;
@@ -114,11 +114,11 @@ async function withSmallDisk(
     `mkdir -p '${dataDir}' && mount -t tmpfs -o size=${DISK_BYTES},mode=700 none '${dataDir}' && exec "$0" "$@"`;
   const binary = await launcherThrough(join(cluster.directory, "small"), ["unshare", "-m", "sh", "-c", mount]);
   const small = new Server({ ...settings, binary });
-  // Seen from outside, the mount is not there: its files are reached through the process that has it.
+  // The mount is invisible outside its namespace, so its files are accessed through the server's process.
   const inside = (command: string) => run(["nsenter", "-t", String(small.process.pid), "-m", "sh", "-c", command]);
   const filler = join(dataDir, "filler");
   const disk: Disk = {
-    // The command fails when the disk is full: that is what it is for.
+    // The command is expected to fail once the disk is full.
     fill: async () => void await inside(`cat /dev/zero > '${filler}'`),
     free: async () => void await inside(`rm '${filler}'`),
   };
@@ -151,7 +151,7 @@ async function smallDiskUnavailableReason(): Promise<string | undefined> {
       "none",
       directory,
     ]);
-    return success ? undefined : `needs the right to mount: ${new TextDecoder().decode(stderr).trim()}`;
+    return success ? undefined : `needs permission to mount: ${new TextDecoder().decode(stderr).trim()}`;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
   } finally {

@@ -77,7 +77,7 @@ async function warmUp(admin: ApiClient): Promise<void> {
 
 async function attack(
   cluster: Cluster,
-  { port, hostilities }: { port: number; hostilities: ReadonlyArray<(port: number) => Promise<void>> },
+  { port, attacks }: { port: number; attacks: ReadonlyArray<(port: number) => Promise<void>> },
 ): Promise<void> {
   const admins = await cluster.signIn();
   await cluster.allAlive(admins);
@@ -86,8 +86,8 @@ async function attack(
   const bytesBefore = await process.residentBytes();
   const linesBefore = process.lineCount;
 
-  for (const hostility of hostilities) {
-    await hostility(port);
+  for (const run of attacks) {
+    await run(port);
     await undisturbed(admins, cluster.servers.length);
   }
 
@@ -95,7 +95,7 @@ async function attack(
   await admins[0].create("/api/groups", { name });
   await until("The cluster still replicates", TIMEOUT_MS, () => admins[1].get(`/api/groups/${name}`));
   const grown = () => process.residentBytes().then((bytes) => bytes - bytesBefore);
-  await until("Memory is back", TIMEOUT_MS, async () => {
+  await until("Memory returns to its baseline", TIMEOUT_MS, async () => {
     const bytes = await grown();
     if (bytes > GROWTH_BYTES_MAX) throw new Error(`${Math.round(bytes / 2 ** 20)} MiB above before`);
     return true;
@@ -112,7 +112,7 @@ clusterTest(
   (cluster) =>
     attack(cluster, {
       port: cluster.servers[0].settings.cluster!.clusterPort,
-      hostilities: [sendRandomPackets, openBadStreams],
+      attacks: [sendRandomPackets, openBadStreams],
     }),
 );
 
@@ -228,7 +228,7 @@ clusterTest("a server with a different key cannot join, and both sides log the r
     await outsider.start();
     for (const { process, settings } of [known, outsider]) {
       const lines = () => process.lines.filter((line) => /cluster key/i.test(line));
-      await until(`${settings.zone} speaks of the key`, TIMEOUT_MS, () => lines().length > 0);
+      await until(`${settings.zone} logs the key mismatch`, TIMEOUT_MS, () => lines().length > 0);
       assert.ok(
         lines().every((line) => !line.includes(key) && !line.includes(cluster.key)),
         "keys stay out of the log",

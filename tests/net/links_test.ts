@@ -48,7 +48,7 @@ function between(cluster: NamespaceCluster, a: number, b: number): LinkRule[] {
 }
 
 /** Waits until the server at `observer` shows `value` for the server at `subject`. */
-async function shows(
+async function untilShown(
   cluster: NamespaceCluster,
   { observer, subject, key, value }: { observer: number; subject: number; key: string; value: string },
 ): Promise<void> {
@@ -63,7 +63,8 @@ async function shows(
 /** Writes on one server, and returns the time from the acknowledgement until the other has the record. */
 async function writeSeenAfterMs(cluster: NamespaceCluster, name: string, from: number, at: number): Promise<number> {
   const { templatevar_id: id } = await cluster.admins[from].create("/api/templatevars", { name, value: name });
-  const arrived = () => until(`${name} is there`, TIMEOUT_MS, () => cluster.admins[at].get(`/api/templatevars/${id}`));
+  const arrived = () =>
+    until(`${name} has replicated`, TIMEOUT_MS, () => cluster.admins[at].get(`/api/templatevars/${id}`));
   return (await timed(arrived)).elapsedMs;
 }
 
@@ -73,7 +74,7 @@ async function assertWriteIsRelayed(cluster: NamespaceCluster, name: string, fro
   recordTiming("replicate around a broken link", elapsedMs);
 }
 
-/** Like Promise.all, but leaves nothing running behind a failure. */
+/** Like `Promise.all`, but waits for all promises before it rejects. */
 async function allOrFirstFailure(tasks: ReadonlyArray<Promise<unknown>>): Promise<void> {
   for (const result of await Promise.allSettled(tasks)) if (result.status === "rejected") throw result.reason;
 }
@@ -86,15 +87,15 @@ async function brokenLink(cluster: NamespaceCluster): Promise<void> {
   const watch = throughout("All are alive everywhere", WATCH_MS, () => cluster.assertAllAlive());
   const rest = async () => {
     await assertWriteIsRelayed(cluster, `${transport}_at_once`, 0, 2);
-    await shows(cluster, { observer: 0, subject: 2, key: "relayed", value: "true" });
-    await shows(cluster, { observer: 2, subject: 0, key: "relayed", value: "true" });
+    await untilShown(cluster, { observer: 0, subject: 2, key: "relayed", value: "true" });
+    await untilShown(cluster, { observer: 2, subject: 0, key: "relayed", value: "true" });
     await assertWriteIsRelayed(cluster, `${transport}_there`, 0, 2);
     await assertWriteIsRelayed(cluster, `${transport}_back`, 2, 0);
   };
   await allOrFirstFailure([watch, rest()]);
   await cluster.lab.heal();
-  await shows(cluster, { observer: 0, subject: 2, key: "relayed", value: "false" });
-  await shows(cluster, { observer: 2, subject: 0, key: "relayed", value: "false" });
+  await untilShown(cluster, { observer: 0, subject: 2, key: "relayed", value: "false" });
+  await untilShown(cluster, { observer: 2, subject: 0, key: "relayed", value: "false" });
   await cluster.assertAllAlive();
   assert.deepEqual(cluster.changesSince(logPositions), []);
 }
@@ -103,7 +104,7 @@ async function blockedPackets(cluster: NamespaceCluster): Promise<void> {
   const logPositions = cluster.logPositions();
   const [{ address: a }, { address: b }] = cluster.lab.hosts;
   const blocked = (observer: number, subject: number, value: string) =>
-    shows(cluster, { observer, subject, key: "packets_blocked", value });
+    untilShown(cluster, { observer, subject, key: "packets_blocked", value });
 
   await cluster.lab.drop([{ from: b, protocol: "udp" }, { to: b, protocol: "udp" }]);
   await Promise.all([blocked(0, 1, "true"), blocked(2, 1, "true"), blocked(1, 0, "true"), blocked(1, 2, "true")]);
@@ -138,7 +139,7 @@ async function blockedStreams(cluster: NamespaceCluster): Promise<void> {
 }
 
 /** Pauses the process during a probe, so that its deadline has passed when it resumes. */
-async function pauseWhileItProbes({ lab }: NamespaceCluster, { process, labHost: { address } }: NamespaceServer) {
+async function pauseDuringProbe({ lab }: NamespaceCluster, { process, labHost: { address } }: NamespaceServer) {
   // It receives nothing, so its next datagram must be a probe.
   await lab.drop([{ from: address, protocol: "udp" }, { to: address }]);
   await until("It sends a probe", TIMEOUT_MS, async () => (await lab.dropped())[0] > 0);
@@ -151,13 +152,13 @@ async function pausedProcess(cluster: NamespaceCluster): Promise<void> {
   const { zone } = sleeper.settings;
   const others = cluster.servers.slice(0, -1);
   const logPositions = cluster.logPositions();
-  await pauseWhileItProbes(cluster, sleeper);
+  await pauseDuringProbe(cluster, sleeper);
   const paused = performance.now();
   try {
     await Promise.all(
       others.map((other, index) =>
         until(
-          `${other.settings.zone} calls the paused server dead`,
+          `${other.settings.zone} marks the paused server dead`,
           PAUSE_MS,
           async () => (await cluster.membersSeenBy(index)).get(zone)?.state === "Dead",
         )
@@ -213,7 +214,7 @@ Deno.test({
     skipReason === undefined ? "" : ` (skipped: ${skipReason})`
   }`,
   ignore: skipReason !== undefined,
-  // The scenarios run side by side.
+  // The scenarios run concurrently.
   sanitizeOps: false,
   sanitizeResources: false,
   sanitizeExit: false,

@@ -49,8 +49,8 @@ http {
 }
 
 async function nginxIsInstalled(): Promise<boolean> {
-  const look = new Deno.Command("nginx", { args: ["-v"], stdout: "null", stderr: "null" });
-  return await look.output().then(({ success }) => success, () => false);
+  const probe = new Deno.Command("nginx", { args: ["-v"], stdout: "null", stderr: "null" });
+  return await probe.output().then(({ success }) => success, () => false);
 }
 
 /** Creates a function that signs in from `address` and returns the status and cookies. */

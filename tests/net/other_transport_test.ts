@@ -4,7 +4,7 @@ import { Cluster, type ClusterTransport, eachTransport, Server, until } from "..
 /** A dial, and the retry after it. */
 const TIMEOUT_MS = 20_000;
 
-/** Where a server of the other transport would look for `server`, whichever port it means. */
+/** Returns the address that a server of the other transport would dial to reach `server`, on either port. */
 function peersFor(server: Server, transport: ClusterTransport): string[] {
   const { port, cluster } = server.settings;
   return transport === "wss" ? [`wss://127.0.0.1:${cluster!.clusterPort}/`] : [`127.0.0.1:${port}`];
@@ -21,10 +21,10 @@ for (const transport of eachTransport) {
     try {
       await unknownPeer.start();
       // The runtime rejects non-HTTP traffic before a WebSocket server sees it, so only the other side logs it.
-      const speakers = transport === "wss" ? [unknownPeer, known.servers[0]] : [unknownPeer];
-      for (const server of speakers) {
+      const loggingServers = transport === "wss" ? [unknownPeer, known.servers[0]] : [unknownPeer];
+      for (const server of loggingServers) {
         await until(
-          `${server.url} speaks of the transport`,
+          `${server.url} logs the transport mismatch`,
           TIMEOUT_MS,
           () => server.process.lines.some((line) => /wrong transport|TCP and UDP/.test(line)),
         );

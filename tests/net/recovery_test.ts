@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { ADMIN, type ApiClient, knot, until, withServer } from "../support/mod.ts";
 
 /** A server that has not exited by then counts as started. */
-const REFUSAL_MS_MAX = 10_000;
+const EXIT_MS_MAX = 10_000;
 /** Enough rows for a file of many pages. */
 const VARIABLES = 60;
 
 /** Damage to a stopped or killed server's files, and the expected outcome. */
 interface Damage {
   readonly what: string;
-  /** How the server ended before: killed, it leaves a `-wal` and a `-shm` file. */
+  /** How the previous process exited. A kill leaves `-wal` and `-shm` files. */
   readonly ended: "stopped" | "killed";
   readonly corrupt: (database: string) => Promise<void>;
   /** The expected startup error, or absent if the server must start with all its data. */
@@ -24,7 +24,7 @@ const DAMAGES: readonly Damage[] = [
   {
     what: "a database overwritten in the middle",
     ended: "stopped",
-    corrupt: scribble,
+    corrupt: overwriteMiddle,
     rejection: /knot\.db".*malformed/,
   },
   {
@@ -72,7 +72,7 @@ for (const { what, ended, corrupt, rejection } of DAMAGES) {
       }
       const check = await knot(["admin", "check", "--config", server.configFile]);
       await server.spawn();
-      await until("the server refuses", REFUSAL_MS_MAX, () => server.process.ended !== undefined);
+      await until("the server exits", EXIT_MS_MAX, () => server.process.ended !== undefined);
       for (
         const { code, lines } of [{ code: check.code, lines: check.stderr.trim().split("\n") }, {
           code: server.process.ended!.code,
@@ -108,7 +108,7 @@ async function tornPage(path: string): Promise<void> {
   await Deno.truncate(path, Math.max(50, size - 1_000));
 }
 
-async function scribble(path: string): Promise<void> {
+async function overwriteMiddle(path: string): Promise<void> {
   using file = await Deno.open(path, { write: true });
   await file.seek(4_096, Deno.SeekMode.Start);
   const size = (await file.stat()).size;

@@ -13,7 +13,7 @@ const aliveAt = async (admin: ApiClient): Promise<number> =>
   (await admin.get("/api/cluster-info")).filter(({ state }: { state: string }) => state === "Alive").length;
 
 /** Checks whether the stolen server receives a group created elsewhere, then kills it. */
-async function triesInVain(thief: Server, { cluster, group }: { cluster: Cluster; group: string }): Promise<void> {
+async function assertLockedOut(thief: Server, { cluster, group }: { cluster: Cluster; group: string }): Promise<void> {
   const admin = await thief.api.signIn(cluster.admin.email, cluster.admin.password);
   await new Promise((resolve) => setTimeout(resolve, TRIES_MS));
   assert.ok(!(await namesAt(admin)).includes(group), group);
@@ -43,7 +43,7 @@ for (const transport of eachTransport) {
       assert.deepEqual(listed, [away.settings.zone], stdout);
       assert.match(stdout, /still trust the stolen server[^]*Allow only your other servers/);
       await admins[0].create("/api/groups", { name: "after" });
-      await triesInVain(stolen, { cluster, group: "after" });
+      await assertLockedOut(stolen, { cluster, group: "after" });
 
       // The server that was down missed the rotation, so it admits the thief with the old key.
       await here.stop();
@@ -55,7 +55,7 @@ for (const transport of eachTransport) {
       await cluster.until("both see each other", async () => await aliveAt(admins[0]) >= 2);
       await admins[1].create("/api/groups", { name: "later" });
       await cluster.until("the first has it", async () => (await namesAt(admins[0])).includes("later"));
-      await triesInVain(stolen, { cluster, group: "later" });
+      await assertLockedOut(stolen, { cluster, group: "later" });
     },
   );
 }

@@ -23,10 +23,10 @@ for (const transport of eachTransport) {
     console.log(`Stopped after ${elapsedMs} ms`);
     assert.equal(code, 0);
     recordTiming("graceful shutdown", elapsedMs);
-    await until("The others call it Leaving", 30_000, async () => await stateOfLast() === "Leaving");
+    await until("The other servers show it as Leaving", 30_000, async () => await stateOfLast() === "Leaving");
 
     await cluster.servers[2].start();
-    await until("The others call it Alive again", 30_000, async () => await stateOfLast() === "Alive");
+    await until("The other servers show it as Alive again", 30_000, async () => await stateOfLast() === "Alive");
   });
 }
 
@@ -42,7 +42,7 @@ clusterTest("Ctrl-C stops a server with an open event stream", {
   const { process } = cluster.servers[0];
   const started = performance.now();
   process.signal("SIGINT");
-  await until("The server ends", 30_000, () => process.ended !== undefined);
+  await until("The server exits", 30_000, () => process.ended !== undefined);
   assert.equal(process.ended!.code, 0);
   recordTiming("graceful shutdown", performance.now() - started);
   await events.body?.cancel().catch(() => {}); // The server has ended it already.

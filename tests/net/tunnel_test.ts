@@ -23,7 +23,7 @@ Deno.test({
       const value = Array.from({ length }, () => Math.floor(Math.random() * 36).toString(36)).join("");
       const { templatevar_id: id } = await cluster.admins[0].create("/api/templatevars", { name, value });
       for (const admin of cluster.admins) {
-        await until(`${name} is there`, TIMEOUT_MS, () => admin.get(`/api/templatevars/${id}`));
+        await until(`${name} has replicated`, TIMEOUT_MS, () => admin.get(`/api/templatevars/${id}`));
       }
     }
     assert.equal(await cluster.lab.fragments(), before);

@@ -117,12 +117,12 @@ const STEPS: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     await untilState(zone.entry, "web", "running");
   },
 
-  async "the space's page says which files survive a stop"({ zone: { entry } }) {
+  async "the space's page lists which files survive a stop"({ zone: { entry } }) {
     const page = await fetch(`${entry.url}/spaces/web`, { headers: { Cookie: `${SESSION_COOKIE}=${entry.token}` } });
     assert.match(await page.text(), /only volumes survive a stop.*Keep your files in \/root/s);
   },
 
-  async "a space that waits for capacity says so, and can be stopped"({ zone }) {
+  async "a space that waits for capacity reports that, and can be stopped"({ zone }) {
     await zone.createSpace("big", { platform: SCHEDULER, job: "image: localhost:1/big:1\nmemory: 900G" });
     await zone.entry.request("POST", "/api/spaces/big/start");
     await until(

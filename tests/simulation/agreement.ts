@@ -28,8 +28,8 @@ function problemOf({ node }: SimulatedServer, servers: readonly SimulatedServer[
   }
   const behind = members.filter(({ inSync }) => inSync !== true);
   if (behind.length === 0) return undefined;
-  const them = behind.map(({ metadata, records }) => `${metadata?.zone ?? "?"}, ${records ?? "?"} records`).join("; ");
-  return `(${recordCount} records) is not known to be in sync with ${them}`;
+  const names = behind.map(({ metadata, records }) => `${metadata?.zone ?? "?"}, ${records ?? "?"} records`).join("; ");
+  return `(${recordCount} records) is not known to be in sync with ${names}`;
 }
 
 /** Checks that converged servers have identical records on disk, and that the earliest claim owns each name. */

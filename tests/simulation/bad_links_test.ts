@@ -7,9 +7,11 @@ import { Simulation } from "./simulation.ts";
 Deno.test("a restarted server catches up within 3 s beside a peer that is reachable by UDP only", async () => {
   const { simulation, servers: [writer, udpOnly, restarted] } = await settledCluster({ seed: 61, count: 3 });
   const { network } = simulation;
-  const { fate } = network;
-  network.fate = (from, to, channel, bytes) =>
-    channel === "stream" && [from, to].includes(udpOnly.address) ? { delaysMs: [] } : fate(from, to, channel, bytes);
+  const { delivery } = network;
+  network.delivery = (from, to, channel, bytes) =>
+    channel === "stream" && [from, to].includes(udpOnly.address)
+      ? { delaysMs: [] }
+      : delivery(from, to, channel, bytes);
   for (let attempt = 0; attempt < 12; attempt++) {
     await simulation.stop(restarted);
     const id = simulation.id();
@@ -67,8 +69,10 @@ Deno.test("jitter on a fast link is not mistaken for congestion", async () => {
   await simulation.stop(returning);
   await writeGroups(simulation, writer, { ids, bytes: 6_000 });
   const { network, random } = simulation;
-  const { fate } = network;
-  network.fate = (...route) => ({ delaysMs: fate(...route).delaysMs.map((delayMs) => delayMs + random.below(200)) });
+  const { delivery } = network;
+  network.delivery = (...route) => ({
+    delaysMs: delivery(...route).delaysMs.map((delayMs) => delayMs + random.below(200)),
+  });
   await simulation.start(returning);
   // The minimal window would need about 100 virtual seconds.
   const hasAll = () => ids.every((id) => returning.node!.get("group", id) !== undefined);

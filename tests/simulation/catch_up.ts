@@ -23,10 +23,10 @@ export async function writeGroups(
 
 /** Limits the bandwidth that all of the server's connections share, in each direction. The queue is unbounded. */
 export function throttle({ network, clock }: Simulation, { address }: SimulatedServer, bytesPerSecond: number): void {
-  const { fate } = network;
+  const { delivery } = network;
   const freeAtMs = { up: 0, down: 0 };
-  network.fate = (from, to, channel, bytes) => {
-    const { delaysMs } = fate(from, to, channel, bytes);
+  network.delivery = (from, to, channel, bytes) => {
+    const { delaysMs } = delivery(from, to, channel, bytes);
     if (from !== address && to !== address) return { delaysMs };
     const direction = from === address ? "up" : "down";
     const nowMs = clock.monotonicMs();

@@ -107,10 +107,10 @@ Deno.test("Ledger.check() reports rejected and never-written values", () => {
   ledger.completed(server, [edit("a#1")], { kind: "unavailable", reason: "any" });
   commit(variable("a#1", timestamp(5, server.nodeId)));
   ledger.check([server]);
-  assert.match(verdict.failures.join(), /which was refused/);
+  assert.match(verdict.failures.join(), /which was rejected/);
   commit(variable("z#9", timestamp(6, server.nodeId)));
   ledger.check([server]);
-  assert.match(verdict.failures.join(), /which nobody wrote/);
+  assert.match(verdict.failures.join(), /which no client wrote/);
 });
 
 Deno.test("runSeed() is deterministic", async () => {

@@ -28,7 +28,7 @@ Deno.test("a silent connection is closed, and replaced when the link recovers", 
   await simulation.clock.run(120_000);
   assert.equal([...a.streams].filter((stream) => before.has(stream)).length, 1, "only the one to the third is left");
   simulation.conditions.heal();
-  await simulation.until("the two talk directly again", () => {
+  await simulation.until("the two reconnect directly", () => {
     const seen = a.node!.status().members.find(({ id }) => id === b.nodeId);
     return seen?.relayed === false && seen.state === "alive" && a.streams.size === 2;
   }, 30_000);

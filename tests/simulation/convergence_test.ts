@@ -85,8 +85,8 @@ for (const websocket of [false, true]) {
 Deno.test("simulated cluster: a new server syncs all records with UDP blocked", async () => {
   const { simulation, servers } = await settledCluster({ seed: 5, count: 2 });
   await writeMany(simulation, servers[0], 600);
-  const before = simulation.network.fate;
-  simulation.network.fate = (from, to, channel, bytes) =>
+  const before = simulation.network.delivery;
+  simulation.network.delivery = (from, to, channel, bytes) =>
     channel === "packet" ? { delaysMs: [] } : before(from, to, channel, bytes);
   const joining = simulation.add({ peers: [servers[1].address] });
   await simulation.start(joining);

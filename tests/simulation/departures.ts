@@ -22,13 +22,13 @@ export async function checkGracefulStop(
   await clock.run(LEAVE_MS_MAX);
   const callers = new Set<string>();
   const addressed = new Set<string>();
-  const unheard = simulation.onMessage(({ address }, direction, _message, { peer }) => {
+  const unsubscribe = simulation.onMessage(({ address }, direction, _message, { peer }) => {
     // A delayed packet from before the departure looks like a return, so a response is allowed.
     if (direction === "received" && peer === leaver.nodeId) addressed.add(address);
     if (direction === "sent" && peer === leaver.address && !addressed.has(address)) callers.add(address);
   });
   await clock.run(WATCH_MS);
-  unheard();
+  unsubscribe();
   for (const { name, address, peers, node } of simulation.running) {
     const state = node!.status().members.find(({ id }) => id === leaver.nodeId)?.state;
     if (state !== "leaving") verdict.fail(`${name} shows ${leaver.name}, which was stopped, as ${state}`);
@@ -46,12 +46,12 @@ export async function checkCrashDetection(
 ): Promise<void> {
   const { clock } = simulation;
   simulation.crash(victim, "machine");
-  const unaware = () =>
+  const uninformed = () =>
     simulation.running.filter(({ node }) =>
       node!.status().members.find(({ id }) => id === victim.nodeId)?.state !== "dead"
     );
-  for (let waitedMs = 0; waitedMs < limitMs && unaware().length > 0; waitedMs += POLL_MS) await clock.run(POLL_MS);
-  const names = unaware().map(({ name }) => name).join(", ");
+  for (let waitedMs = 0; waitedMs < limitMs && uninformed().length > 0; waitedMs += POLL_MS) await clock.run(POLL_MS);
+  const names = uninformed().map(({ name }) => name).join(", ");
   if (names !== "") {
     verdict.fail(`${names}: ${limitMs} ms after its crash do not know that ${victim.name} is dead`);
   }

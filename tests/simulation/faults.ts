@@ -15,7 +15,7 @@ export const FAULT_KINDS = [
   "cut_link",
   "lossy_link",
   "slow_link",
-  "clog",
+  "congestion",
   "kill_process",
   "kill_machine",
   "kill_half",
@@ -152,8 +152,8 @@ export class Faults {
           jitterMs: this.#random.below(300),
           bytesPerSecond: 2_000 + this.#random.below(50_000),
         });
-      case "clog":
-        return this.#clog();
+      case "congestion":
+        return this.#congest();
       case "kill_process":
       case "kill_machine":
         return this.#kill(this.#free(), kind === "kill_machine" ? "machine" : "process");
@@ -215,7 +215,7 @@ export class Faults {
 
   #degradeLinks(change: Partial<LinkCondition>): void {
     const { conditions, servers } = this.#simulation;
-    const condition = { ...conditions.usual, ...change };
+    const condition = { ...conditions.baseline, ...change };
     const victim = this.#pick(servers);
     const links: Array<[number, number]> = [];
     for (const { index } of servers) {
@@ -225,9 +225,9 @@ export class Faults {
     this.#scheduleEnd(conditions.degrade(links, condition));
   }
 
-  #clog(): void {
+  #congest(): void {
     const [a, b] = shuffled(this.#simulation.servers, this.#random);
-    this.#simulation.conditions.clog(a.index, b.index, this.#durationMs());
+    this.#simulation.conditions.congest(a.index, b.index, this.#durationMs());
   }
 
   #kill(server: SimulatedServer | undefined, what: "machine" | "process"): void {

@@ -58,7 +58,7 @@ export class Latecomers {
   #slowDown({ index }: SimulatedServer): void {
     const { conditions, servers, clock } = this.#simulation;
     const condition = {
-      ...conditions.usual,
+      ...conditions.baseline,
       delayMs: 50 + this.#random.below(400),
       jitterMs: this.#random.below(200),
       bytesPerSecond: 1_000 + this.#random.below(20_000),

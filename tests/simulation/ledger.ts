@@ -5,7 +5,7 @@ import type { SimulatedServer } from "./simulated_server.ts";
 import type { Verdict } from "./verdict.ts";
 
 /** Marks values that are written only once. Names are not unique. */
-export const UNIQUE_MARK = "#";
+export const UNIQUE_MARKER = "#";
 
 /** Acceptable reasons for rejecting a write. Clock skew is not one of them. */
 const VALID_REJECTIONS = /stopping|starting|not set up|joining|pending/;
@@ -20,7 +20,7 @@ interface AcknowledgedWrite {
 }
 
 /** The outcome of an attempt to write a value. */
-type Fate = "unknown" | "acknowledged" | "refused";
+type WriteStatus = "unknown" | "acknowledged" | "rejected";
 
 /**
  * Records every write. An acknowledged value must end up on all servers unless it is superseded, and rejected or
@@ -28,9 +28,9 @@ type Fate = "unknown" | "acknowledged" | "refused";
  */
 export class Ledger {
   #promises: AcknowledgedWrite[] = [];
-  readonly #fates = new Map<string, Fate>();
+  readonly #statuses = new Map<string, WriteStatus>();
   acknowledgedCount = 0;
-  refusedCount = 0;
+  rejectedCount = 0;
 
   constructor(private readonly disks: DiskWatch, private readonly verdict: Verdict) {}
 
@@ -42,7 +42,7 @@ export class Ledger {
 
   /** Records writes before they are submitted. */
   submitted(writes: readonly Write[]): void {
-    for (const write of writes) for (const value of valuesOf(write)) this.#fates.set(value, "unknown");
+    for (const write of writes) for (const value of valuesOf(write)) this.#statuses.set(value, "unknown");
   }
 
   /** Records a write's outcome. Must be called before `server` handles another event. */
@@ -50,16 +50,16 @@ export class Ledger {
     const committed = outcome.kind === "committed";
     if (outcome.kind === "unavailable" && outcome.mayBeSaved) return; // The outcome is unknown.
     for (const write of writes) {
-      for (const value of valuesOf(write)) this.#fates.set(value, committed ? "acknowledged" : "refused");
+      for (const value of valuesOf(write)) this.#statuses.set(value, committed ? "acknowledged" : "rejected");
     }
     if (committed) {
       this.acknowledgedCount++;
       for (const write of writes) this.#promise(server, write);
       return;
     }
-    this.refusedCount++;
+    this.rejectedCount++;
     if (outcome.kind === "unavailable" && !VALID_REJECTIONS.test(outcome.reason)) {
-      this.verdict.fail(`${server.name} refused a write: ${outcome.reason}`);
+      this.verdict.fail(`${server.name} rejected a write: ${outcome.reason}`);
     }
   }
 
@@ -104,7 +104,7 @@ export class Ledger {
       this.#promises.push({ record, register, value, timestamp, by: server.name });
     if (write.op === "delete") {
       if (state.deletedAt === undefined) {
-        this.verdict.fail(`${server.name} acknowledged deleting ${record}: it is there`);
+        this.verdict.fail(`${server.name} acknowledged deleting ${record}, but it still exists`);
       }
       promise("deleted", "true", "");
       return;
@@ -119,8 +119,8 @@ export class Ledger {
       // A different value must be from a later write, and is expected from now on.
       promise(field, String(decodeValue(register.value)), register.timestamp);
       const found = textOf(write.kind, field, decodeValue(register.value));
-      if (found !== textOf(write.kind, field, value) && isUnique(found) && !this.#fates.has(found)) {
-        this.verdict.fail(`${server.name} stored ${found} in ${record}, which nobody wrote`);
+      if (found !== textOf(write.kind, field, value) && isUnique(found) && !this.#statuses.has(found)) {
+        this.verdict.fail(`${server.name} stored ${found} in ${record}, which no client wrote`);
       }
     }
     for (const set of Object.keys(write.sets ?? {})) {
@@ -142,9 +142,9 @@ export class Ledger {
     for (const [field, { value }] of state.fields) {
       const text = textOf(state.kind, field, decodeValue(value));
       if (!isUnique(text)) continue;
-      const fate = this.#fates.get(text);
-      if (fate === undefined) this.verdict.fail(`${server.name} holds ${text} in ${record}, which nobody wrote`);
-      if (fate === "refused") this.verdict.fail(`${server.name} holds ${text} in ${record}, which was refused`);
+      const status = this.#statuses.get(text);
+      if (status === undefined) this.verdict.fail(`${server.name} holds ${text} in ${record}, which no client wrote`);
+      if (status === "rejected") this.verdict.fail(`${server.name} holds ${text} in ${record}, which was rejected`);
     }
   }
 }
@@ -168,7 +168,7 @@ function* valuesOf(write: Write): Generator<string> {
 
 /** The workload marks each value that it writes only once. */
 function isUnique(text: string): boolean {
-  return text.includes(UNIQUE_MARK);
+  return text.includes(UNIQUE_MARKER);
 }
 
 function textOf(kind: string, field: string, value: unknown): string {

@@ -16,12 +16,12 @@ async function cluster(seed: number, count: number) {
 /** Blocks channels between two servers. Returns a function that restores them. */
 function cut(simulation: Simulation, [a, b]: readonly SimulatedServer[], channels: readonly string[]): () => void {
   const { network } = simulation;
-  const before = network.fate;
-  network.fate = (from, to, channel, bytes) => {
+  const before = network.delivery;
+  network.delivery = (from, to, channel, bytes) => {
     const between = (from === a.address && to === b.address) || (from === b.address && to === a.address);
     return between && channels.includes(channel) ? { delaysMs: [] } : before(from, to, channel, bytes);
   };
-  return () => void (network.fate = before);
+  return () => void (network.delivery = before);
 }
 
 Deno.test("a member reachable only by UDP is reported with the reason until TCP recovers", async () => {

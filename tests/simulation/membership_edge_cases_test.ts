@@ -19,8 +19,8 @@ function allSee(simulation: Simulation, subject: SimulatedServer, state: MemberS
 /** Drops datagrams, but not streams, from one server to another. */
 function blockPackets(simulation: Simulation, from: SimulatedServer, to: SimulatedServer): void {
   const { network } = simulation;
-  const before = network.fate;
-  network.fate = (fromAddress, toAddress, channel, bytes) =>
+  const before = network.delivery;
+  network.delivery = (fromAddress, toAddress, channel, bytes) =>
     channel === "packet" && fromAddress === from.address && toAddress === to.address
       ? { delaysMs: [] }
       : before(fromAddress, toAddress, channel, bytes);
@@ -145,7 +145,7 @@ for (const count of [3, 12]) {
     const wrong: string[] = [];
     simulation.log.onLine(({ message, fields, name }) => {
       if (message !== "Member changed state" || fields.state !== "dead" || name === lone.name) return;
-      if (fields.member !== lone.nodeId) wrong.push(`${name} holds ${fields.zone} for dead`);
+      if (fields.member !== lone.nodeId) wrong.push(`${name} marked ${fields.zone} dead`);
     });
     simulation.conditions.heal();
     await simulation.until("the cluster reunites", () => disagreement(servers) === undefined, 20_000, { lookMs: 100 });
@@ -190,7 +190,7 @@ for (const timersFirst of [false, true]) {
     simulation.log.onLine(({ message, fields, name }) => {
       const isReported = message === "Member changed state" && (fields.state === "dead" || fields.state === "suspect");
       if (isReported && fields.member !== paused.nodeId) {
-        wrong.push(`${name} holds ${fields.member} for ${fields.state}`);
+        wrong.push(`${name} marked ${fields.member} ${fields.state}`);
       }
     });
     paused.gate.wake({ timersFirst });

@@ -1,5 +1,5 @@
 import type { Random } from "../../src/base/mod.ts";
-import type { Fate, MemoryNetwork } from "../fakes/memory_network/network.ts";
+import type { Delivery, MemoryNetwork } from "../fakes/memory_network/network.ts";
 import type { VirtualClock } from "./virtual_clock.ts";
 
 /** The behavior of one direction of a link. */
@@ -33,7 +33,7 @@ interface Link {
   /** Number of active faults that cut the link. */
   cuts: number;
   /** Delivery is suspended until this time. */
-  cloggedUntilMs: number;
+  congestedUntilMs: number;
   /** Time at which a bandwidth-limited link has drained its queue. */
   freeAtMs: number;
   perfectSinceMs: number;
@@ -47,23 +47,23 @@ export class NetworkConditions {
   readonly #network: MemoryNetwork;
   readonly #clock: VirtualClock;
   readonly #random: Random;
-  #usual: LinkCondition;
+  #baseline: LinkCondition;
   /** Blocks all streams, to measure datagrams alone. */
   streamsBlocked = false;
 
   constructor(
-    { network, clock, random, usual }: {
+    { network, clock, random, baseline }: {
       network: MemoryNetwork;
       clock: VirtualClock;
       random: Random;
-      usual: LinkCondition;
+      baseline: LinkCondition;
     },
   ) {
     this.#network = network;
     this.#clock = clock;
     this.#random = random;
-    this.#usual = usual;
-    network.fate = (from, to, channel, bytes) => this.#fate(from, to, channel, bytes);
+    this.#baseline = baseline;
+    network.delivery = (from, to, channel, bytes) => this.#delivery(from, to, channel, bytes);
   }
 
   /** Assigns an address to the server `index`. */
@@ -74,20 +74,20 @@ export class NetworkConditions {
   }
 
   /** The default link condition. */
-  get usual(): LinkCondition {
-    return this.#usual;
+  get baseline(): LinkCondition {
+    return this.#baseline;
   }
 
   /** Changes every link, now and later. */
-  setUsual(condition: LinkCondition): void {
-    this.#usual = condition;
+  setBaseline(condition: LinkCondition): void {
+    this.#baseline = condition;
     for (const link of this.#links.values()) this.#change(link, () => link.condition = condition);
   }
 
-  /** Changes one direction of a link; `undefined` is the usual condition. */
+  /** Changes one direction of a link. `undefined` restores the baseline. */
   set(from: number, to: number, condition: LinkCondition | undefined): void {
     const link = this.#link(from, to);
-    this.#change(link, () => link.condition = condition ?? this.#usual);
+    this.#change(link, () => link.condition = condition ?? this.#baseline);
   }
 
   /** Degrades several directed links. Returns a function that restores them. */
@@ -99,9 +99,9 @@ export class NetworkConditions {
   }
 
   /** Holds back all traffic in one direction for `durationMs`, then delivers it. */
-  clog(from: number, to: number, durationMs: number): void {
+  congest(from: number, to: number, durationMs: number): void {
     const link = this.#link(from, to);
-    this.#change(link, () => link.cloggedUntilMs = this.#clock.monotonicMs() + durationMs);
+    this.#change(link, () => link.congestedUntilMs = this.#clock.monotonicMs() + durationMs);
   }
 
   /** Cuts one direction. Streams stall but stay open. */
@@ -122,10 +122,10 @@ export class NetworkConditions {
     for (const link of this.#links.values()) {
       this.#change(link, () => {
         link.cuts = 0;
-        link.cloggedUntilMs = -Infinity;
+        link.congestedUntilMs = -Infinity;
       });
     }
-    this.setUsual(HEALTHY_LINK);
+    this.setBaseline(HEALTHY_LINK);
     this.#cutAgain();
   }
 
@@ -136,15 +136,21 @@ export class NetworkConditions {
 
   #perfectSinceMs(from: number, to: number): number {
     const link = this.#link(from, to);
-    // A clog expires automatically.
-    return isPerfect(link) ? Math.max(link.perfectSinceMs, link.cloggedUntilMs) : Infinity;
+    // Congestion ends automatically.
+    return isPerfect(link) ? Math.max(link.perfectSinceMs, link.congestedUntilMs) : Infinity;
   }
 
   #link(from: number, to: number): Link {
     const key = from * SERVERS_MAX + to;
     let link = this.#links.get(key);
     if (link === undefined) {
-      link = { condition: this.#usual, cuts: 0, cloggedUntilMs: -Infinity, freeAtMs: 0, perfectSinceMs: -Infinity };
+      link = {
+        condition: this.#baseline,
+        cuts: 0,
+        congestedUntilMs: -Infinity,
+        freeAtMs: 0,
+        perfectSinceMs: -Infinity,
+      };
       this.#links.set(key, link);
     }
     return link;
@@ -165,15 +171,15 @@ export class NetworkConditions {
     }
   }
 
-  #fate(fromAddress: string, toAddress: string, channel: "packet" | "stream", bytes: number): Fate {
+  #delivery(fromAddress: string, toAddress: string, channel: "packet" | "stream", bytes: number): Delivery {
     const from = this.#indexes.get(fromAddress), to = this.#indexes.get(toAddress);
     if (channel === "stream" && this.streamsBlocked) return { delaysMs: [BLOCKED_MS] };
-    if (from === undefined || to === undefined) return { delaysMs: [this.#usual.delayMs] };
+    if (from === undefined || to === undefined) return { delaysMs: [this.#baseline.delayMs] };
     const link = this.#link(from, to);
     const { loss, duplicates } = link.condition;
     if (loss > 0 && this.#random.float() < loss) return LOST;
     const nowMs = this.#clock.monotonicMs();
-    const waitMs = Math.max(0, link.cloggedUntilMs - nowMs) + this.#queueMs(link, bytes, channel);
+    const waitMs = Math.max(0, link.congestedUntilMs - nowMs) + this.#queueMs(link, bytes, channel);
     if (waitMs === Infinity) return LOST;
     const delayMs = waitMs + this.#delayMs(link.condition);
     if (channel === "stream" || duplicates === 0 || this.#random.float() >= duplicates) return { delaysMs: [delayMs] };
@@ -196,7 +202,7 @@ export class NetworkConditions {
   }
 }
 
-const LOST: Fate = { delaysMs: [] };
+const LOST: Delivery = { delaysMs: [] };
 
 /** A delay that amounts to blocking, because dials time out after 10 s. */
 const BLOCKED_MS = 60_000;

@@ -7,17 +7,17 @@ import { HEALTHY_LINK, type LinkCondition, NetworkConditions } from "./network_c
 const [A, B] = ["10.0.0.1:1", "10.0.0.2:1"];
 
 /** Creates two servers, and a function that counts how many of `sent` packets arrive within a second. */
-function pair(usual: LinkCondition = HEALTHY_LINK) {
+function pair(baseline: LinkCondition = HEALTHY_LINK) {
   const clock = new VirtualClock();
   const random = seededRandom(1);
   const network = new MemoryNetwork({ clock, random });
-  const conditions = new NetworkConditions({ network, clock, random, usual });
+  const conditions = new NetworkConditions({ network, clock, random, baseline });
   conditions.setAddress(0, A);
   conditions.setAddress(1, B);
   const arrivals = (sent: number) => {
     let arrived = 0;
     for (let i = 0; i < sent; i++) {
-      arrived += network.reaches(A, B) ? network.fate(A, B, "packet", 100).delaysMs.length : 0;
+      arrived += network.reaches(A, B) ? network.delivery(A, B, "packet", 100).delaysMs.length : 0;
     }
     return arrived;
   };
@@ -49,11 +49,11 @@ Deno.test("NetworkConditions.cut() follows a server to its new address", () => {
   assert(network.reaches("10.1.0.2:1", A));
 });
 
-Deno.test("NetworkConditions.clog() delays packets until it ends", () => {
+Deno.test("NetworkConditions.congest() delays packets until it ends", () => {
   const { conditions, network } = pair();
-  conditions.clog(0, 1, 500);
-  assert.deepEqual(network.fate(A, B, "packet", 1).delaysMs, [510]);
-  assert.deepEqual(network.fate(B, A, "packet", 1).delaysMs, [10]);
+  conditions.congest(0, 1, 500);
+  assert.deepEqual(network.delivery(A, B, "packet", 1).delaysMs, [510]);
+  assert.deepEqual(network.delivery(B, A, "packet", 1).delaysMs, [10]);
 });
 
 Deno.test("NetworkConditions.perfectSinceMs() returns the end of the last fault in either direction", async () => {

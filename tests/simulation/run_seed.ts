@@ -40,7 +40,7 @@ export interface RunReport {
   /** Servers times virtual seconds. */
   readonly nodeSeconds: number;
   readonly acknowledged: number;
-  readonly refused: number;
+  readonly rejected: number;
   readonly faults: number;
   readonly deaths: number;
   readonly suspicions: number;
@@ -57,7 +57,7 @@ export class SimulationFailure extends Error {
   constructor(readonly options: RunOptions, readonly failures: readonly string[], readonly trace: string) {
     super(
       `Seed ${options.seed} failed:\n${failures.map((failure) => `  ${failure}`).join("\n")}\n` +
-        `To see it again: ${replayCommand(options)}`,
+        `To reproduce: ${replayCommand(options)}`,
     );
   }
 }
@@ -128,10 +128,10 @@ class Run {
     this.#scenario = scenario;
     this.#random = random;
     this.#lateRandom = lateRandom;
-    const { usual, websocket, mixed } = scenario;
+    const { baseline, websocket, mixed } = scenario;
     this.simulation = new Simulation({
       seed,
-      usual,
+      baseline,
       websocket,
       mixed,
       level,
@@ -144,7 +144,7 @@ class Run {
     this.#members = new MembershipWatch(
       this.simulation,
       this.verdict,
-      Math.min(usual.delayMs, HEALTHY_LINK.delayMs),
+      Math.min(baseline.delayMs, HEALTHY_LINK.delayMs),
     );
     this.#ledger = new Ledger(this.#disks, this.verdict);
     this.#workload = new Workload(this.simulation, random, this.#ledger);
@@ -157,7 +157,7 @@ class Run {
     });
     this.#limits = new LimitsWatch(this.simulation, this.verdict);
     log.onLine((line) => watchLine(line, this.verdict));
-    log.line("run", "info", "Scenario", { seed, ...scenario, usual: JSON.stringify(usual) });
+    log.line("run", "info", "Scenario", { seed, ...scenario, baseline: JSON.stringify(baseline) });
   }
 
   async all(): Promise<RunReport | undefined> {
@@ -178,7 +178,7 @@ class Run {
       scenario: this.#scenario,
       nodeSeconds: servers.length * clock.monotonicMs() / 1_000,
       acknowledged: this.#ledger.acknowledgedCount,
-      refused: this.#ledger.refusedCount,
+      rejected: this.#ledger.rejectedCount,
       faults: [...this.#faults.injected.values()].reduce((sum, count) => sum + count, 0),
       deaths: this.#members.deaths,
       suspicions: this.#members.suspicions,
@@ -298,8 +298,8 @@ class Run {
     await checkGracefulStop(this.simulation, leaver, this.verdict);
     await this.simulation.start(leaver);
     await clock.run(PERFECT_MS_MIN);
-    const { websocket, mixed, usual } = this.#scenario;
-    const limitMs = (websocket || mixed) && usual.loss > 0 ? SLOW_DEATH_MS_MAX : DEATH_MS_MAX;
+    const { websocket, mixed, baseline } = this.#scenario;
+    const limitMs = (websocket || mixed) && baseline.loss > 0 ? SLOW_DEATH_MS_MAX : DEATH_MS_MAX;
     await checkCrashDetection(this.simulation, victim, { limitMs, verdict: this.verdict });
   }
 

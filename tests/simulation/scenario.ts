@@ -11,7 +11,7 @@ export interface Scenario {
   readonly websocket: boolean;
   /** Servers use both transports. */
   readonly mixed: boolean;
-  readonly usual: LinkCondition;
+  readonly baseline: LinkCondition;
   readonly faults: readonly FaultKind[];
   /** Mean time between two faults, and between two writes, in milliseconds. */
   readonly faultGapMs: number;
@@ -56,7 +56,7 @@ export function drawScenario(
     latecomers: latecomers ?? drawnLatecomers,
     websocket: random.below(4) === 0,
     mixed: seed % 4 === 0,
-    usual: {
+    baseline: {
       loss: pick(LOSSES),
       delayMs,
       jitterMs: random.below(2) === 0 ? 0 : random.float() * delayMs,

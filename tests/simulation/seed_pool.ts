@@ -31,7 +31,7 @@ export async function runSeeds(
   return failures.sort((a, b) => a.seed - b.seed)[0];
 }
 
-/** Gives `use` a worker's `run`, and ends the worker afterwards. */
+/** Passes a worker's `run` to `use`, and terminates the worker afterwards. */
 async function inWorker(
   use: (run: (options: RunOptions) => Promise<SeedResult>) => Promise<void>,
 ): Promise<void> {

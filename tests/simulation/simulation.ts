@@ -32,12 +32,12 @@ import { HEALTHY_LINK, type LinkCondition, NetworkConditions } from "./network_c
 /** Options of a {@link Simulation}. */
 export interface SimulationOptions {
   readonly seed: number;
-  /** One way, in milliseconds. */
+  /** One-way delay, in milliseconds. */
   readonly delayMs?: number;
   /** Share of packets lost, 0 to 1. */
   readonly loss?: number;
   /** The default link condition. Overrides `delayMs` and `loss`. */
-  readonly usual?: LinkCondition;
+  readonly baseline?: LinkCondition;
   readonly websocket?: boolean;
   /** Servers alternate between the transports, and switch when they move. Overrides `websocket`. */
   readonly mixed?: boolean;
@@ -73,11 +73,11 @@ export class Simulation {
 
   constructor(options: SimulationOptions) {
     this.#options = options;
-    const { seed, delayMs = 10, loss = 0, usual = { ...HEALTHY_LINK, delayMs, loss } } = options;
+    const { seed, delayMs = 10, loss = 0, baseline = { ...HEALTHY_LINK, delayMs, loss } } = options;
     const { clock } = this;
     this.random = seededRandom(seed);
     this.network = new MemoryNetwork({ clock, random: this.random });
-    this.conditions = new NetworkConditions({ network: this.network, clock, random: this.random, usual });
+    this.conditions = new NetworkConditions({ network: this.network, clock, random: this.random, baseline });
     this.log = new SimulationLog(clock, options);
   }
 
@@ -214,7 +214,7 @@ export class Simulation {
     }
   }
 
-  /** Puts another disk into a server that is down. */
+  /** Replaces the disk of a stopped server. */
   replaceDisk(server: SimulatedServer, rows: ReturnType<SimulatedServer["store"]["rows"]>): void {
     this.#insertDisk(server, rows);
   }
@@ -232,7 +232,7 @@ export class Simulation {
     return () => void this.#messageListeners.delete(listener);
   }
 
-  /** Waits in virtual time until `condition` holds. @throws with the log's end when it does not within `timeoutMs` */
+  /** Waits in virtual time until `condition` holds. @throws after `timeoutMs`, with the log's tail */
   async until(
     what: string,
     condition: () => boolean,

@@ -21,21 +21,21 @@ Deno.test("slowStore() resolves a commit only once it is durable", async () => {
   const clock = new VirtualClock();
   const store = slowStore(clock);
   store.conditions.commitMs = () => 20;
-  let answeredMs: number | undefined;
-  void store.commit([row("a")]).then(() => answeredMs = clock.monotonicMs());
+  let respondedMs: number | undefined;
+  void store.commit([row("a")]).then(() => respondedMs = clock.monotonicMs());
   await clock.run(19);
-  assert.equal(answeredMs, undefined);
+  assert.equal(respondedMs, undefined);
   await clock.run(10);
-  assert.equal(answeredMs, 20);
+  assert.equal(respondedMs, 20);
 });
 
 Deno.test("slowStore() rejects commits while the disk is full, then recovers", async () => {
   const clock = new VirtualClock();
   const store = slowStore(clock);
   store.conditions.full = true;
-  const refused = assert.rejects(store.commit([row("a")]), /disk is full/);
+  const rejected = assert.rejects(store.commit([row("a")]), /disk is full/);
   await clock.run(5);
-  await refused;
+  await rejected;
   store.conditions.full = false;
   void store.commit([row("b")]);
   await clock.run(5);

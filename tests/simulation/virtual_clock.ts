@@ -17,7 +17,7 @@ async function settled(chainMax: number): Promise<void> {
 /** Maximum callbacks per instant. More indicate a timer that reschedules itself without delay. */
 const CALLS_IN_AN_INSTANT_MAX = 100_000;
 
-/** Steps of time in a millisecond. A power of two: sums and differences of times stay exact. */
+/** Time steps per millisecond. A power of two keeps sums and differences exact. */
 const STEPS_PER_MS = 1_024;
 
 /** An arbitrary but fixed wall clock time for virtual time 0. */
@@ -114,7 +114,7 @@ export class VirtualClock implements Clock {
         calls = 0;
       } else if (++calls > CALLS_IN_AN_INSTANT_MAX) {
         throw new Error(
-          `Time stands still at ${this.#nowMs} ms: more than ${CALLS_IN_AN_INSTANT_MAX} calls in one instant`,
+          `Virtual time is stuck at ${this.#nowMs} ms: more than ${CALLS_IN_AN_INSTANT_MAX} calls in one instant`,
         );
       }
       next.callback();

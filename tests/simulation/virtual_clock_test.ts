@@ -42,5 +42,5 @@ Deno.test("VirtualClock.run() does not hang on a timer that reschedules itself w
   const clock = new VirtualClock();
   const again = () => void clock.after(0, again);
   again();
-  await assert.rejects(clock.run(1), /Time stands still at 0 ms/);
+  await assert.rejects(clock.run(1), /Virtual time is stuck at 0 ms/);
 });

@@ -1,6 +1,6 @@
 import type { Random } from "../../src/base/mod.ts";
 import type { RecordKind, Write } from "../../src/cluster/records/mod.ts";
-import { type Ledger, UNIQUE_MARK } from "./ledger.ts";
+import { type Ledger, UNIQUE_MARKER } from "./ledger.ts";
 import type { SimulatedServer } from "./simulated_server.ts";
 import type { Simulation } from "./simulation.ts";
 
@@ -83,7 +83,7 @@ export class Workload {
   }
 
   #unique(text: string): string {
-    return `${text}${UNIQUE_MARK}${this.#values++}`;
+    return `${text}${UNIQUE_MARKER}${this.#values++}`;
   }
 
   #toggled(elements: readonly string[]): string[] {

@@ -69,10 +69,10 @@ export class HttpConnection implements Disposable {
 
   async #exchange(method: string, path: string, body: unknown): Promise<HttpResponse> {
     const payload = body === undefined ? "" : JSON.stringify(body);
-    const about = body === undefined
+    const bodyHeaders = body === undefined
       ? ""
       : `Content-Type: application/json${CRLF}Content-Length: ${encoder.encode(payload).length}${CRLF}`;
-    await this.#write(encoder.encode(`${method} ${path} HTTP/1.1${CRLF}${this.#head}${about}${CRLF}${payload}`));
+    await this.#write(encoder.encode(`${method} ${path} HTTP/1.1${CRLF}${this.#head}${bodyHeaders}${CRLF}${payload}`));
     const headBytes = await this.#readUntil(() => endOfHead(this.#buffer.subarray(0, this.#filled)));
     const head = decoder.decode(this.#buffer.subarray(0, headBytes));
     const length = Number(/^content-length: (\d+)/im.exec(head)?.[1] ?? 0);

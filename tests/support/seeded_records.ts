@@ -11,7 +11,7 @@ const SEED = 1;
 export const RECORD_BYTES = 400;
 
 /** Packed size of a variable without its value. */
-const BESIDE_VALUE_BYTES = 153;
+const RECORD_OVERHEAD_BYTES = 153;
 
 /** The store is fastest at its batch size of 500 mutations. */
 const ROWS_IN_A_COMMIT = Math.min(500, COMMIT_MUTATIONS_MAX - 1);
@@ -37,7 +37,7 @@ export function seededRecords(count: number, { seed, wallMs }: { seed: number; w
     const name = `seeded_${seed}_${index}`;
     const fields = {
       name,
-      value: randomText(RECORD_BYTES - BESIDE_VALUE_BYTES, () => random.below(64)),
+      value: randomText(RECORD_BYTES - RECORD_OVERHEAD_BYTES, () => random.below(64)),
       local: false,
       protected: false,
       restricted: false,

@@ -1,4 +1,4 @@
-/** `main.ts` in a process whose wall clock is a year ahead, until SIGUSR2 sets it right. */
+/** Runs `main.ts` with a wall clock that is a year ahead, until SIGUSR2 corrects it. */
 const now = Date.now;
 let aheadMs = 365 * 86_400_000;
 Date.now = () => now() + aheadMs;

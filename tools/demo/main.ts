@@ -6,7 +6,7 @@ import { CONTENT_PATHS, fill } from "./content.ts";
 import { findEngine } from "./engine.ts";
 import { describeFailure } from "./failure.ts";
 import { Launchers } from "./launchers.ts";
-import { findObstacle } from "./obstacles.ts";
+import { checkPrerequisites } from "./preflight.ts";
 import { type DemoOptions, readOptions, USAGE } from "./options.ts";
 import { startDemoSpace } from "./space.ts";
 import { Steps } from "./steps.ts";
@@ -31,9 +31,9 @@ async function main(args: string[]): Promise<number> {
     return 2;
   }
   const stop = await stopRequested();
-  const obstacle = await findObstacle(options);
-  if (obstacle !== undefined) {
-    console.error(`demo: ${obstacle}`);
+  const problem = await checkPrerequisites(options);
+  if (problem !== undefined) {
+    console.error(`demo: ${problem}`);
     return 1;
   }
   return await demo(options, stop);
@@ -51,17 +51,17 @@ async function demo(options: DemoOptions, stop: AbortSignal): Promise<number> {
       admin: { ...ADMIN, password: randomPassword() },
       signal: stop,
       progress: new ProgressWatch({ stalledAfterMs: STALLED_AFTER_MS, onWait: steps.wait }),
-      onStep: steps.say,
+      onStep: steps.report,
       onFailure,
     });
     const admin = await cluster.withAllRunning(() => fillEverywhere(cluster, steps), stop).catch((error) => {
       onFailure(cluster, error);
       throw error;
     });
-    if (engine !== undefined) steps.say(`starting a space on ${engine.name}`);
+    if (engine !== undefined) steps.report(`starting a space on ${engine.name}`);
     const space = await cluster.withAllRunning(() => startDemoSpace(cluster, admin, { ...options, engine }), stop);
     await writeWrapper(cluster, admin, options);
-    steps.say("ready");
+    steps.report("ready");
     printSummary(cluster, options, space);
     await show(cluster, options, stop);
     return 0;
@@ -83,12 +83,12 @@ async function show(cluster: Cluster, { check }: DemoOptions, stop: AbortSignal)
 
 /** Creates the sample data, waits for it to replicate, and returns the admin's client for the first server. */
 async function fillEverywhere(cluster: Cluster, steps: Steps): Promise<ApiClient> {
-  steps.say("creating sample users and templates");
+  steps.report("creating sample users and templates");
   const admins = await cluster.signIn();
   await fill(admins, cluster.admin.password);
   await cluster.each((_, index) => holdsContent(cluster, admins[index]), {
     done: "has the sample data",
-    onStep: steps.say,
+    onStep: steps.report,
   });
   return admins[0];
 }

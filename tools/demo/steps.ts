@@ -11,12 +11,12 @@ export class Steps {
     return performance.now() - this.#startedMs;
   }
 
-  readonly say = (step: string): void => {
+  readonly report = (step: string): void => {
     this.#printedAtMs = performance.now();
     console.log(`${(this.elapsedMs / 1_000).toFixed(1).padStart(6)} s  ${step}`);
   };
 
   readonly wait = (what: string): void => {
-    if (performance.now() - this.#printedAtMs > SILENCE_MS_MAX) this.say(`… waiting until ${what}`);
+    if (performance.now() - this.#printedAtMs > SILENCE_MS_MAX) this.report(`… waiting until ${what}`);
   };
 }

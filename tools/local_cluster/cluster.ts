@@ -74,13 +74,13 @@ export class Cluster implements AsyncDisposable {
   readonly #httpClient: Deno.HttpClient | undefined;
   readonly #progress: ProgressWatch;
 
-  private constructor(parts: ClusterDeps) {
-    this.servers = parts.servers;
-    this.key = parts.key;
-    this.directory = parts.directory;
-    this.admin = parts.admin;
-    this.#httpClient = parts.httpClient;
-    this.#progress = parts.progress;
+  private constructor(deps: ClusterDeps) {
+    this.servers = deps.servers;
+    this.key = deps.key;
+    this.directory = deps.directory;
+    this.admin = deps.admin;
+    this.#httpClient = deps.httpClient;
+    this.#progress = deps.progress;
   }
 
   /** Prepares servers that all name each other as peers; none is started. */
@@ -257,19 +257,19 @@ const KEY = /^\S{32,}$/;
 /** @throws {Error} when `knot` cannot be run, or is another program */
 async function clusterKey({ binary, signal, progress = new ProgressWatch() }: ClusterOptions): Promise<string> {
   signal?.throwIfAborted();
-  const making = new KnotProcess(["genkey"], { binary, signal });
-  progress.follow(making);
+  const genkey = new KnotProcess(["genkey"], { binary, signal });
+  progress.follow(genkey);
   const awaited = { what: "knot genkey prints a key", stalledAfterMs: AGREEMENT_STALLED_MS };
   try {
-    const { code } = await progress.during(awaited, () => making.finished);
+    const { code } = await progress.during(awaited, () => genkey.finished);
     signal?.throwIfAborted();
-    const key = making.lines.find((line) => KEY.test(line)); // The output may also contain runtime warnings.
+    const key = genkey.lines.find((line) => KEY.test(line)); // The output may also contain runtime warnings.
     if (code === 0 && key !== undefined) return key;
-    const output = making.lines.join("\n");
+    const output = genkey.lines.join("\n");
     throw new Error(
       `Cannot generate a key: "${binary ?? "knot"} genkey" ended with code ${code} and printed "${output}"`,
     );
   } finally {
-    making.signal("SIGKILL");
+    genkey.signal("SIGKILL");
   }
 }

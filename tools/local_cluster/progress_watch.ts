@@ -14,7 +14,7 @@ export class Stalled extends Error {
 
   /** @param what the awaited condition and its last error */
   constructor(what: string, stalledAfterMs: number) {
-    super(`Gave up waiting until ${what}: nothing has moved for ${stalledAfterMs / 1_000} s`);
+    super(`Gave up waiting until ${what}: no progress for ${stalledAfterMs / 1_000} s`);
   }
 }
 
@@ -36,7 +36,7 @@ export interface ProgressOptions {
 }
 
 /** The observed properties of a process. */
-type Followed = Pick<KnotProcess, "pid" | "lines" | "lineCount" | "ended">;
+type WatchedProcess = Pick<KnotProcess, "pid" | "lines" | "lineCount" | "ended">;
 
 /**
  * Waits for servers as long as they make progress: CPU use, new output or changing responses. A fixed deadline would
@@ -45,16 +45,16 @@ type Followed = Pick<KnotProcess, "pid" | "lines" | "lineCount" | "ended">;
 export class ProgressWatch {
   readonly #options: ProgressOptions;
   /** The number of log lines read from each process. */
-  readonly #processes = new Map<Followed, number>();
+  readonly #processes = new Map<WatchedProcess, number>();
   readonly #texts = new Set<string>();
-  #lastSample: { readonly atMs: number; readonly signs: Promise<ActivitySample> } | undefined;
+  #lastSample: { readonly atMs: number; readonly sample: Promise<ActivitySample> } | undefined;
 
   constructor(options: ProgressOptions = {}) {
     this.#options = options;
   }
 
   /** Counts a process's activity as progress until it exits. */
-  follow(process: Followed): void {
+  follow(process: WatchedProcess): void {
     this.#processes.set(process, process.lineCount);
   }
 
@@ -66,8 +66,8 @@ export class ProgressWatch {
    */
   async until<T>({ what, stalledAfterMs }: WaitOptions, check: Check<T>): Promise<T> {
     let last = "";
-    const whatNow = () => last === "" ? what : `${what} (last: ${last})`;
-    return await this.#during(whatNow, stalledAfterMs, (signal) =>
+    const describeWait = () => last === "" ? what : `${what} (last: ${last})`;
+    return await this.#during(describeWait, stalledAfterMs, (signal) =>
       poll(check, (error) => {
         last = error instanceof Error ? error.message : "";
         if (!(error instanceof Stalled)) this.#recordText(last);
@@ -90,19 +90,19 @@ export class ProgressWatch {
     const stop = new AbortController();
     const { promise: stalled, reject } = Promise.withResolvers<never>();
     const stalls = new StallCounter(stalledAfterMs);
-    const look = async () => {
+    const checkProgress = async () => {
       if (stalls.sample(await this.#sample(intervalMs / 2)) < STALLED_SAMPLES) return this.#options.onWait?.(what());
       const error = new Stalled(what(), stalledAfterMs);
       reject(error);
       stop.abort(error);
     };
-    let looking: Promise<void> | undefined;
-    const timer = setInterval(() => looking ??= look().finally(() => looking = undefined), intervalMs);
+    let checking: Promise<void> | undefined;
+    const timer = setInterval(() => checking ??= checkProgress().finally(() => checking = undefined), intervalMs);
     try {
       return await Promise.race([task(stop.signal), stalled]);
     } finally {
       clearInterval(timer);
-      await looking;
+      await checking;
     }
   }
 
@@ -114,9 +114,9 @@ export class ProgressWatch {
   /** Returns a sample no older than `ageMsMax`. Concurrent waits share it, because sampling spawns a process. */
   async #sample(ageMsMax: number): Promise<ActivitySample> {
     if (this.#lastSample === undefined || performance.now() - this.#lastSample.atMs > ageMsMax) {
-      this.#lastSample = { atMs: performance.now(), signs: this.#takeSample() };
+      this.#lastSample = { atMs: performance.now(), sample: this.#takeSample() };
     }
-    return await this.#lastSample.signs;
+    return await this.#lastSample.sample;
   }
 
   async #takeSample(): Promise<ActivitySample> {

@@ -19,7 +19,7 @@ Deno.test("a wait fails without progress and names the awaited condition", async
   };
   const what = "server au is ready (last: still joining)";
   await assert.rejects(watch.until(awaited, check), {
-    message: `Gave up waiting until ${what}: nothing has moved for 0.06 s`,
+    message: `Gave up waiting until ${what}: no progress for 0.06 s`,
   });
   assert.ok(waits.includes(what), waits.join());
 });

@@ -24,7 +24,7 @@ export interface ServerSettings {
   /** The directory for its knot.toml and data. */
   readonly directory: string;
   readonly port: number;
-  /** Absent: a server without cluster mode. */
+  /** Absent for a standalone server. */
   readonly cluster?: {
     readonly transport: ClusterTransport;
     /** For `udp`; with `wss` the cluster is on the server's own port. */
@@ -36,7 +36,7 @@ export interface ServerSettings {
   readonly engine?: { readonly name: string; readonly host: string };
   readonly certificates?: Certificates;
   readonly httpClient?: Deno.HttpClient;
-  /** Shared by servers that wait for each other; default: one of its own. */
+  /** Shared by servers that wait for each other. Defaults to a private one. */
   readonly progress?: ProgressWatch;
   readonly binary?: string;
   readonly env?: Record<string, string>;
@@ -77,7 +77,7 @@ export class Server {
     return this.#process;
   }
 
-  /** Its knot.toml, from the first start on. */
+  /** The path of its knot.toml, which exists after the first start. */
   get configFile(): string {
     return join(this.settings.directory, "knot.toml");
   }
@@ -86,7 +86,7 @@ export class Server {
     return join(this.settings.directory, "data");
   }
 
-  /** Starts the process without waiting for anything; `flags` are for this start alone. */
+  /** Starts the process without waiting. `flags` apply to this start only. */
   async spawn(flags: readonly string[] = [], { entry }: Pick<KnotOptions, "entry"> = {}): Promise<void> {
     await Deno.mkdir(this.settings.directory, { recursive: true });
     await Deno.writeTextFile(this.configFile, this.toml(), { mode: 0o600 }); // The file contains the cluster key.
@@ -178,8 +178,8 @@ export class Server {
   /** Creates an error with the server's exit status and log tail. */
   exitError(): FatalCheckError {
     const { ended, lines } = this.process;
-    const how = ended?.signal ? `was ended by ${ended.signal}` : `ended with code ${ended?.code}`;
+    const cause = ended?.signal ? `was ended by ${ended.signal}` : `ended with code ${ended?.code}`;
     const output = lines.length === 0 ? "It logged nothing." : lines.slice(-LAST_LINES).join("\n");
-    return new FatalCheckError(`Server ${this.settings.zone} at ${this.url} ${how}:\n${output}`);
+    return new FatalCheckError(`Server ${this.settings.zone} at ${this.url} ${cause}:\n${output}`);
   }
 }

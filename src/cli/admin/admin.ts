@@ -39,12 +39,12 @@ export function adminCommand(io: Io, connector: AdminConnector): Command {
     .addCommand(addConfigOptions(adminRestoreCommand(io), ["server.data_dir", "server.encrypt", "server.zone"]))
     .addCommand(addConfigOptions(adminSnapshotPasswordsCommand(io), ["server.encrypt"]))
     .addCommand(addConfigOptions(adminCheckCommand(io, connector), ["server.data_dir"]));
-  for (const [name, instead] of Object.entries(IN_PLACE_OF)) {
-    const refuse = () => {
+  for (const [name, instead] of Object.entries(REPLACEMENTS)) {
+    const reject = () => {
       throw new CommandFailure(`"knot admin ${name}" is not supported: ${instead}`, "usage");
     };
     const unserved = new Command(name).description(instead).argument("[ARGUMENT...]").allowUnknownOption().action(
-      refuse,
+      reject,
     );
     command.addCommand(unserved, { hidden: true });
   }
@@ -52,7 +52,7 @@ export function adminCommand(io: Io, connector: AdminConnector): Command {
 }
 
 /** Alternatives to unsupported upstream commands. */
-const IN_PLACE_OF = {
+const REPLACEMENTS = {
   "rename-zone": "change server.zone and restart the server",
 };
 

@@ -24,10 +24,10 @@ function connector(admin: Partial<Admin>, { running = true } = {}) {
 const piped = (line: string): Partial<Io> => ({ readLine: () => Promise.resolve(line) });
 
 Deno.test("knot admin create-user sends the user to the running server, with the password from the pipe", async () => {
-  const asked: unknown[] = [];
+  const calls: unknown[] = [];
   const { log, admins } = connector({
     createUser: (user) => {
-      asked.push(user);
+      calls.push(user);
       return Promise.resolve({ kind: "created", userId: "u1", admin: true, setUp: false });
     },
   });
@@ -46,7 +46,7 @@ Deno.test("knot admin create-user sends the user to the running server, with the
   assert.equal(code, 0);
   assert.equal(stdout, "Created admin ann, who signs in as ann@example.com.\n");
   const roles = ["00000000-0000-0000-0000-000000000000", "Developers"];
-  assert.deepEqual(asked, [{ username: "ann", email: "ann@example.com", password: "correct horse", roles }]);
+  assert.deepEqual(calls, [{ username: "ann", email: "ann@example.com", password: "correct horse", roles }]);
   assert.deepEqual(log, ["connect /d", "given back"]);
 });
 
@@ -356,7 +356,7 @@ Deno.test("knot cluster members --connectivity does not report blocked UDP for W
   assert.equal(stdout.split("\n")[1], "au       -            alive 1.3 ms");
 });
 
-Deno.test("knot cluster members fails without a running server, and names the one it tried", async () => {
+Deno.test("knot cluster members fails without a running server, and names the data directory", async () => {
   const { admins } = connector({}, { running: false });
   const { code, stderr } = await runIn({ admin: admins }, "cluster", "members", "--data-dir", "/d");
   assert.equal(code, 1);

@@ -51,10 +51,10 @@ function report(
   const unlisted = (check?.problemCount ?? 0) - (check?.problems.length ?? 0);
   if (unlisted > 0) lines.push(`${unlisted} more rows cannot be read`);
   if (lines.length > 0) throw new CommandFailure([...lines, remedyFor(faults, check, dataDir)]);
-  const aside = check?.setAsideCount ?? 0;
-  if (aside > 0) {
+  const quarantinedCount = check?.setAsideCount ?? 0;
+  if (quarantinedCount > 0) {
     io.stdout(
-      `${aside} corrupt rows were quarantined. A cluster restores their data from peers; on a standalone ` +
+      `${quarantinedCount} corrupt rows were quarantined. A cluster restores their data from peers; on a standalone ` +
         "server it is lost.\n",
     );
   }
@@ -63,7 +63,7 @@ function report(
 }
 
 function countsOf({ rows, counts }: DatabaseCheck): string {
-  const lines = Object.entries(counts).map(([what, count]) => [what, String(count)]);
+  const lines = Object.entries(counts).map(([label, count]) => [label, String(count)]);
   return tableOf([["KIND", "ROWS"], ...lines, ["all", String(rows)]]);
 }
 

@@ -44,7 +44,7 @@ export type WithServer = (command: Command, task: AdminTask) => Promise<void>;
 
 /** Formats one error per field: `Cannot create user "ann": email is taken`. */
 export function invalidFields(errorPrefix: string, fields: Readonly<Record<string, string>>): string[] {
-  return Object.entries(fields).map(([field, why]) => `${errorPrefix}: ${field} ${why}`);
+  return Object.entries(fields).map(([field, reason]) => `${errorPrefix}: ${field} ${reason}`);
 }
 
 /** Creates the error for a directory without a database. */

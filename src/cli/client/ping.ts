@@ -10,7 +10,7 @@ interface PingOptions {
   readonly token?: string;
 }
 
-/** `knot ping`: whether a server is healthy, and with a token its version and zone. */
+/** `knot ping`: checks a server's health and, with a token, prints its version and zone. */
 export function pingCommand(io: Io): Command {
   const command = new Command("ping")
     .description("check whether a server is healthy")
@@ -69,6 +69,6 @@ function formatDetails(body: string): string {
 }
 
 function oneLine(value: unknown): string {
-  // deno-lint-ignore no-control-regex -- the answer comes from outside
+  // deno-lint-ignore no-control-regex -- the response is untrusted
   return String(value ?? "?").slice(0, 200).replaceAll(/[\u0000-\u001f\u007f-\u009f]/g, "?");
 }

@@ -61,8 +61,8 @@ Deno.test("knot audit lists actors and events", async () => {
   const { stdout } = await ann.run(["audit", "--event", "Group Create"]);
   assert.match(stdout, /^WHEN +ACTOR +EVENT +DETAILS +ZONE\n.* ann +Group Create /);
   const [entry] = JSON.parse((await ann.run(["audit", "--limit", "1", "--json"])).stdout);
-  const refused = await ann.run(["audit", "--limit", "all"]);
-  assert.deepEqual([refused.code, refused.stderr], [
+  const rejected = await ann.run(["audit", "--limit", "all"]);
+  assert.deepEqual([rejected.code, rejected.stderr], [
     2,
     'knot: Cannot show the audit log: --limit must be a whole number, not "all"\n',
   ]);

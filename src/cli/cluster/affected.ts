@@ -14,12 +14,12 @@ export interface Removal {
   readonly member: string;
   /** The removal also works while the server is alive. */
   readonly allowsLive: boolean;
-  /** Skips the question. */
+  /** Skips the confirmation prompt. */
   readonly yes?: boolean;
 }
 
 /**
- * Lists a server's spaces and snapshots on stderr, and asks on a terminal if it has any. Scripts continue.
+ * Lists a server's spaces and snapshots on stderr. If it has any, prompts for confirmation on a terminal only.
  *
  * @throws {CommandFailure} if the user declines
  */

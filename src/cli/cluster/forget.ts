@@ -15,7 +15,7 @@ interface ForgetOptions {
   readonly yes?: true;
 }
 
-/** `knot cluster forget NODE`: removes a server that will not come back. */
+/** `knot cluster forget NODE`: removes a server that is permanently gone. */
 export function clusterForgetCommand(io: Io, atServer: WithServer): Command {
   const command = new Command("forget")
     .description("permanently remove a dead server from the cluster")

@@ -61,7 +61,7 @@ async function removeHost(args: string[], answer?: string) {
   return { code, stderr, isRemoved };
 }
 
-Deno.test("knot cluster leave and forget list a server's spaces, ask on a terminal, and let scripts continue", async () => {
+Deno.test("knot cluster leave and forget list a server's spaces, and prompt for confirmation only on a terminal", async () => {
   for (
     const [args, remedy] of [[["leave"], "cluster drain knot1"], [["forget", "knot1"], "recover --node knot1"]] as const
   ) {

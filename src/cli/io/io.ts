@@ -36,9 +36,9 @@ export interface Io {
   readonly stdinIsTerminal: boolean;
   /** Terminal width, if standard output is a TTY. */
   readonly columns: number | undefined;
-  /** The first line of standard input, without its end; undefined at the end of input. */
+  /** Reads one line from standard input, without its line ending. Returns undefined at EOF. */
   readonly readLine: () => Promise<string | undefined>;
-  /** All of standard input, as text. */
+  /** Reads all of standard input as a string. */
   readonly readInput: () => Promise<string>;
   /** Prompts without echo. Returns undefined on Ctrl-C or Ctrl-D. */
   readonly readSecret: (prompt: string) => Promise<string | undefined>;
@@ -47,7 +47,7 @@ export interface Io {
   /** Writes a file with mode 600, creating its directory if necessary. */
   readonly writePrivateFile: (path: string, text: string) => void;
   readonly removeFile: (path: string) => void;
-  /** Opens a file in `editor`, a command line such as `code --wait`, and waits for its end. Returns its exit code. */
+  /** Opens a file in `editor`, a command line such as `code --wait`, and returns the editor's exit code. */
   readonly editFile: (editor: string, path: string) => Promise<number>;
   readonly hostname: () => string;
   /** Subscribes to SIGINT and SIGTERM. Returns an unsubscribe function. */

@@ -1,4 +1,4 @@
-/** Longer texts come in several reads. */
+/** Size of the read buffer. Longer input takes several reads. */
 const READ_BYTES = 16 * 1024;
 /** Fallback terminal size. */
 const SIZE = { columns: 80, rows: 24 };

@@ -7,7 +7,7 @@ import type { FileOwnership, ReadFile } from "../../config/mod.ts";
 import { packFiles, unpackFiles } from "./archives.ts";
 import { httpClients } from "./http_clients.ts";
 import type { Io } from "./io.ts";
-import { inputInPieces } from "./pieces.ts";
+import { inputInChunks } from "./chunks.ts";
 import { openRawTerminal } from "./raw_terminal.ts";
 import { readFirstLine, readSecret } from "./terminal.ts";
 
@@ -24,7 +24,7 @@ export function systemIo(): Io {
     writeBytes: (stream, bytes) => writeAll(Deno[stream], bytes),
     sendOutput,
     hasNoReader: () => readerHasGone,
-    inputBytes: () => inputInPieces(Deno.stdin),
+    inputBytes: () => inputInChunks(Deno.stdin),
     isDirectory: (path) => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false,
     packFiles,
     unpackFiles,
@@ -55,27 +55,27 @@ export function systemIo(): Io {
   };
 }
 
-/** Configurations and certificates have some kilobytes. */
+/** Far above the few kilobytes of a configuration file or certificate. */
 const TEXT_LENGTH_MAX = 16 * 1024 * 1024;
 
-const readFile: ReadFile = (path, look) => {
-  if (look === undefined || Deno.build.os === "windows") return decodeText(Deno.readFileSync(path));
-  look(factsOf(Deno.lstatSync(path))); // Reject another user's FIFO before opening it, which could block forever.
+const readFile: ReadFile = (path, onOwnership) => {
+  if (onOwnership === undefined || Deno.build.os === "windows") return decodeText(Deno.readFileSync(path));
+  onOwnership(toOwnership(Deno.lstatSync(path))); // Reject another user's FIFO before opening it, which could block forever.
   using file = Deno.openSync(path);
-  look(factsOf(file.statSync())); // Check the opened file too, in case the path was swapped.
+  onOwnership(toOwnership(file.statSync())); // Check the opened file too, in case the path was swapped.
   return readAll(file);
 };
 
 function ownershipOf(path: string): FileOwnership | undefined {
   if (Deno.build.os === "windows") return undefined;
   try {
-    return factsOf(Deno.lstatSync(path));
+    return toOwnership(Deno.lstatSync(path));
   } catch {
     return undefined; // Missing or inaccessible.
   }
 }
 
-function factsOf({ uid, mode, isFile, isDirectory }: Deno.FileInfo): FileOwnership {
+function toOwnership({ uid, mode, isFile, isDirectory }: Deno.FileInfo): FileOwnership {
   const isOurs = uid === 0 || uid === process.geteuid?.();
   return { uid: uid ?? 0, isOurs, mode: isFile || isDirectory ? (mode ?? 0) & 0o777 : 0 };
 }
@@ -117,11 +117,11 @@ function writePrivateFile(path: string, text: string): void {
 async function saveFile(path: string, bytes: ReadableStream<Uint8Array>): Promise<void> {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found !== undefined && !found.isFile()) return await Deno.writeFile(path, bytes); // A device, such as /dev/null.
-  const place = found === undefined ? path : Deno.realPathSync(path);
-  const unfinished = `${place}.${crypto.randomUUID()}`;
+  const target = found === undefined ? path : Deno.realPathSync(path);
+  const unfinished = `${target}.${crypto.randomUUID()}`;
   try {
     await Deno.writeFile(unfinished, bytes, { createNew: true, mode: 0o600 });
-    Deno.renameSync(unfinished, place);
+    Deno.renameSync(unfinished, target);
   } catch (error) {
     await Deno.remove(unfinished).catch(() => {});
     throw error;

@@ -19,7 +19,7 @@ export function tableOf(rows: ReadonlyArray<readonly string[]>, { columns }: { c
   const lines = clean.map((row) =>
     row.map((cell, column) => {
       const width = widths[column];
-      const shown = widthOf(cell) > width ? `${beginningOf(cell, width - 1)}…` : cell;
+      const shown = widthOf(cell) > width ? `${truncateToWidth(cell, width - 1)}…` : cell;
       return shown + " ".repeat(width - widthOf(shown));
     }).join("  ").trimEnd()
   );
@@ -28,15 +28,15 @@ export function tableOf(rows: ReadonlyArray<readonly string[]>, { columns }: { c
 
 /** Returns the display width in terminal columns. */
 function widthOf(text: string): number {
-  return ASCII.test(text) ? text.length : lettersOf(text).reduce((sum, letter) => sum + columnsOf(letter), 0);
+  return ASCII.test(text) ? text.length : graphemesOf(text).reduce((sum, letter) => sum + columnsOf(letter), 0);
 }
 
-function beginningOf(text: string, widthMax: number): string {
+function truncateToWidth(text: string, widthMax: number): string {
   let width = 0;
-  return lettersOf(text).filter((letter) => (width += columnsOf(letter)) <= widthMax).join("");
+  return graphemesOf(text).filter((letter) => (width += columnsOf(letter)) <= widthMax).join("");
 }
 
-function lettersOf(text: string): string[] {
+function graphemesOf(text: string): string[] {
   if (ASCII.test(text)) return [...text];
   segmenter ??= new Intl.Segmenter();
   return Array.from(segmenter.segment(text), ({ segment }) => segment);

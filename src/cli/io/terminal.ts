@@ -11,7 +11,7 @@ const INPUT_BYTES_MAX = 4096;
 
 const CONTROL = { C: 3, D: 4, BACKSPACE: 8, LINE_FEED: 10, RETURN: 13, U: 21, DELETE: 127 } as const;
 
-/** The first line of `input` without its end; undefined where there is none. Text past 4 KiB is an error. */
+/** Reads the first line of `input` without its line ending, or returns undefined at EOF. Throws beyond 4 KiB. */
 export async function readFirstLine(input: Input): Promise<string | undefined> {
   const bytes: number[] = [];
   const buffer = new Uint8Array(1024);
@@ -28,7 +28,7 @@ export async function readFirstLine(input: Input): Promise<string | undefined> {
   }
 }
 
-/** Reads a line from the terminal without showing it; undefined for Ctrl-C, Ctrl-D on an empty line, or no more input. */
+/** Reads a line from the terminal without echo. Returns undefined on Ctrl-C, Ctrl-D on an empty line, or EOF. */
 export async function readSecret(
   prompt: string,
   { input, write }: { input: Input; write: (text: string) => void },

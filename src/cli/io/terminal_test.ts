@@ -3,7 +3,7 @@ import { type Input, readFirstLine, readSecret } from "./terminal.ts";
 
 /** Creates a stdin that yields these chunks and then ends. */
 function inputOf(...pieces: string[]): Input & { raw: boolean[] } {
-  const chunks = pieces.map((piece) => new TextEncoder().encode(piece));
+  const chunks = pieces.map((chunk) => new TextEncoder().encode(chunk));
   const raw: boolean[] = [];
   return {
     raw,

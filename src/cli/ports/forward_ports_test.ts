@@ -15,12 +15,12 @@ function watch(responses: Iterator<Response>, io: Partial<Io>, ...flags: string[
   return runIn({ io: { env, fetch, pause: () => yieldToEventLoop(), ...io } }, "forward", "ports", "shop", ...flags);
 }
 
-Deno.test("forward ports asks once for each undeclared port, and skips them without a terminal", async () => {
+Deno.test("forward ports prompts once for each undeclared port, and skips them without a terminal", async () => {
   const [approved, declined] = freePorts(2), answers = ["y", ""];
   const polls = () => [1, 2, 3].map(() => listening(approved, declined)).values();
-  const asked = await watch(polls(), { stdinIsTerminal: true, readLine: () => Promise.resolve(answers.shift()) });
-  assert.deepEqual(asked.stdout.match(/localhost:\d+/g), [`localhost:${approved}`]);
-  assert.equal(asked.stderr.match(/Forward it\?/g)?.length, 2);
+  const interactive = await watch(polls(), { stdinIsTerminal: true, readLine: () => Promise.resolve(answers.shift()) });
+  assert.deepEqual(interactive.stdout.match(/localhost:\d+/g), [`localhost:${approved}`]);
+  assert.equal(interactive.stderr.match(/Forward it\?/g)?.length, 2);
   const scripted = await watch(polls(), {});
   assert.doesNotMatch(scripted.stdout, /Forwarding/);
   assert.equal(scripted.stderr.match(/Add --all/g)?.length, 2);

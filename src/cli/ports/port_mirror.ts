@@ -20,7 +20,7 @@ export class PortMirror implements Disposable {
   readonly #space: string;
   readonly #allowsAll: boolean;
   readonly #listeners = new Map<number, Deno.TcpListener[]>();
-  /** A port whose question is still open counts as declined. */
+  /** A port whose prompt is still pending counts as declined. */
   readonly #approvals = new Map<number, boolean>();
   /** Ports whose conflict has been reported. They are retried silently. */
   readonly #conflicts = new Set<number>();
@@ -33,7 +33,7 @@ export class PortMirror implements Disposable {
     this.#allowsAll = allowsAll;
   }
 
-  /** Opens and closes listeners to match `ports`. Does not wait for the user's answers. */
+  /** Opens and closes listeners to match `ports`. Does not wait for pending prompts. */
   async update(ports: readonly RemotePort[]): Promise<void> {
     const listening = ports.filter(({ listening }) => listening);
     this.#listening = new Set(listening.map(({ port }) => port));
@@ -57,11 +57,11 @@ export class PortMirror implements Disposable {
 
   #requestApproval(port: number): void {
     this.#approvals.set(port, false);
-    if (this.#io.stdinIsTerminal) return void this.#prompt.run(() => this.#ask(port));
+    if (this.#io.stdinIsTerminal) return void this.#prompt.run(() => this.#promptFor(port));
     this.#io.stderr(`knot: skipping port ${port}, which the template does not declare. Add --all to forward it\n`);
   }
 
-  async #ask(port: number): Promise<void> {
+  async #promptFor(port: number): Promise<void> {
     const io = this.#io;
     if (!this.#listening.has(port)) return void this.#approvals.delete(port);
     io.stderr(`The template does not declare port ${port}. Forward it? [y/N] `);

@@ -78,8 +78,8 @@ function showCommand(io: Io, kind: Kind): Command {
       const remote = remoteOf(io);
       const { record } = await find(remote, kind, { name, errorPrefix: `Cannot show ${one} "${name}"` });
       if (json) return printJson(io, record);
-      const told = [idName, kind.nameField, ...kind.columns, "in_conflict"].filter((field) => field in record);
-      const fields = { ...pick(record, told), ...await editable(kind, record, new Names(remote)) };
+      const shownFields = [idName, kind.nameField, ...kind.columns, "in_conflict"].filter((field) => field in record);
+      const fields = { ...pick(record, shownFields), ...await editable(kind, record, new Names(remote)) };
       const text = yamlOf(fields);
       // Escape control characters only on a terminal.
       io.stdout(io.stdoutIsTerminal ? text.split("\n").map(printable).join("\n") : text);

@@ -60,7 +60,7 @@ for (const kind of KINDS) {
   });
 }
 
-Deno.test("every command for records has help with an example", async () => {
+Deno.test("every record command has help with an example", async () => {
   const tasks = ["list", "show", "create", "edit", "delete"];
   const files = ["export", "import", "validate"].map((task) => ["templates", task]);
   const all = KINDS.flatMap(({ command }) => [[command], ...tasks.map((task) => [command, task])]);
@@ -72,26 +72,29 @@ Deno.test("every command for records has help with an example", async () => {
 
 Deno.test("invalid fields exit with code 2 before any request is sent", async () => {
   await using ann = await cliFixture();
-  const refuses = async (args: string[], line: RegExp, input?: string) => {
+  const assertRejected = async (args: string[], line: RegExp, input?: string) => {
     const { code, stdout, stderr } = await ann.run(args, input);
     assert.deepEqual([code, stdout], [2, ""], stderr);
     assert.match(stderr, line);
   };
   await ann.server.group("dev");
   const edit = ["groups", "edit", "dev"];
-  await refuses(edit, /specify changes with --set, --file or --secret/);
-  await refuses([...edit, "--set", "max_space=1"], /unknown field "max_space": did you mean max_spaces\?/);
-  await refuses([...edit, "--set", "max_spaces=many"], /max_spaces must be a number, such as 1000, not "many"/);
-  await refuses([...edit, "--set", "max_spaces=1.000"], /max_spaces must be a number, such as 1000, not "1\.000"/);
-  await refuses([...edit, "--set", "max_spaces"], /--set expects field=value/);
-  await refuses([...edit, "--file", "none.yaml"], /cannot read "none.yaml"/);
-  await refuses(["users", "edit", "ann", "--set", "groups=ops"], /"ops" not found; available: dev/);
-  await refuses(["users", "create", "bob", "--set", "email=b@example.com"], /no password on standard input/);
-  await refuses(
+  await assertRejected(edit, /specify changes with --set, --file or --secret/);
+  await assertRejected([...edit, "--set", "max_space=1"], /unknown field "max_space": did you mean max_spaces\?/);
+  await assertRejected([...edit, "--set", "max_spaces=many"], /max_spaces must be a number, such as 1000, not "many"/);
+  await assertRejected(
+    [...edit, "--set", "max_spaces=1.000"],
+    /max_spaces must be a number, such as 1000, not "1\.000"/,
+  );
+  await assertRejected([...edit, "--set", "max_spaces"], /--set expects field=value/);
+  await assertRejected([...edit, "--file", "none.yaml"], /cannot read "none.yaml"/);
+  await assertRejected(["users", "edit", "ann", "--set", "groups=ops"], /"ops" not found; available: dev/);
+  await assertRejected(["users", "create", "bob", "--set", "email=b@example.com"], /no password on standard input/);
+  await assertRejected(
     ["users", "create", "bob", "--set", "password=correct"],
     /arguments are visible to other users/,
   );
-  await refuses(["variables", "create", "ab", "--set", "value=1"], /Use --secret value/);
+  await assertRejected(["variables", "create", "ab", "--set", "value=1"], /Use --secret value/);
   assert.deepEqual(ann.requests.filter(({ call }) => /^(PUT|POST) .*(users|groups|vars)/.test(call)), []);
 });
 

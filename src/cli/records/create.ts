@@ -33,9 +33,9 @@ export function createCommand(io: Io, kind: Kind): Command {
       const given = { ...Object.fromEntries(fields), [nameField]: name };
       for (const field of Object.keys(given)) known(field, task);
       const body = await sendable(kind, given, { names: new Names(remote), errorPrefix });
-      const answer = await remote.read({ method: "POST", path, json: body, errorPrefix });
-      if (json) return printJson(io, answer);
-      const id = printable(String(answer[idName]));
+      const created = await remote.read({ method: "POST", path, json: body, errorPrefix });
+      if (json) return printJson(io, created);
+      const id = printable(String(created[idName]));
       io.stdout(
         kind.isOwned
           ? `Created ${one} "${name}". Copy it now; it will not be shown again:\n${id}\n`

@@ -33,9 +33,9 @@ export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
   const { one, name, command, fields, changesIn, send } = edit;
   const editor = io.env.VISUAL || io.env.EDITOR || "vi";
   const file = join(configDirectory(io), "unsent", `${one}-${name.replaceAll(/[^\w.-]/g, "_")}-${io.nowMs()}.yaml`);
-  const about =
+  const header =
     `# Editing ${one} "${name}". Save and close to apply your changes. Fields you remove keep their values.\n`;
-  let opened = about + yamlOf(fields);
+  let opened = header + yamlOf(fields);
   let problem = "";
   for (let times = 1;; times++) {
     const text = await edited(io, { editor, file, opened: problem + opened });
@@ -60,8 +60,8 @@ export async function editText(io: Io, edit: TextEdit): Promise<Fields> {
     } catch (error) { // Save only the changes, because other fields may be stale by the retry.
       io.writePrivateFile(file, yamlOf(changes));
       const lines = error instanceof CommandFailure ? error.message.split("\n") : [readable(error)];
-      const way = `Your changes are saved in "${file}". To retry: ${command} --file "${file}"`;
-      throw new CommandFailure([...lines, way], "failed", { cause: error });
+      const retryHint = `Your changes are saved in "${file}". To retry: ${command} --file "${file}"`;
+      throw new CommandFailure([...lines, retryHint], "failed", { cause: error });
     }
     io.removeFile(file);
     return changes;
@@ -83,8 +83,8 @@ async function edited(io: Io, { editor, file, opened }: { editor: string; file: 
   if (code !== 0) {
     const isUntouched = text === opened;
     if (isUntouched) io.removeFile(file);
-    const way = isUntouched ? "Set EDITOR to a different editor" : `Your changes are saved in "${file}"`;
-    throw new CommandFailure(`Edit canceled: editor "${editor}" exited with code ${code}. ${way}`);
+    const retryHint = isUntouched ? "Set EDITOR to a different editor" : `Your changes are saved in "${file}"`;
+    throw new CommandFailure(`Edit canceled: editor "${editor}" exited with code ${code}. ${retryHint}`);
   }
   return text.startsWith(PROBLEM) ? text.slice(text.indexOf("\n") + 1) : text;
 }

@@ -17,14 +17,14 @@ function editor({ files }: CliFixture, ...changes: Array<(text: string) => strin
 const EDIT = ["templates", "edit", "debian"];
 const unsent = ({ files }: CliFixture) => [...files].filter(([path]) => path.includes("/unsent/"));
 
-async function deskWithTemplate(): Promise<CliFixture> {
+async function cliWithTemplate(): Promise<CliFixture> {
   const ann = await cliFixture();
   await ann.run(["templates", "create", "debian", "--set", "platform=docker", "--set", "description=old"]);
   return ann;
 }
 
 Deno.test("knot templates edit sends only what changed in the editor", async () => {
-  await using ann = await deskWithTemplate();
+  await using ann = await cliWithTemplate();
   const change = (text: string) =>
     text.replace("description: old", "description: new").replace("job: ''", "job: |\n  image: x");
   const { code, stdout, stderr } = await ann.run(EDIT, "", editor(ann, change));
@@ -36,7 +36,7 @@ Deno.test("knot templates edit sends only what changed in the editor", async () 
 });
 
 Deno.test("a conflicting edit is rejected and its text is saved", async () => {
-  await using ann = await deskWithTemplate();
+  await using ann = await cliWithTemplate();
   const change = async (text: string) => {
     await ann.run([...EDIT, "--set", "description=another's", "--set", "zones=gb"]);
     return text.replace("description: old", "description: mine");
@@ -56,14 +56,14 @@ Deno.test("a conflicting edit is rejected and its text is saved", async () => {
 });
 
 Deno.test("invalid text reopens in the editor with its errors, and is saved on abort", async () => {
-  await using ann = await deskWithTemplate();
+  await using ann = await cliWithTemplate();
   const seen: string[] = [];
-  const mistaken = (text: string) => `${text}descripton: x\n`;
+  const withTypo = (text: string) => `${text}descripton: x\n`;
   const corrected = (text: string) => {
     seen.push(text.split("\n")[0]);
     return text.replace("descripton: x\n", "").replace("description: old", "description: new");
   };
-  assert.equal((await ann.run(EDIT, "", editor(ann, mistaken, corrected))).code, 0);
+  assert.equal((await ann.run(EDIT, "", editor(ann, withTypo, corrected))).code, 0);
   assert.match(seen[0], /^# ! .*unknown field "descripton": did you mean description\?$/);
 
   const { code, stderr } = await ann.run(EDIT, "", editor(ann, () => "job: [", (text) => text));
@@ -73,7 +73,7 @@ Deno.test("invalid text reopens in the editor with its errors, and is saved on a
 });
 
 Deno.test("a failing editor sends nothing and leaves no unedited file behind", async () => {
-  await using ann = await deskWithTemplate();
+  await using ann = await cliWithTemplate();
   const { code, stderr } = await ann.run(EDIT, "", {
     stdinIsTerminal: true,
     env: { EDITOR: "vim" },

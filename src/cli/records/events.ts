@@ -45,12 +45,14 @@ export function eventsCommand(io: Io): Command {
 
 /** Awaits the next read. Throws a `CommandFailure` on timeout or end of stream. */
 async function readWithTimeout<T>(server: string, work: Promise<T | undefined>): Promise<T> {
-  const came = await withTimeout(systemClock, READ_TIMEOUT_MS, work);
-  if (came === undefined) throw new CommandFailure(`The event stream from ${server} timed out: run the command again`);
-  return came;
+  const result = await withTimeout(systemClock, READ_TIMEOUT_MS, work);
+  if (result === undefined) {
+    throw new CommandFailure(`The event stream from ${server} timed out: run the command again`);
+  }
+  return result;
 }
 
-/** Server-sent events (HTML Standard §9.2), as our servers write them: the data is one line of JSON. */
+/** Parses server-sent events (HTML Standard §9.2) in knot's format, where the data is one line of JSON. */
 async function* changesIn(body: ReadableStream<Uint8Array>, server: string): AsyncGenerator<Change> {
   const lines = linesOf(body);
   while (true) {

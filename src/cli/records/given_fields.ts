@@ -7,9 +7,9 @@ import type { Field, Kind } from "./kinds.ts";
 import { isReference } from "./names.ts";
 import type { Fields } from "../client/remote.ts";
 
-/** How fields are given to `create` and `edit`. */
+/** The options that supply fields to `create` and `edit`. */
 export interface FieldOptions {
-  /** `field=value`, one each. */
+  /** One `field=value` per entry. */
   readonly set?: readonly string[];
   /** YAML or JSON; `-` is standard input. */
   readonly file?: string;
@@ -99,11 +99,15 @@ export function known(name: string, { kind, task, errorPrefix }: Task): Field {
   const field = fields.get(name);
   if (field !== undefined) return field;
   if (Object.hasOwn(kind.fields, name)) {
-    const way = task === "create" ? "can only be set after creation, with edit" : "cannot be changed after creation";
-    throw new CommandFailure(`${errorPrefix}: ${name} ${way}`, "usage");
+    const restriction = task === "create"
+      ? "can only be set after creation, with edit"
+      : "cannot be changed after creation";
+    throw new CommandFailure(`${errorPrefix}: ${name} ${restriction}`, "usage");
   }
-  const meant = closestMatch(name, fields.keys());
-  const hint = meant === undefined ? `valid fields are ${[...fields.keys()].join(", ")}` : `did you mean ${meant}?`;
+  const suggestion = closestMatch(name, fields.keys());
+  const hint = suggestion === undefined
+    ? `valid fields are ${[...fields.keys()].join(", ")}`
+    : `did you mean ${suggestion}?`;
   throw new CommandFailure(`${errorPrefix}: unknown field "${name}": ${hint}`, "usage");
 }
 

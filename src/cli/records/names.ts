@@ -32,7 +32,7 @@ export class Names {
     return listed(names).map((name) => {
       const text = String(name);
       const row = rows.find((row) => row.name === text) ?? rows.find((row) => String(row[reference.idName]) === text) ??
-        rows.find((row) => look(String(row.name)) === look(text));
+        rows.find((row) => comparisonKey(String(row.name)) === comparisonKey(text));
       const id = row ? row[reference.idName] : listed(present).find((id) => String(id) === text);
       if (id !== undefined) return id;
       const known = rows.map((row) => row.name).join(", ");
@@ -55,7 +55,7 @@ export function isReference(field: Field | undefined): field is Reference {
   return typeof field === "object";
 }
 
-function look(name: string): string {
+function comparisonKey(name: string): string {
   return confusableKey(name).toLowerCase();
 }
 

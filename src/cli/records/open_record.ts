@@ -10,12 +10,12 @@ export interface OpenRecord {
   /** The editable fields, with references as names. */
   readonly fields: Fields;
   /** Returns the fields that differ from the record. Throws if one is read-only. */
-  changesIn(wanted: Fields): Fields;
+  changesIn(edited: Fields): Fields;
   /** Applies the changes, unless they conflict with a concurrent edit. */
   send(changes: Fields): Promise<void>;
 }
 
-/** Opens a record by name or id. @throws {CommandFailure} where there is none */
+/** Opens a record by name or ID. @throws {CommandFailure} if it does not exist */
 export async function openRecord(
   remote: Remote,
   kind: Kind,
@@ -28,8 +28,8 @@ export async function openRecord(
   return {
     id,
     fields,
-    changesIn(wanted) {
-      const changes = Object.entries(wanted).filter(([field, value]) =>
+    changesIn(edited) {
+      const changes = Object.entries(edited).filter(([field, value]) =>
         !isSame(value, fields[field]) && !isSame(value, record[field])
       );
       for (const [field] of changes) known(field, { kind, task: "edit", errorPrefix });

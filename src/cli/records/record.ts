@@ -9,7 +9,7 @@ export interface Found {
   readonly etag?: string;
 }
 
-/** Looks a record up by name or id. @throws {CommandFailure} where there is none, or several have the name */
+/** Finds a record by name or ID. @throws {CommandFailure} if it does not exist or the name is ambiguous */
 export async function find(remote: Remote, kind: Kind, { name, errorPrefix }: { name: string; errorPrefix: string }) {
   const notFoundHint = `See knot ${kind.command} list`;
   if (!kind.isOwned) {

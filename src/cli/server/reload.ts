@@ -15,11 +15,11 @@ interface Reloaded {
   readonly command: Command;
   readonly io: Io;
   readonly started: KnotConfig;
-  readonly life: ReloadableServer;
+  readonly serverState: ReloadableServer;
 }
 
 /** Handles SIGHUP by reloading log settings, certificates and the OpenID Connect client secret. Never throws. */
-export async function reload({ command, io, started, life }: Reloaded): Promise<void> {
+export async function reload({ command, io, started, serverState }: Reloaded): Promise<void> {
   const log = logger("config");
   try {
     const { config, warnings } = readConfig(command, io);
@@ -28,10 +28,10 @@ export async function reload({ command, io, started, life }: Reloaded): Promise<
     const changed = changedKeys(started.server, config.server, "server");
     // The secret of another client must not be sent to the provider in use.
     const isSameClient = !changed.includes("server.oidc.issuer") && !changed.includes("server.oidc.client_id");
-    if (isSameClient) life.running?.useOidcClientSecret?.(config.server.oidc.clientSecret);
+    if (isSameClient) serverState.running?.useOidcClientSecret?.(config.server.oidc.clientSecret);
     const needRestart = changed.filter((key) => key !== "server.oidc.client_secret" || !isSameClient);
     if (needRestart.length > 0) log.warn("Some configuration changes require a restart", { keys: needRestart });
-    renewCertificates(life);
+    renewCertificates(serverState);
     log.info("Reloaded the configuration", { logLevel: config.log.level, logFormat: config.log.format });
   } catch (error) {
     const problems = error instanceof CommandFailure ? error.message.split("\n") : [readable(error)];

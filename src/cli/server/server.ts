@@ -41,7 +41,7 @@ export interface ServerState {
 }
 
 /** `knot server`: runs until it is stopped. */
-export function serverCommand(io: Io, startServer: StartServer, life: ServerState): Command {
+export function serverCommand(io: Io, startServer: StartServer, serverState: ServerState): Command {
   const command = new Command("server")
     .description("run a server")
     .addOption(new Option("--adopt", ADOPT_HELP).conflicts("reseed"))
@@ -55,14 +55,14 @@ export function serverCommand(io: Io, startServer: StartServer, life: ServerStat
     await announce(warnings, config, io);
     let reloaded = Promise.resolve(); // Serializes reloads.
     const unsubscribe = io.onReloadSignal(() => {
-      reloaded = reloaded.then(() => reload({ command, io, started: config, life }));
+      reloaded = reloaded.then(() => reload({ command, io, started: config, serverState }));
     });
     try {
-      life.exitCode = await serve({ config, fresh, io, startServer, life });
+      serverState.exitCode = await serve({ config, fresh, io, startServer, serverState });
     } catch (error) {
       if (config.log.format === "text") throw error;
       logger("server").error("Server failed to start", { reason: readable(error) });
-      life.exitCode = EXIT.failed;
+      serverState.exitCode = EXIT.failed;
     } finally {
       unsubscribe();
     }
@@ -104,12 +104,12 @@ async function announce(warnings: readonly string[], config: KnotConfig, io: Io)
 }
 
 /** Runs the server. The first signal stops it gracefully, even during startup; the second exits immediately. */
-async function serve({ config, fresh, io, startServer, life }: {
+async function serve({ config, fresh, io, startServer, serverState }: {
   config: KnotConfig;
   fresh: StartOptions["fresh"];
   io: Io;
   startServer: StartServer;
-  life: ServerState;
+  serverState: ServerState;
 }): Promise<number> {
   const stopping = new AbortController();
   const unsubscribe = io.onStopSignal(() => {
@@ -119,14 +119,14 @@ async function serve({ config, fresh, io, startServer, life }: {
   try {
     const running = await started(config, startServer, { signal: stopping.signal, fresh });
     if (running === undefined) return EXIT.done;
-    life.running = running;
+    serverState.running = running;
     const stop = () =>
       void running.stop().catch((error) => io.stderr(`knot: Graceful shutdown failed: ${readable(error)}\n`));
     if (stopping.signal.aborted) stop();
     else stopping.signal.addEventListener("abort", stop, { once: true });
     return await running.finished;
   } finally {
-    life.running = undefined;
+    serverState.running = undefined;
     unsubscribe();
   }
 }

@@ -188,9 +188,9 @@ Deno.test("knot server passes on --adopt and --reseed, and rejects them without 
       alone.stderr,
       new RegExp(`^knot: Cannot start with --${fresh}: cluster mode is off .*no data was moved`),
     );
-    const lonely = await runIn({ startServer }, "server", `--${fresh}`, ...cluster);
-    assert.equal(lonely.code, 2);
-    assert.match(lonely.stderr, /no peer is configured \(server\.cluster\.peers\)/);
+    const withoutPeers = await runIn({ startServer }, "server", `--${fresh}`, ...cluster);
+    assert.equal(withoutPeers.code, 2);
+    assert.match(withoutPeers.stderr, /no peer is configured \(server\.cluster\.peers\)/);
     assert.deepEqual(given, [fresh]);
   }
   assert.equal((await runIn({}, "server", "--adopt", "--reseed")).code, 2);
@@ -227,8 +227,8 @@ Deno.test("SIGHUP reloads the log settings and reports changes that need a resta
   assert.deepEqual(restart.keys, ["server.zone", "server.cluster.compression"]);
   assert.equal(done.logLevel, "debug");
   assert.equal(server.state.renewals, 1);
-  const [refused] = await reload("[server]\nzones = 'b'\n");
-  assert.match(refused.problems[0], /server\.zones/);
+  const [rejected] = await reload("[server]\nzones = 'b'\n");
+  assert.match(rejected.problems[0], /server\.zones/);
   server.finish(0);
   assert.equal((await ran).code, 0);
   assert.equal(listeners.size, 0);

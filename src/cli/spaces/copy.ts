@@ -3,7 +3,7 @@ import { basename, dirname, posix, resolve } from "node:path";
 import { printable } from "../../base/mod.ts";
 import { CommandFailure, readable, RemoteExit } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { inPieces } from "../io/pieces.ts";
+import { inChunks } from "../io/chunks.ts";
 import { remoteNear } from "../client/dial.ts";
 import type { Call, Remote } from "../client/remote.ts";
 import { printBytes } from "./output.ts";
@@ -61,7 +61,7 @@ export function copyCommand(io: Io): Command {
 
 /** Builds a request that extracts an archive. An empty one goes first, so that a rejection consumes no input. */
 export function extractRequest(path: string, open: () => ReadableStream<Uint8Array>): Omit<Call, "errorPrefix"> {
-  const pieces = () => open().pipeThrough(inPieces());
+  const pieces = () => open().pipeThrough(inChunks());
   return { method: "PUT", path, bytes: { type: "application/x-tar", open: pieces, first: { method: "PUT", path } } };
 }
 

@@ -120,7 +120,7 @@ export class Core implements MembershipObserver {
     return agreedWallMs(wallMs, this.#replication.peers);
   }
 
-  /** Handles one event that happened at `now`; the monotonic clock never goes back between calls. */
+  /** Handles one event that occurred at `now`. The monotonic time must not decrease between calls. */
   step(event: Event, now: Now): Effect[] {
     this.#now = now;
     this.#effects = [];
@@ -152,7 +152,7 @@ export class Core implements MembershipObserver {
     return { kind: isOverdue || this.#peers.allResponded ? "setup_needed" : "joining", tried };
   }
 
-  /** Every member as this server sees it, itself included, in no particular order. */
+  /** Lists all members in this server's view, including this server, in no particular order. */
   get memberStatuses(): MemberStatus[] {
     const { nodeId } = this.#options;
     const members = [...this.membership.members.all()].filter(({ state }) => state !== "left");

@@ -33,7 +33,7 @@ export type Event =
   | { readonly kind: "started" }
   /** A timer is due; see {@link Core.nextTimerMs}. */
   | { readonly kind: "timer" }
-  /** An authenticated message came in; `replyTo` is the socket address or the stream's peer. */
+  /** An authenticated message arrived. `replyTo` is the socket address or the stream's peer. */
   | {
     readonly kind: "message";
     readonly from: NodeId;

@@ -15,16 +15,16 @@ export interface PeerAttempt {
 
 /** Whether a server can serve requests yet. */
 export type Readiness =
-  /** Has a cluster id and serves. */
+  /** The server has a cluster ID and serves requests. */
   | { readonly kind: "ready" }
-  /** Empty and waiting for a populated peer, or still receiving its first copy. */
+  /** The server is empty and waits for a populated peer, or is still receiving its initial sync. */
   | {
     readonly kind: "joining";
     readonly tried: readonly PeerAttempt[];
     /** Progress of the initial sync, once it has started. */
     readonly progress?: { readonly received: number; readonly expected?: number };
   }
-  /** Empty among empty servers, or alone: offers the setup page. */
+  /** The server is empty and so are its peers, if any. It offers the setup page. */
   | { readonly kind: "setup_needed"; readonly tried: readonly PeerAttempt[] };
 
 /** One member as this server sees it. */
@@ -34,10 +34,10 @@ export interface MemberStatus {
   readonly state: MemberState;
   readonly incarnation: number;
   readonly metadata: NodeMetadata | undefined;
-  /** Wall clock of the last message received from it, milliseconds since the Unix epoch; undefined when never. */
+  /** Unix time in milliseconds of the last message from the member, if any. */
   readonly lastContactMs: number | undefined;
   readonly roundTripMs: number | undefined;
-  /** Records and tombstones it holds. */
+  /** The member's number of records and tombstones. */
   readonly records: number | undefined;
   /** Available memory on the member's host. Unknown for members that are down, relayed or on knot 0.2. */
   readonly freeMemoryMib?: number;
@@ -59,7 +59,7 @@ export interface MemberStatus {
   readonly relayed: boolean;
   /** What carries its probes. Undefined while there is no direct path. */
   readonly transport?: "udp" | "tcp" | "websocket";
-  /** Its wall clock minus ours, milliseconds. */
+  /** The member's clock offset from this server, in milliseconds. */
   readonly clockOffsetMs: number | undefined;
 }
 

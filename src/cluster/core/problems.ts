@@ -161,7 +161,7 @@ export class Problems {
   }
 
   /** Checks whether the member last reported an unwritable disk. */
-  refusesWrites(id: NodeId): boolean {
+  rejectsWrites(id: NodeId): boolean {
     return this.#unwritable.has(id);
   }
 

@@ -76,7 +76,7 @@ Deno.test("Problems reports a member whose disk is unwritable", () => {
   watch.statusReceived("b", { diskRefuses: true });
   watch.statusReceived("b", { diskRefuses: true });
   assert.deepEqual(watch.of("b"), ["its disk is full, failing or not responding"]);
-  assert.ok(watch.refusesWrites("b"));
+  assert.ok(watch.rejectsWrites("b"));
   watch.statusReceived("b", {});
   assert.deepEqual(watch.of("b"), []);
   assert.deepEqual(levels(), ["warn", "info"]);

@@ -16,7 +16,7 @@ import type { LinkPool } from "./link_pool.ts";
 import type { LinkSupervisor, ResumableLink } from "./resumable_link.ts";
 import type { LinkChannel } from "./service.ts";
 
-/** The service that asks a server to relay, and the one through which the relay reaches the target. */
+/** The service that requests a relay from a server, and the one through which the relay reaches the target. */
 export const RELAY_SERVICE = "link.relay";
 export const RELAYED_SERVICE = "link.relayed";
 

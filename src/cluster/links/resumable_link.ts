@@ -28,7 +28,7 @@ const OUTAGE_SECONDS_MAX = 135;
 const RECONNECT_SECONDS_MAX = 10;
 /** The delay after a failed attempt to connect a transfer lane. The main lane retries every second. */
 const TRANSFER_RETRY_SECONDS = 10;
-/** The time for the peer to be told that the link is closed. */
+/** Time allowed for notifying the peer that the link is closed. */
 const LINGER_MS = 100;
 
 /** What a {@link ResumableLink} needs from the code that establishes connections. */
@@ -64,7 +64,7 @@ export class ResumableLink implements Link {
   #path: LinkPath;
   #ageSeconds = 0;
   #trafficBytes = 0;
-  /** Set from the failure detector's verdict until the peer is next heard. */
+  /** Set from the failure detector's verdict until data next arrives from the peer. */
   #isPresumedDead = false;
   #isInOutage = false;
   #isClosed = false;
@@ -160,12 +160,12 @@ export class ResumableLink implements Link {
     this.#dialMissingLanes();
   }
 
-  /** Returns the reason to give up on the link, if there is one. */
+  /** Returns the reason to abandon the link, if there is one. */
   #failure(): StreamError | undefined {
     const main = this.#main;
     if (main.wasClosedByPeer && main.silentSeconds > RECONNECT_SECONDS_MAX) return peerDown();
     if (this.isPaused && this.#options.supervisor.hasRestarted(this.peer)) return peerDown();
-    // A transfer lane was last heard up to one heartbeat before the outage.
+    // A transfer lane last received data up to one heartbeat before the outage.
     const isStuck = ({ hasUndeliveredData, silentSeconds }: LinkLane): boolean =>
       hasUndeliveredData && silentSeconds > OUTAGE_SECONDS_MAX + TRANSFER_TIMING.heartbeatSeconds;
     if (main.silentSeconds > OUTAGE_SECONDS_MAX || this.#lanes.some(isStuck)) {
@@ -188,7 +188,7 @@ export class ResumableLink implements Link {
     this.#dialMissingLanes();
   }
 
-  /** Fails the requests sent since the peer was last heard. Earlier ones are being served, and wait like streams. */
+  /** Fails the requests sent since data last arrived. Earlier ones are being served, and wait like streams. */
   #failRecentRequests(): void {
     const lastHeardSeconds = this.#ageSeconds - this.#main.silentSeconds;
     for (const [opening, sentSeconds] of this.#opening) {

@@ -25,9 +25,9 @@ export interface Contact {
    * clock.
    */
   clockStartMs: number | undefined;
-  /** Its wall clock minus ours, in milliseconds. */
+  /** The member's clock offset from this server, in milliseconds. */
   readonly clockOffsetMs: number | undefined;
-  /** Monotonic milliseconds of the last exchange of member lists. */
+  /** Monotonic time in milliseconds of the last member list exchange. */
   exchangedMs: number;
   /** Monotonic times of its last response by datagram, and of its last direct response. */
   packetMs: number;

@@ -66,7 +66,7 @@ export interface MemberServices {
   readonly snapshotStorage?: string;
   /** SSH to its spaces must end on a server: `server.ssh.resumable` is off. */
   readonly requiresServerSsh?: boolean;
-  /** A directory of knot or its container engine whose disk is full, or "" once it has room again. */
+  /** A directory of knot or its container engine whose disk is full, or "" once it has free space again. */
   readonly fullDisk?: string;
 }
 
@@ -112,7 +112,7 @@ export interface Member {
   incarnation: number;
   state: MemberState;
   metadata: NodeMetadata | undefined;
-  /** Monotonic milliseconds at which `state` began here. */
+  /** Monotonic time in milliseconds at which this server recorded `state`. */
   stateSinceMs: number;
 }
 

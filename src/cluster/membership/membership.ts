@@ -164,7 +164,7 @@ export class Membership {
     if (answer) this.exchange(replyTo, { answer: false });
   }
 
-  /** Handles one authenticated message; `replyTo` is where it came from. */
+  /** Handles one authenticated message. `replyTo` is its source. */
   receive(from: NodeId, message: MembershipMessage, replyTo: Destination, channel: Channel): void {
     switch (message.kind) {
       case "ping":

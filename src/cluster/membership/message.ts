@@ -20,7 +20,7 @@ import type { MemberUpdate, NodeId, NodeMetadata, Path } from "./member.ts";
 /** The sender's status, attached to every probe and ack. */
 export interface Status {
   readonly incarnation: number;
-  /** 16 hex digits over (id, incarnation, state) of all members; equal lists, equal digests. */
+  /** Hash of all members' ID, incarnation and state, as 16 hex digits. */
   readonly membersDigest: string;
   /** A digest of the records of each non-empty kind, sorted by kind. */
   readonly digests: ReadonlyArray<{ readonly recordKind: string; readonly digest: string }>;
@@ -141,7 +141,7 @@ export const MEMBERSHIP_MESSAGES = {
   /** The target of a `ping_req` responded to the helper. */
   relayed_ack: message(5, { sequence: uint, target: id }),
   gossip: message(6, { updates: list(update, UPDATES_MAX) }),
-  /** The whole member list, the sender's own entry first; `answer` asks for the receiver's. */
+  /** The full member list, starting with the sender's entry. `answer` requests the receiver's list in response. */
   members: message(7, { members: list(update, MEMBERS_MAX), status, answer: boolean }),
   /** Requests the receiver's peer views, or has it relay the request to `target`. */
   views_req: message(13, { request: uint, target: optional(id) }),

@@ -84,8 +84,8 @@ Deno.test("PeerViews never relays a request in a loop", () => {
   assert.equal(sent.length, 3, "a queries b and c, and b reports no path to c");
   deliver("b", "a", { kind: "views_req", request: 9, target: "c" });
   run(10_000);
-  const [from, to, asked] = sent[3];
-  const target = "target" in asked ? asked.target : undefined;
+  const [from, to, request] = sent[3];
+  const target = "target" in request ? request.target : undefined;
   assert.deepEqual([from, to, target, sent.length], ["b", "c", undefined, 4], "c cannot relay the request again");
 });
 

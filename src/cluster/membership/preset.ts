@@ -5,13 +5,16 @@
 export interface MembershipConfig {
   /** Milliseconds between the starts of two probe rounds of one node. Detection time and idle traffic follow it. */
   readonly probePeriodMs: number;
-  /** Milliseconds after which an unanswered round suspects its target; at most 0.6 of the period. Far peers get more, see `farPeerFactor`. */
+  /**
+   * Milliseconds without an ack before a probe round suspects its target; at most 0.6 of the period. `farPeerFactor`
+   * extends it for distant peers.
+   */
   readonly probeDeadlineMs: number;
   /** Minimum interval between direct pings within one round. */
   readonly directRetryMs: number;
   /** The deadline of a round is at least this many retransmission timeouts of the target. */
   readonly farPeerFactor: number;
-  /** Members asked to ping on our behalf, in each of the two indirect waves (SWIM §3.1's k). */
+  /** Number of members that probe indirectly in each of the two waves (k in SWIM §3.1). */
   readonly indirectHelpers: number;
   /** Suspicion lasts at least `suspicionFactor` × log10(members) periods, see {@link suspicionTimeoutMs}. */
   readonly suspicionFactor: number;

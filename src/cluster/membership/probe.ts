@@ -36,7 +36,7 @@ export interface ProbeObserver {
   acked(target: NodeId): void;
   /** Reports every ack that arrives before the round ends. */
   responded(target: NodeId, by: Channel | "helper", roundTripMs: number): void;
-  /** No ack, direct or indirect, came back in time. */
+  /** No direct or indirect ack arrived in time. */
   failed(target: NodeId): void;
   /** Sends a ping with the local status and piggybacked updates. */
   ping(to: Destination & { id: NodeId }, sequence: number, channel: Channel): void;

@@ -20,15 +20,15 @@ const metadata = (bootId: string, startedAtMs = 0): NodeMetadata => ({
   saidAt: 0,
 });
 
-/** A server with boot id `mine`, at incarnation 5. */
-function fixture(mine = "55", startedAtMs = 0) {
+/** Creates a server with boot ID `ownBootId`, at incarnation 5. */
+function fixture(ownBootId = "55", startedAtMs = 0) {
   const env = new TestEnv<MembershipEffect>();
   const monitor = new SelfMonitor(env);
   const own: Member = {
     id: "me",
     incarnation: 5,
     state: "alive",
-    metadata: metadata(mine, startedAtMs),
+    metadata: metadata(ownBootId, startedAtMs),
     stateSinceMs: 0,
   };
   const evaluate = (update: Omit<MemberUpdate, "id">, leaving = false) =>
@@ -70,8 +70,8 @@ Deno.test("SelfMonitor refutes an earlier boot, but yields to a running duplicat
 });
 
 Deno.test("SelfMonitor yields to the duplicate that started first", () => {
-  const yields = (mine: [string, number], theirs: [string, number]) => {
-    const { monitor, own, expelled } = fixture(...mine);
+  const yields = (ownBootId: [string, number], theirs: [string, number]) => {
+    const { monitor, own, expelled } = fixture(...ownBootId);
     monitor.handleDuplicate(metadata(...theirs), own);
     return expelled.length === 1;
   };

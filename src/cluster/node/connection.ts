@@ -42,7 +42,7 @@ export interface ConnectionEvents {
   progress(connection: Connection, direction: "received" | "sent"): void;
   /** The peer has authenticated. */
   established(connection: Connection): void;
-  /** Called once. `rejection` is set when the peer's bytes were at fault. */
+  /** Called once. `rejection` is set if the peer sent invalid data. */
   closed(connection: Connection, reason: string, rejection: Rejection | undefined): void;
 }
 

@@ -19,7 +19,7 @@ import { messageBytes, readMessage } from "../wire/mod.ts";
 import { anyMessage } from "../../../tests/fakes/message_arbitrary.ts";
 import { commitRows, loadStoredState, type StoredState } from "./rows.ts";
 
-const [SELF, HOSTILE, FRIEND] = ["a", "b", "c"].map((last) => `01920000-0000-7000-8000-00000000000${last}`);
+const [SELF, HOSTILE, HONEST] = ["a", "b", "c"].map((last) => `01920000-0000-7000-8000-00000000000${last}`);
 const CLUSTER = "01920000-0000-7000-8000-0000000000cc";
 const LAST = "f".repeat(48);
 const MAXIMUM = Number.MAX_SAFE_INTEGER;
@@ -187,11 +187,11 @@ Deno.test("writes succeed despite hostile membership updates", async () => {
     wallMs: MAXIMUM,
     sessionsFrom: MAXIMUM,
   });
-  const updates = [SELF, HOSTILE, FRIEND].flatMap((id) =>
+  const updates = [SELF, HOSTILE, HONEST].flatMap((id) =>
     (["alive", "suspect", "dead", "leaving"] as const).flatMap((state) =>
       [0, 2 ** 20, 2 ** 40, MAXIMUM].map((incarnation): MemberUpdate => {
         const announced = { ...metadata("x".repeat(1_000)), startedAtMs: MAXIMUM, saidAt: incarnation };
-        return { id, incarnation, state, by: FRIEND, metadata: announced };
+        return { id, incarnation, state, by: HONEST, metadata: announced };
       })
     )
   );
@@ -214,7 +214,7 @@ Deno.test("writes succeed despite hostile membership updates", async () => {
 Deno.test("a hostile member cannot freeze the metadata of others", async () => {
   const server = await Server.start();
   const announced = (incarnation: number, address: string, saidAt: number): MemberUpdate => ({
-    id: FRIEND,
+    id: HONEST,
     incarnation,
     state: "alive",
     metadata: { ...metadata(address), saidAt },
@@ -222,20 +222,20 @@ Deno.test("a hostile member cannot freeze the metadata of others", async () => {
   server.receive(join(announced(0, "friend:1", 0)));
   server.receive({ kind: "gossip", updates: [announced(0, "evil:1", MAXIMUM)] });
   server.receive({ kind: "gossip", updates: [announced(1, "friend:2", 1)] });
-  assert.equal(server.core.membership.members.get(FRIEND)?.metadata?.address, "friend:2");
+  assert.equal(server.core.membership.members.get(HONEST)?.metadata?.address, "friend:2");
 });
 
 Deno.test("a hostile member cannot fetch local records", async () => {
   const server = await Server.start();
   server.receive(join());
   server.write({ op: "create", kind: "kept_volume", id: "v1", fields: { name: "data" } }, create("g1"));
-  const asked = (recordKind: string) => {
+  const request = (recordKind: string) => {
     server.sent.length = 0;
     const lists = [{ range: ["", "~"], hashes: [] }];
     server.receive({ kind: "compare", recordKind, salt: 1, isAnswer: false, cuts: [], lists, wanted: [] });
     return server.sent.flatMap((message) => message.kind === "records" ? message.records : []).length;
   };
-  assert.deepEqual([asked("group"), asked("kept_volume")], [1, 0]);
+  assert.deepEqual([request("group"), request("kept_volume")], [1, 0]);
 });
 
 Deno.test("no message sequence causes an exception or blocks writes", async () => {

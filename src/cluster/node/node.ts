@@ -121,7 +121,7 @@ export class ClusterNode implements Node {
     return new ClusterNode(options, stored);
   }
 
-  /** Listens to the cluster and joins it. @throws when the cluster address cannot be bound */
+  /** Starts the cluster listener and joins the cluster. @throws if the cluster address cannot be bound */
   async start(): Promise<void> {
     await this.#messenger?.start();
     this.#started = true;

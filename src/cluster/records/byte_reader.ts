@@ -33,8 +33,8 @@ export class ByteReader {
     return this.#bytes.subarray(this.#at - count, this.#at);
   }
 
-  /** Reads a number of at most `max`. `role` and `what` name it in errors, and are concatenated only on failure. */
-  number(what: string, max: number, role = ""): number {
+  /** Reads a number of at most `max`. `role` and `label` name it in errors, and are concatenated only on failure. */
+  number(label: string, max: number, role = ""): number {
     let value = 0;
     for (let i = 0; i < NUMBER_BYTES_MAX; i++) {
       const byte = this.byte();
@@ -42,21 +42,21 @@ export class ByteReader {
       if (byte >= 0x80) continue;
       if (byte === 0 && i > 0) break; // The same number fits in fewer bytes.
       if (value > max) {
-        throw new FormatError(`Cannot read packed record: ${role}${what} is ${value}, the limit is ${max}`);
+        throw new FormatError(`Cannot read packed record: ${role}${label} is ${value}, the limit is ${max}`);
       }
       return value;
     }
-    throw new FormatError(`Cannot read packed record: ${role}${what} is not a canonical number`);
+    throw new FormatError(`Cannot read packed record: ${role}${label} is not a canonical number`);
   }
 
   /** Reads a length-prefixed byte string of at most `max` bytes, as a view. */
-  block(what: string, max: number): Uint8Array {
-    return this.bytes(this.number(what, max, "length of "));
+  block(label: string, max: number): Uint8Array {
+    return this.bytes(this.number(label, max, "length of "));
   }
 
   /** Reads a length-prefixed UTF-8 string of at most `max` bytes. */
-  text(what: string, max: number): string {
-    const length = this.number(what, max, "length of ");
+  text(label: string, max: number): string {
+    const length = this.number(label, max, "length of ");
     if (length > this.remaining) throw truncatedError();
     const ascii = length <= SHORT_LENGTH_MAX ? asciiText(this.#bytes, this.#at, length) : undefined;
     if (ascii !== undefined) {
@@ -66,7 +66,7 @@ export class ByteReader {
     try {
       return utf8.decode(this.bytes(length));
     } catch {
-      throw new FormatError(`Cannot read packed record: ${what} is not UTF-8`);
+      throw new FormatError(`Cannot read packed record: ${label} is not UTF-8`);
     }
   }
 }

@@ -132,12 +132,12 @@ Deno.test("NameIndex is independent of update order", () => {
 });
 
 function expectedOwner(records: ReadonlyMap<string, RecordState>, email: string): string | undefined {
-  const wanted = normaliseName("user", "email", email);
+  const normalized = normaliseName("user", "email", email);
   return [...records.values()]
     .flatMap((record) =>
       uniqueNames(record).map(({ name, timestamp }) => ({ name, order: timestamp + record.id, id: record.id }))
     )
-    .filter(({ name }) => name === wanted)
+    .filter(({ name }) => name === normalized)
     .sort((a, b) => a.order < b.order ? -1 : 1)[0]?.id;
 }
 

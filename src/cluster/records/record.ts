@@ -7,7 +7,7 @@ export type RecordKind = string;
  */
 export type Timestamp = string;
 
-/** 16 hex digits: the first 8 bytes of SHA-256 over the packed record. Equal versions, equal contents. */
+/** The first 8 bytes of the packed record's SHA-256, as 16 hex digits. Equal versions imply equal contents. */
 export type Version = string;
 
 /** A register's value: anything that CBOR can represent without tags. */

@@ -71,7 +71,7 @@ export function bytesOf({ fields, sets }: RecordState): number {
 /** Describes the first write limit that a record exceeds, if any. */
 export function sizeProblem(state: RecordState): string | undefined {
   const { fields, sets } = state;
-  const found: ReadonlyArray<readonly [what: string, count: number, max: number]> = [
+  const found: ReadonlyArray<readonly [label: string, count: number, max: number]> = [
     ["fields", fields.size, WRITTEN_LIMITS.fields],
     ["sets", sets.size, WRITTEN_LIMITS.sets],
     ...[...sets].map(([name, { size }]) => [`elements in set "${name}"`, size, WRITTEN_LIMITS.setElements] as const),
@@ -82,10 +82,10 @@ export function sizeProblem(state: RecordState): string | undefined {
     `Cannot keep ${state.kind} "${state.id}": ${exceeded[0]} are ${exceeded[1]}, the limit is ${exceeded[2]}`;
 }
 
-function invalidName(what: string, text: string, max: number): FormatError {
+function invalidName(label: string, text: string, max: number): FormatError {
   return new FormatError(
-    `Cannot use "${text.slice(0, max)}" as ${what}: expected up to ${max} characters of ${
-      what === "id" ? "letters, digits and . _ : -" : "a-z, 0-9 and _, a letter first"
+    `Cannot use "${text.slice(0, max)}" as ${label}: expected up to ${max} characters of ${
+      label === "id" ? "letters, digits and . _ : -" : "a-z, 0-9 and _, a letter first"
     }`,
   );
 }

@@ -145,16 +145,16 @@ class TimestampTable {
 
 /** Names must come in strictly ascending order, or one record could be packed in several ways. */
 class TextOrder {
-  readonly #what: string;
+  readonly #label: string;
   #previous: string | undefined;
 
-  constructor(what: string) {
-    this.#what = what;
+  constructor(label: string) {
+    this.#label = label;
   }
 
   next(text: string): string {
     if (this.#previous !== undefined && text <= this.#previous) {
-      throw new FormatError(`Cannot read packed record: ${this.#what} "${text}" is out of order`);
+      throw new FormatError(`Cannot read packed record: ${this.#label} "${text}" is out of order`);
     }
     this.#previous = text;
     return text;

@@ -55,11 +55,11 @@ function fieldsAndSets(fields: Part[], sets: [string, Part[]][] = []): (writer: 
 
 const oneField = fieldsAndSets([["name", 0]]);
 
-function rejects(bytes: Uint8Array, what: string): void {
+function rejects(bytes: Uint8Array, description: string): void {
   assert.throws(() => unpackRecord(bytes), (error) => {
-    assert.ok(error instanceof FormatError, `${what}: ${error}`);
+    assert.ok(error instanceof FormatError, `${description}: ${error}`);
     return true;
-  }, what);
+  }, description);
 }
 
 Deno.test("unpackRecord() reads the documented layout", () => {

@@ -118,8 +118,8 @@ Deno.test("decodeValue() accepts only a single plain value", () => {
     [`${"81".repeat(CBOR_DEPTH_MAX + 1)}00`]: "too deep an array",
     [`9a${CBOR_ITEMS_MAX.toString(16).padStart(8, "0")}${"00".repeat(CBOR_ITEMS_MAX)}`]: "too many items",
   };
-  for (const [hex, what] of Object.entries(wrong)) {
-    assert.throws(() => decodeValue(bytesOfHex(hex)), FormatError, what);
+  for (const [hex, description] of Object.entries(wrong)) {
+    assert.throws(() => decodeValue(bytesOfHex(hex)), FormatError, description);
   }
 });
 

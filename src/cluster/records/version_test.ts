@@ -9,7 +9,7 @@ import { unpackRecord } from "./unpack.ts";
 import { encodeValue } from "./value.ts";
 import { recordVersion } from "./version.ts";
 
-Deno.test("recordVersion() is the same for a record, its bytes and a copy that went over the network", () => {
+Deno.test("recordVersion() is the same for a record, its bytes and a replicated copy", () => {
   fc.assert(fc.property(anyRecord, (state) => {
     const packed = packRecord(state);
     assert.match(recordVersion(state), /^[0-9a-f]{16}$/);

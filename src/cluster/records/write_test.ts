@@ -114,9 +114,9 @@ Deno.test("applyWrite() treats another encoding of the same value as unchanged",
 
 Deno.test("applyWrite() preserves fields that the client did not change", () => {
   const base: WriteBase = { fields: { username: "ann", email: "ann@x" }, sets: { groups: ["a", "b"] } };
-  const meanwhile = applied(ann, update({ fields: { email: "other@x" }, sets: { groups: ["a", "c"] } }), 2);
+  const concurrent = applied(ann, update({ fields: { email: "other@x" }, sets: { groups: ["a", "c"] } }), 2);
   const whole = update({ fields: { username: "anna", email: "ann@x" }, sets: { groups: ["a", "b", "d"] }, base });
-  assert.deepEqual(contents(applied(meanwhile, whole, 3)), {
+  assert.deepEqual(contents(applied(concurrent, whole, 3)), {
     username: ["anna", 3],
     email: ["other@x", 2],
     "groups.a": [true, 1],
@@ -129,8 +129,8 @@ Deno.test("applyWrite() preserves fields that the client did not change", () => 
 Deno.test("applyWrite() does not rewrite a value that was written concurrently", () => {
   const base: WriteBase = { fields: { email: "ann@x" }, sets: { groups: ["a", "b"] } };
   const edit: Contents = { fields: { email: "new@x" }, sets: { groups: ["b", "c"] } };
-  const meanwhile = applied(ann, update(edit), 2);
-  assert.equal(applied(meanwhile, update({ ...edit, base }), 3), meanwhile);
+  const concurrent = applied(ann, update(edit), 2);
+  assert.equal(applied(concurrent, update({ ...edit, base }), 3), concurrent);
 });
 
 Deno.test("applyWrite() compares with the current value if the base omits a field", () => {

@@ -92,10 +92,10 @@ class ResponseBuilder implements TurnResponse {
     const { index, salt } = this.compared;
     if (!this.#chargeScan(from, upTo)) return;
     const theirs = new Set(hashes);
-    const lacking: Entry[] = [];
-    for (const entry of index.entries(from, upTo)) if (!theirs.delete(shortHash(entry, salt))) lacking.push(entry);
+    const missing: Entry[] = [];
+    for (const entry of index.entries(from, upTo)) if (!theirs.delete(shortHash(entry, salt))) missing.push(entry);
     if (theirs.size > 0) this.wanted.push({ range: [from, upTo], hashes: [...theirs] });
-    this.#sendAll(lacking, upTo);
+    this.#sendAll(missing, upTo);
   }
 
   /** Sends the requested records of a range. */

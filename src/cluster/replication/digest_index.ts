@@ -123,15 +123,15 @@ export class DigestIndex {
   }
 
   /**
-   * Splits a range into `parts` of about equal size, and returns their bounds, including `from` and `upTo`. Each inner
+   * Splits a range into `rangeCount` similar parts, and returns their bounds, including `from` and `upTo`. Each inner
    * bound is the shortest string that separates its neighboring IDs.
    */
-  cut(from: string, upTo: string, parts: number): string[] {
+  cut(from: string, upTo: string, rangeCount: number): string[] {
     const { count } = this.digest(from, upTo);
     const bounds = [from];
     let position = 0, before = "";
     for (const { id } of this.entries(from, upTo)) {
-      if (position > 0 && position === Math.round(bounds.length * count / parts)) {
+      if (position > 0 && position === Math.round(bounds.length * count / rangeCount)) {
         bounds.push(shortestSeparator(before, id));
       }
       before = id;

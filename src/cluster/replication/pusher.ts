@@ -36,7 +36,7 @@ interface Item {
 interface Outbox {
   readonly waiting: Map<string, Item>;
   sent: { readonly sequence: number; readonly items: readonly Item[]; readonly isRepeat: boolean } | undefined;
-  /** The next push goes over the stream: a packet was lost. */
+  /** Set after a lost packet, so that the next push uses the stream. */
   isRepeat: boolean;
   /** Monotonic time of the last push. */
   sentMs: number;

@@ -52,8 +52,8 @@ Deno.test("RecordTable returns, counts and indexes the latest version of each re
       assert.equal(table.count("group"), live.length);
       for (const [id, state] of model) assert.deepEqual(table.packed("group", id), packRecord(state));
       for (const state of live) {
-        const rivals = live.filter((other) => nameOf(other) === nameOf(state));
-        const [owner] = rivals.map(({ id, fields }) => `${fields.get("name")!.timestamp} ${id}`).sort();
+        const claimants = live.filter((other) => nameOf(other) === nameOf(state));
+        const [owner] = claimants.map(({ id, fields }) => `${fields.get("name")!.timestamp} ${id}`).sort();
         assert.equal(table.owner("group", "name", nameOf(state)), owner.split(" ")[1]);
         assert.equal(table.losesName("group", state.id), !owner.endsWith(` ${state.id}`));
       }

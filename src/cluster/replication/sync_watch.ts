@@ -13,7 +13,7 @@ const RECENTLY_SYNCED_MS = 5_000;
 /** The sync state of one member, from its last status. */
 interface SyncState {
   inSync: boolean;
-  /** Records and tombstones it holds. */
+  /** The member's number of records and tombstones. */
   records: number;
   /** Monotonic times at which the member was last in sync, and at which it diverged. */
   lastInSyncMs: number;

@@ -150,6 +150,6 @@ export function checkedBatch(mutations: readonly Mutation[]): { batch: Batch; ke
   return { batch, keyBytes: keys, valueBytes: values };
 }
 
-function tooLarge(what: string): StoreError {
-  return new StoreError(`Cannot commit: ${what} fit into one commit; split it into several`);
+function tooLarge(limit: string): StoreError {
+  return new StoreError(`Cannot commit: ${limit} fit into one commit; split it into several`);
 }

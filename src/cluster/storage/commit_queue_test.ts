@@ -22,12 +22,12 @@ Deno.test("CommitQueue keeps batches within the size limit of an atomic operatio
 Deno.test("CommitQueue fails only the offending commit, and settles all in order", async () => {
   const { queue, writes } = queueOver((batch) => batch.has(keyText(["poison"])));
   const responses: string[] = [];
-  const ask = (name: string) =>
+  const enqueue = (name: string) =>
     queue.push([row(name), row(`${name} too`)]).then(
       () => responses.push(name),
       () => responses.push(`${name} failed`),
     );
-  await Promise.all(["a", "b", "poison", "c"].map(ask));
+  await Promise.all(["a", "b", "poison", "c"].map(enqueue));
   deepStrictEqual(responses, ["a", "b", "poison failed", "c"]);
   deepStrictEqual(writes.map((batch) => batch.size), [2, 2, 2]);
 });

@@ -93,14 +93,14 @@ Deno.test("archiveDatabase() moves the database with its WAL, and can be undone"
   inDirectory(async ({ dataDir, path }) => {
     await killed(dataDir);
     const clock = { ...systemClock, wallMs: () => Date.UTC(2026, 0, 2, 3, 4, 5, 678) };
-    const aside = await archiveDatabase({ dataDir, clock });
-    assert.equal(aside, `${path}.20260102T030405Z`);
+    const archived = await archiveDatabase({ dataDir, clock });
+    assert.equal(archived, `${path}.20260102T030405Z`);
     {
       await using store = await openKvStore({ dataDir });
       assert.equal(await store.get(ROW.key), undefined);
     }
     assert.equal(await archiveDatabase({ dataDir, clock }), `${path}.20260102T030405Z-2`);
-    for (const end of ["", "-wal"]) await Deno.rename(`${aside}${end}`, `${path}${end}`);
+    for (const end of ["", "-wal"]) await Deno.rename(`${archived}${end}`, `${path}${end}`);
     await using store = await openKvStore({ dataDir });
     assert.deepEqual(await store.get(ROW.key), ROW.value);
   }));
@@ -109,11 +109,11 @@ Deno.test("archiveDatabase() moves an invalid file, skips an empty directory and
   inDirectory(async ({ dataDir, path }) => {
     assert.equal(await archiveDatabase({ dataDir, clock: systemClock }), undefined);
     await Deno.writeTextFile(path, "a letter");
-    const aside = await archiveDatabase({ dataDir, clock: systemClock });
-    assert.equal(await Deno.readTextFile(aside!), "a letter");
+    const archived = await archiveDatabase({ dataDir, clock: systemClock });
+    assert.equal(await Deno.readTextFile(archived!), "a letter");
     await using _store = await openKvStore({ dataDir });
-    const hasty = { ...systemClock, monotonicMs: () => 100 * performance.now() };
-    await assert.rejects(archiveDatabase({ dataDir, clock: hasty }), /another knot server/);
+    const fastClock = { ...systemClock, monotonicMs: () => 100 * performance.now() };
+    await assert.rejects(archiveDatabase({ dataDir, clock: fastClock }), /another knot server/);
   }));
 
 /** Creates a store with data and closes it. */

@@ -67,8 +67,8 @@ async function readText(store: RecordStore, key: RowKey): Promise<string | undef
   return value && new TextDecoder().decode(value);
 }
 
-function corruptIdentityError(what: string, value: string): StoreError {
+function corruptIdentityError(label: string, value: string): StoreError {
   return new StoreError(
-    `Cannot read ${what} "${value.slice(0, 80)}" from the store: it is damaged. ${RESEED_REMEDY}`,
+    `Cannot read ${label} "${value.slice(0, 80)}" from the store: it is damaged. ${RESEED_REMEDY}`,
   );
 }

@@ -12,14 +12,14 @@ Deno.test("commits are durable and atomic across kill -9", async () => {
       const acknowledged = await writeUntilKilled(dataDir, killAfter);
       ok(acknowledged.length >= killAfter);
       await using store = await openKvStore({ dataDir });
-      await assertAllThere(store, acknowledged);
+      await assertAllStored(store, acknowledged);
     }
   } finally {
     await Deno.remove(dataDir, { recursive: true });
   }
 });
 
-async function assertAllThere(store: RecordStore, acknowledged: readonly number[]): Promise<void> {
+async function assertAllStored(store: RecordStore, acknowledged: readonly number[]): Promise<void> {
   const left = await numbers(store, "left");
   const missing = acknowledged.filter((index) => !left.has(index));
   deepStrictEqual(missing, [], "acknowledged commits were lost");
@@ -40,7 +40,7 @@ async function numbers(store: RecordStore, table: string): Promise<Set<number>> 
   return found;
 }
 
-/** Starts the writer, kills it after so many acknowledgements, and returns all that it had printed by then. */
+/** Starts the writer, kills it after a number of acknowledgements, and returns its output. */
 async function writeUntilKilled(dataDir: string, killAfter: number): Promise<number[]> {
   const config = join(import.meta.dirname!, "../../../deno.json");
   const writer = join(import.meta.dirname!, "../../../tests/fakes/kill_test_writer.ts");

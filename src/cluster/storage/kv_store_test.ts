@@ -131,7 +131,7 @@ Deno.test("openKvStore() reports a data directory that is a file", () =>
     await rejects(openKvStore({ dataDir }), namesFile(dataDir, /--data-dir/));
   }));
 
-Deno.test("openKvStore() reports rows that it cannot decode instead of passing them on", () =>
+Deno.test("openKvStore() reports rows that it cannot decode instead of returning them", () =>
   inDirectory(async (dataDir) => {
     const path = join(dataDir, DATABASE_FILE);
     await (await openKvStore({ dataDir }))[Symbol.asyncDispose]();

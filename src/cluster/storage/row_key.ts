@@ -63,12 +63,12 @@ export function beginsWith(key: RowKey, prefix: RowKey): boolean {
   return key.length >= prefix.length && prefix.every((part, i) => part === key[i]);
 }
 
-/** JavaScript's `<` compares UTF-16 units and so puts U+1F600 before U+FFEE; UTF-8 does not. */
+/** Compares in UTF-8 order. JavaScript's `<` compares UTF-16 units, which puts U+1F600 before U+FFEE. */
 function compareCodePoints(a: string, b: string): number {
   const shared = Math.min(a.length, b.length);
   for (let i = 0; i < shared; i++) {
     if (a.charCodeAt(i) === b.charCodeAt(i)) continue;
-    // At the second half of a pair the first halves were equal: the unit order is then the code point order.
+    // At a low surrogate the high surrogates were equal, so unit order equals code point order.
     return a.codePointAt(i)! - b.codePointAt(i)!;
   }
   return a.length - b.length;

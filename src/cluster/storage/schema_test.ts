@@ -34,10 +34,10 @@ Deno.test("openSchema() resumes an interrupted migration", async () => {
 });
 
 Deno.test("openSchema() rejects an invalid version", async () => {
-  for (const mark of ["", "0", "-1", "1.5", "one"]) {
+  for (const stored of ["", "0", "-1", "1.5", "one"]) {
     using kv = await Deno.openKv(":memory:");
-    await kv.set(SCHEMA_KEY, new TextEncoder().encode(mark));
-    await rejects(openSchema({ kv, path: "knot.db" }), StoreError, mark);
+    await kv.set(SCHEMA_KEY, new TextEncoder().encode(stored));
+    await rejects(openSchema({ kv, path: "knot.db" }), StoreError, stored);
   }
 });
 

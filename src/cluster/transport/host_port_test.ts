@@ -29,7 +29,7 @@ const portOf = (address: string) => Number(/:(\d+)$/.exec(address)![1]);
 Deno.test("hostPortTransport() tries every address of a name, for streams and for packets", async () => {
   const acceptor = new Acceptor();
   await using far = await open(acceptor);
-  // Nothing listens on the first; the kernel has no IPv6 socket here, so packets to it fail at once.
+  // The first address has no listener. Without an IPv6 socket, packets to it fail immediately.
   const resolver: Resolver = { ...unknown, addresses: () => Promise.resolve(["::1", "127.0.0.1"]) };
   await using near = await open(new Acceptor(), { resolver });
   const name = `knot1.internal:${portOf(far.address)}`;
@@ -43,7 +43,7 @@ Deno.test("hostPortTransport() tries every address of a name, for streams and fo
 
 Deno.test("hostPortTransport() sends packets to the address that accepted a stream", async () => {
   const acceptor = new Acceptor();
-  await using far = await open(acceptor); // On IPv4 alone.
+  await using far = await open(acceptor); // IPv4 only.
   const resolver: Resolver = { ...unknown, addresses: () => Promise.resolve(["::1", "127.0.0.1"]) };
   const near = await open(new Acceptor(), { host: "::", resolver }).catch(() => undefined);
   if (!near) return; // This machine has no IPv6 loopback.
@@ -111,12 +111,12 @@ Deno.test("hostPortTransport() closes the stream of a peer that does not read, a
   const received = new StreamRecorder();
   const stream = await near.dial(`127.0.0.1:${(mute.addr as Deno.NetAddr).port}`, received);
   const conn = await mute.accept();
-  for (let i = 0; i < 64 && received.endings.length === 0; i++) {
+  for (let i = 0; i < 64 && received.closeReasons.length === 0; i++) {
     stream.write(new Uint8Array(2 ** 20));
     assert.ok(stream.bufferedBytes <= 32 * 2 ** 20);
     await Promise.resolve();
   }
-  assert.match(received.endings[0], /reads too slowly: more than 32 MiB/);
+  assert.match(received.closeReasons[0], /reads too slowly: more than 32 MiB/);
   assert.equal(stream.bufferedBytes, 0);
   conn.close();
   mute.close();

@@ -33,13 +33,13 @@ export interface Stream {
 
 /** Callbacks of a transport. Exceptions are logged and ignored. */
 export interface TransportHandlers {
-  /** One datagram came in. `from` is the sender's socket address. */
+  /** A datagram arrived. `from` is the sender's socket address. */
   packet(from: Address, payload: Uint8Array): void;
   /** Returns the handlers for an incoming stream. */
   accepted(stream: Stream): StreamHandlers;
 }
 
-/** Moves bytes between servers. Knows addresses and bytes, never messages or members. */
+/** Carries bytes between server addresses. It is independent of messages and members. */
 export interface Transport extends AsyncDisposable {
   /** Where this end listens, with port 0 resolved once `start` is done: `host:port`, or the advertised URL. */
   readonly address: Address;
@@ -93,7 +93,7 @@ export type DialFailure =
   /** This end is stopping. */
   | "stopped";
 
-/** No stream could be opened; the message names the address and the cause. */
+/** A failure to open a stream. The message includes the address and the cause. */
 export class DialError extends Error {
   override readonly name = "DialError";
   readonly reason: DialFailure;

@@ -30,7 +30,7 @@ export interface WebsocketOptions {
   readonly caCerts?: readonly string[];
   /** Disables certificate verification (`server.tls.skip_verify`). */
   readonly skipVerify?: boolean;
-  /** Goes through the proxy of the environment (`server.cluster.use_proxy`). */
+  /** Uses the proxy from the environment (`server.cluster.use_proxy`). */
   readonly useProxy?: boolean;
   readonly clock: Clock;
   readonly log: Logger;

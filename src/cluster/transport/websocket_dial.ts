@@ -34,17 +34,19 @@ export function openWebsocket<S>(
     function abort() {
       giveUp(() => reject(signal.reason));
     }
-    function refused(cause: string) {
+    function handshakeFailure(cause: string) {
       giveUp(() => resolve({ kind: "refused", cause }));
     }
     signal.addEventListener("abort", abort);
     socket.onerror = (event) => {
       const cause = (event as ErrorEvent).message || "no cause given";
-      refused(cause + (/certificate|NoApplicationProtocol/i.test(cause) ? "" : NO_UPGRADE_HINT));
+      handshakeFailure(cause + (/certificate|NoApplicationProtocol/i.test(cause) ? "" : NO_UPGRADE_HINT));
     };
-    socket.onclose = () => refused("closed before it opened");
+    socket.onclose = () => handshakeFailure("closed before it opened");
     socket.onopen = () => {
-      if (socket.protocol !== SUBPROTOCOL) return refused(`it did not select the subprotocol "${SUBPROTOCOL}"`);
+      if (socket.protocol !== SUBPROTOCOL) {
+        return handshakeFailure(`it did not select the subprotocol "${SUBPROTOCOL}"`);
+      }
       signal.removeEventListener("abort", abort);
       socket.onopen = null;
       resolve({ kind: "opened", stream: adopt(socket) });

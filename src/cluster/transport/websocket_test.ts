@@ -27,10 +27,10 @@ Deno.test("clusterRoute serves a challenge, and returns 403 with a reason for an
   const app = new Hono().get("/cluster", transport.clusterRoute);
   assert.equal((await app.request("/cluster")).status, 503, "not started yet");
   await transport.start(new Acceptor());
-  const asked = await app.request("/cluster");
-  assert.equal(asked.status, 200);
-  assert.equal(asked.headers.get("cache-control"), "no-store");
-  assert.deepEqual(await asked.json(), { challenge: "challenge-1", protocol: "knot-cluster" });
+  const challenged = await app.request("/cluster");
+  assert.equal(challenged.status, 200);
+  assert.equal(challenged.headers.get("cache-control"), "no-store");
+  assert.deepEqual(await challenged.json(), { challenge: "challenge-1", protocol: "knot-cluster" });
   const upgrade = (protocols: string) =>
     app.request("/cluster", { headers: { upgrade: "websocket", "sec-websocket-protocol": protocols } });
   for (
@@ -43,9 +43,9 @@ Deno.test("clusterRoute serves a challenge, and returns 403 with a reason for an
       ["knot1, key.challenge-9", "expired"],
     ]
   ) {
-    const refused = await upgrade(protocols);
-    assert.equal(refused.status, 403, protocols);
-    const body = await refused.json();
+    const rejected = await upgrade(protocols);
+    assert.equal(rejected.status, 403, protocols);
+    const body = await rejected.json();
     assert.equal(body.verdict, verdict, protocols);
     assert.equal(typeof body.error, "string");
   }
@@ -98,14 +98,14 @@ Deno.test("websocketTransport() describes an endpoint that is not a cluster peer
       "unreachable",
     ],
   ];
-  for (const [what, handler, message, reason] of cases) {
+  for (const [description, handler, message, reason] of cases) {
     await using server = serveHttp(handler);
     await assert.rejects(
       near.transport.dial(server.address, new StreamRecorder()),
       (error: Error & { reason: string }) => {
-        assert.match(error.message, message, what);
-        assert.ok(error.message.includes(`"${server.address}"`), what);
-        assert.equal(error.reason, reason, what);
+        assert.match(error.message, message, description);
+        assert.ok(error.message.includes(`"${server.address}"`), description);
+        assert.equal(error.reason, reason, description);
         return true;
       },
     );
@@ -150,8 +150,8 @@ Deno.test("websocketTransport() rejects text messages and unknown subprotocols",
   assert.equal(socket.protocol, "knot1");
   socket.send("text");
   assert.equal((await closed).code, 1003);
-  await eventually("the end", () => acceptor.recorders[0].endings.length === 1);
-  assert.deepEqual(acceptor.recorders[0].endings, ["the peer sent text"]);
+  await eventually("the end", () => acceptor.recorders[0].closeReasons.length === 1);
+  assert.deepEqual(acceptor.recorders[0].closeReasons, ["the peer sent text"]);
 });
 
 Deno.test("an outbound stream closes immediately on a text message", async () => {

@@ -18,7 +18,7 @@ const RESPONSE_LABEL = utf8ToBytes("knot admission response");
 /** Result of checking a challenge response. `expired` means a correct key with an unknown or outdated challenge. */
 export type AdmissionVerdict = "accepted" | "other_key" | "expired" | "garbage";
 
-/** In place of a key id: the response proves that its sender knows the server's public key. */
+/** Replaces the key ID in a response that proves knowledge of the server's public key. */
 const BY_PUBLIC_KEY = new Uint8Array(KEY_ID_BYTES);
 
 /**

@@ -110,8 +110,8 @@ Deno.test("appended fields are ignored, and unknown kinds are distinguished from
     assert.deepEqual(readMessage(encode([...items, "more"])), sent, sent.kind);
   }
   assert.equal(problemOf(encode([99, "an unknown message"])), "unknown_kind");
-  for (const nonsense of [["push_ack", 1], [], [9], 9, {}, null]) {
-    assert.notEqual(problemOf(encode(nonsense)), "read", JSON.stringify(nonsense));
+  for (const malformed of [["push_ack", 1], [], [9], 9, {}, null]) {
+    assert.notEqual(problemOf(encode(malformed)), "read", JSON.stringify(malformed));
   }
   assert.equal(problemOf(Uint8Array.of(...messageBytes(EXAMPLES.push_ack[0]), 0)), "malformed", "bytes after the end");
 });

@@ -28,8 +28,8 @@ export interface ClusterKeys {
 const SALT = utf8ToBytes("knot cluster key v1");
 
 /**
- * Stretches the cluster key with HKDF-SHA256 (RFC 5869) into separate keys. It must be random (`knot genkey`): nothing here makes
- * a guessable one safe.
+ * Derives separate keys from the cluster key with HKDF-SHA256 (RFC 5869). The cluster key must be random (`knot
+ * genkey`), because HKDF does not strengthen a guessable one.
  *
  * @param clusterKey never empty
  */

@@ -25,7 +25,7 @@ export class ReplayWindow {
   /** Records a counter. Call it only after the packet has been authenticated. */
   mark(counter: number): void {
     if (counter < this.#next - REPLAY_WINDOW_PACKETS) return;
-    const passed = counter - this.#next; // Skipped counters, which may still come.
+    const passed = counter - this.#next; // Skipped counters may still arrive.
     if (passed >= REPLAY_WINDOW_PACKETS) this.#bits.fill(0);
     else for (let skipped = this.#next; skipped < counter; skipped++) this.#bits[wordOf(skipped)] &= ~bitOf(skipped);
     this.#bits[wordOf(counter)] |= bitOf(counter);

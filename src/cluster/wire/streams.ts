@@ -12,7 +12,7 @@ import { type StreamFailure, type StreamFailureReason, StreamHandshake } from ".
 
 /** Limits of a stream. */
 export interface StreamLimits {
-  /** Longest message either way, in bytes. */
+  /** Maximum message size in either direction, in bytes. */
   readonly messageBytesMax: number;
 }
 

@@ -31,10 +31,10 @@ interface SessionOptions {
   readonly seed?: number;
   readonly now?: () => number;
   /** The peer's public key, if this end knows it. */
-  readonly knows?: Uint8Array;
+  readonly knownKey?: Uint8Array;
 }
 
-function session(role: Role, { knows, seed, ...options }: SessionOptions = {}): StreamSession {
+function session(role: Role, { knownKey, seed, ...options }: SessionOptions = {}): StreamSession {
   const random = seededRandom(seed ?? (role === "initiator" ? 1 : 2));
   const other = role === "initiator" ? "responder" : "initiator";
   return new StreamSession({
@@ -44,8 +44,8 @@ function session(role: Role, { knows, seed, ...options }: SessionOptions = {}): 
     compression: true,
     now: () => 0,
     ...options,
-    theirKey: knows,
-    publicKeyOf: (id) => id === PEERS[other].nodeId ? knows : undefined,
+    theirKey: knownKey,
+    publicKeyOf: (id) => id === PEERS[other].nodeId ? knownKey : undefined,
     entropy: (length) => Uint8Array.from({ length }, () => random.below(256)),
   });
 }
@@ -67,8 +67,8 @@ function receiveInChunks(to: StreamSession, bytes: Uint8Array, random: Random, c
 /** Creates the sessions of two members that know each other. */
 function members(options: { initiator?: SessionOptions; responder?: SessionOptions } = {}) {
   return [
-    session("initiator", { knows: OWN.responder.own.publicKey, ...options.initiator }),
-    session("responder", { knows: OWN.initiator.own.publicKey, ...options.responder }),
+    session("initiator", { knownKey: OWN.responder.own.publicKey, ...options.initiator }),
+    session("responder", { knownKey: OWN.initiator.own.publicKey, ...options.responder }),
   ];
 }
 
@@ -91,9 +91,9 @@ function exchange(initiator: StreamSession, responder: StreamSession) {
 /** Completes a handshake, and returns both ends and the exchanged bytes. */
 function established(options: Parameters<typeof members>[0] = {}) {
   const [initiator, responder] = members(options);
-  const talk = exchange(initiator, responder);
-  assert.deepEqual([talk.initiator?.established, talk.responder?.established], [true, true]);
-  const [first, second, third] = talk.written;
+  const exchanged = exchange(initiator, responder);
+  assert.deepEqual([exchanged.initiator?.established, exchanged.responder?.established], [true, true]);
+  const [first, second, third] = exchanged.written;
   return { initiator, responder, first, second, third };
 }
 
@@ -118,39 +118,39 @@ Deno.test("members need no common cluster key", () => {
 });
 
 Deno.test("dialing by address fetches the public key, and both sides prove the cluster key", () => {
-  for (const knows of [undefined, OWN.initiator.own.publicKey]) {
-    const [initiator, responder] = [session("initiator"), session("responder", { knows })];
-    const talk = exchange(initiator, responder);
-    assert.equal(talk.written.length, 6, "key request, key response, hello, response, proof, empty write");
+  for (const knownKey of [undefined, OWN.initiator.own.publicKey]) {
+    const [initiator, responder] = [session("initiator"), session("responder", { knownKey })];
+    const exchanged = exchange(initiator, responder);
+    assert.equal(exchanged.written.length, 6, "key request, key response, hello, response, proof, empty write");
     assert.deepEqual([initiator.peer?.nodeId, responder.peer?.nodeId], [
       PEERS.responder.nodeId,
       PEERS.initiator.nodeId,
     ]);
-    for (let at = 1; at < 4; at += 2) assert.ok(talk.written[at].length <= talk.written[at - 1].length);
+    for (let at = 1; at < 4; at += 2) assert.ok(exchanged.written[at].length <= exchanged.written[at - 1].length);
   }
 });
 
 Deno.test("an unknown initiator must prove the cluster key even if it knows the responder", () => {
-  established({ responder: { knows: undefined } });
+  established({ responder: { knownKey: undefined } });
   const [initiator, responder] = members({
     initiator: { keys: keysOf(11, OTHER_KEYS) },
-    responder: { knows: undefined },
+    responder: { knownKey: undefined },
   });
   assert.equal(exchange(initiator, responder).responder?.failure?.reason, "other_key");
 });
 
 Deno.test("a known ID with a different key pair is rejected and reported on both sides", () => {
   const [initiator, responder] = members({ initiator: { keys: keysOf(66) } });
-  const talk = exchange(initiator, responder);
-  assert.equal(talk.responder?.failure?.nodeId, PEERS.initiator.nodeId);
-  assert.match(talk.responder!.failure!.text, /uses the ID of a server that has another key pair/);
-  assert.match(talk.initiator!.failure!.text, /knows this server's ID with another key pair/);
+  const exchanged = exchange(initiator, responder);
+  assert.equal(exchanged.responder?.failure?.nodeId, PEERS.initiator.nodeId);
+  assert.match(exchanged.responder!.failure!.text, /uses the ID of a server that has another key pair/);
+  assert.match(exchanged.initiator!.failure!.text, /knows this server's ID with another key pair/);
 });
 
 Deno.test("an initiator that expects a previous server at the address gets a specific error", () => {
-  const [initiator, responder] = members({ initiator: { knows: keysOf(66).own.publicKey } });
-  const talk = exchange(initiator, responder);
-  assert.deepEqual([talk.responder?.failure?.reason, talk.initiator?.failure?.reason], ["not_us", "not_us"]);
+  const [initiator, responder] = members({ initiator: { knownKey: keysOf(66).own.publicKey } });
+  const exchanged = exchange(initiator, responder);
+  assert.deepEqual([exchanged.responder?.failure?.reason, exchanged.initiator?.failure?.reason], ["not_us", "not_us"]);
 });
 
 Deno.test("messages of any size arrive intact and in order for any chunking", () => {
@@ -187,7 +187,7 @@ Deno.test("ten megabytes in small chunks are reassembled", () => {
   recordTiming("reassemble a 10 MiB message", performance.now() - startedMs);
 });
 
-Deno.test("compression makes the stream smaller, and either end may have it off", () => {
+Deno.test("compression makes the stream smaller, and either end can disable it", () => {
   const message = bytes("all work and no play makes jack a dull boy. ".repeat(100));
   for (const [ours, theirs] of [[true, false], [false, true]]) {
     const { initiator, responder } = established({
@@ -245,9 +245,9 @@ Deno.test("a protocol mismatch is reported on both sides", () => {
 
 Deno.test("a server detects a stream to itself", () => {
   const [initiator, responder] = [session("initiator"), session("responder", PEERS.initiator)];
-  const talk = exchange(initiator, responder);
-  assert.equal(talk.initiator?.failure?.reason, "own");
-  assert.equal(talk.responder?.failure, undefined, "no warning is needed");
+  const exchanged = exchange(initiator, responder);
+  assert.equal(exchanged.initiator?.failure?.reason, "own");
+  assert.equal(exchanged.responder?.failure, undefined, "no warning is needed");
 });
 
 Deno.test("garbage is rejected at its first bytes, without a response", () => {
@@ -264,10 +264,10 @@ Deno.test("an out-of-order handshake message is rejected", () => {
   assert.equal(session("initiator").receive(first).failure?.reason, "garbage");
   assert.equal(session("responder").receive(second).failure?.reason, "garbage");
   assert.equal(session("responder").receive(third).failure?.reason, "garbage");
-  const ask = session("initiator").start()!;
+  const opening = session("initiator").start()!;
   const responder = session("responder");
-  assert.equal(responder.receive(ask).failure, undefined);
-  assert.equal(responder.receive(ask).failure?.reason, "garbage");
+  assert.equal(responder.receive(opening).failure, undefined);
+  assert.equal(responder.receive(opening).failure?.reason, "garbage");
 });
 
 Deno.test("a failed stream ignores further input and keeps its error", () => {

@@ -61,7 +61,7 @@ export type SetupOutcome =
   | { readonly kind: "set_up"; readonly userId: string }
   | { readonly kind: "already_set_up" }
   | { readonly kind: "wrong_token" }
-  /** Still looking for a populated peer. */
+  /** Still searching for a populated peer. */
   | { readonly kind: "joining" }
   | { readonly kind: "rate_limited"; readonly retryAfterSeconds: number }
   | { readonly kind: "invalid"; readonly fields: FieldErrors }

@@ -38,8 +38,8 @@ export function added({ given, sets }: SetChange, name: string): string[] {
 
 /** Returns the elements that a change removes from a set. */
 export function removed({ given, sets }: SetChange, name: string): string[] {
-  const wanted = textsIn(given[name]);
-  return wanted === undefined ? [] : (sets[name] ?? []).filter((element) => !wanted.includes(element));
+  const requested = textsIn(given[name]);
+  return requested === undefined ? [] : (sets[name] ?? []).filter((element) => !requested.includes(element));
 }
 
 /** Returns the strings in an array, or undefined for other values. */

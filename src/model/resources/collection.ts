@@ -76,7 +76,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
   async create(principal: Principal, input: unknown, options: CreateOptions = {}): Promise<CreateOutcome> {
     const { key = "", isKeyStrict, write } = options;
     const { matchesRequest, renewed } = this.rules;
-    return await this.parts.creations.make({ principal, kinds: this.kind.records, key, input, isKeyStrict, write }, {
+    return await this.deps.creations.create({ principal, kinds: this.kind.records, key, input, isKeyStrict, write }, {
       create: (id) => this.#create(principal, input, options, id),
       matchesRequest: matchesRequest && ((record) => matchesRequest(record, input)),
       renewed,
@@ -111,7 +111,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     const name = this.nameOf(id), before = this.reader.whole(record);
     const outcome = await this.#commit(
       change,
-      async () => deleted(await this.parts.node.write([{ op: "delete", kind, id }], this.#writeOptions(kind, write))),
+      async () => deleted(await this.deps.node.write([{ op: "delete", kind, id }], this.#writeOptions(kind, write))),
     );
     if (outcome.kind !== "deleted") return outcome;
     await this.rules.committed?.(change);
@@ -123,14 +123,14 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     principal: Principal,
     input: unknown,
     { write, by }: CreateOptions,
-    wantedId?: string,
+    requestedId?: string,
   ): Promise<CreateOutcome> {
     const rejected = this.#authorize(principal, "create");
     if (rejected) return rejected;
     const checked = check(this.#newInput, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
-    const { node, clock, entropy } = this.parts;
-    const id = wantedId ?? recordId(clock.wallMs(), entropy(16));
+    const { node, clock, entropy } = this.deps;
+    const id = requestedId ?? recordId(clock.wallMs(), entropy(16));
     const given = { ...this.#defaults, ...definedIn(checked.value) };
     const change: Change = { task: "create", principal, id, record: undefined, given, sets: {} };
     const stored = await this.#stored(change);
@@ -176,7 +176,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     } as const;
     const outcome = await this.#commit(
       change,
-      async () => updated(await this.parts.node.write([edit], this.#writeOptions(record.kind, write))),
+      async () => updated(await this.deps.node.write([edit], this.#writeOptions(record.kind, write))),
     );
     if (outcome.kind !== "updated") return outcome;
     await this.rules.committed?.(change);
@@ -193,8 +193,8 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     if (rejected) return rejected;
     if (builtIn === undefined) return record ?? { kind: "not_found" };
     const { one, nameField } = this.kind;
-    const what = `The ${String(builtIn[nameField]).toLowerCase()} ${one}`;
-    return { kind: "forbidden", reason: `${what} is built in and cannot be changed or deleted` };
+    const subject = `The ${String(builtIn[nameField]).toLowerCase()} ${one}`;
+    return { kind: "forbidden", reason: `${subject} is built in and cannot be changed or deleted` };
   }
 
   #authorize(principal: Principal, task: Change["task"], record?: RecordView): Rejection | undefined {
@@ -210,7 +210,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
   }
 
   #unknownRecords(change: Change): Rejection | undefined {
-    const { node } = this.parts;
+    const { node } = this.deps;
     const fields: Record<string, string> = {};
     for (const [name, { of }] of Object.entries(this.kind.fields)) {
       if (of === undefined || of === "permission") continue;
@@ -234,16 +234,16 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     const taken = task !== "create"
       ? []
       : unique.filter(([name]) =>
-        typeof given[name] === "string" && this.parts.node.findByName(kind, name, given[name]) !== undefined
+        typeof given[name] === "string" && this.deps.node.findByName(kind, name, given[name]) !== undefined
       );
     if (taken.length > 0) {
       return { kind: "name_taken", fields: Object.fromEntries(taken.map(([name]) => [name, "is taken"])) };
     }
     const name = given[nameField];
     if (hasCaseInsensitiveName === undefined || typeof name !== "string") return undefined;
-    const namesake = await this.namesake({ id, name });
-    if (namesake === undefined) return undefined;
-    return { kind: "name_taken", fields: { [nameField]: `is taken by "${namesake}"` } };
+    const similarName = await this.similarName({ id, name });
+    if (similarName === undefined) return undefined;
+    return { kind: "name_taken", fields: { [nameField]: `is taken by "${similarName}"` } };
   }
 
   #commit<Outcome>(change: Change, write: () => Promise<Outcome>): Promise<Outcome | Rejection> {
@@ -271,13 +271,13 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     changed?: readonly string[];
     by?: string;
   }): void {
-    const { one, fields, inputs } = this.kind, { node } = this.parts;
+    const { one, fields, inputs } = this.kind, { node } = this.deps;
     const word = TASKS[task];
     const logged = changed.filter((field) => inputs[field]?.isProof !== true).join(", ");
     const stored = this.reader.byId(id), after = stored && this.reader.whole(stored);
     const values = auditedValues(node, this.kind, { before, after, names: Object.keys(after ? given : fields) });
     const owner = node.get("user", String(record?.fields.user_id))?.fields.username;
-    this.parts.accounts.audit.record(auditEventOf(principal, {
+    this.deps.accounts.audit.record(auditEventOf(principal, {
       event: `${one.charAt(0).toUpperCase()}${one.slice(1)} ${word}`,
       details: `${word}d ${one} ${name}`,
       properties: {

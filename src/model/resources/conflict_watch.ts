@@ -20,10 +20,10 @@ export function watchConflicts(
   },
 ): () => void {
   const logged = new BoundedMap<string, true>(LOGGED_MAX);
-  let cancelLook: (() => void) | undefined;
+  let cancelCheck: (() => void) | undefined;
   let hadAdmin = true;
-  const lookForAdmin = () => {
-    cancelLook = undefined;
+  const checkForAdmin = () => {
+    cancelCheck = undefined;
     const hasAdmin = activeAdmins(node, accounts.members).length > 0 || node.status().readiness.kind !== "ready";
     if (hadAdmin && !hasAdmin) {
       log.error("No active administrator remains: create one with knot admin create-user NAME EMAIL --admin");
@@ -31,18 +31,18 @@ export function watchConflicts(
     hadAdmin = hasAdmin;
   };
   const unsubscribe = node.onChange(({ kind, id }) => {
-    if (kind === "user") cancelLook ??= clock.after(DEBOUNCE_MS, lookForAdmin);
-    const what = kinds.find(({ records: [shared] }) => shared === kind);
-    if (what === undefined) return;
+    if (kind === "user") cancelCheck ??= clock.after(DEBOUNCE_MS, checkForAdmin);
+    const definition = kinds.find(({ records: [shared] }) => shared === kind);
+    if (definition === undefined) return;
     if (!node.inConflict(kind, id)) return void logged.delete(id);
     if (logged.peek(id)) return;
     logged.set(id, true);
-    const { email, [what.nameField]: name } = node.get(kind, id)?.fields ?? {};
-    const message = `Name conflict: rename or delete the newer ${what.one}`;
+    const { email, [definition.nameField]: name } = node.get(kind, id)?.fields ?? {};
+    const message = `Name conflict: rename or delete the newer ${definition.one}`;
     log.warn(message, { id, name, email });
   });
   return () => {
     unsubscribe();
-    cancelLook?.();
+    cancelCheck?.();
   };
 }

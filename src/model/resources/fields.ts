@@ -3,7 +3,7 @@ import { line, lineKey, list } from "../../base/mod.ts";
 import type { Value } from "../../cluster/records/mod.ts";
 import type { Field } from "./definition.ts";
 
-type More<T> = Partial<Omit<Field<T>, "label">>;
+type FieldOptions<T> = Partial<Omit<Field<T>, "label">>;
 
 /** Fits a client's signed 32-bit integer. */
 const INTEGER_MAX = 2_147_483_647;
@@ -13,7 +13,7 @@ const ZONES_MAX = 256;
 const ZONE_CHARACTERS_MAX = 64;
 
 /** Defines a string field, single-line by default. */
-export function textField(label: string, more: More<string> = {}): Field<string> {
+export function textField(label: string, more: FieldOptions<string> = {}): Field<string> {
   return { control: "line", label, rule: line.max(255), default: "", ...more };
 }
 
@@ -21,17 +21,20 @@ export function textField(label: string, more: More<string> = {}): Field<string>
 export const nameField = textField("Name", { rule: line.min(1).max(64), isRequired: true });
 
 /** Defines a non-negative integer field. */
-export function numberField(label: string, { max = INTEGER_MAX, ...more }: More<number> & { max?: number } = {}) {
+export function numberField(
+  label: string,
+  { max = INTEGER_MAX, ...more }: FieldOptions<number> & { max?: number } = {},
+) {
   return { control: "number", label, rule: z.int().min(0).max(max), default: 0, ...more } satisfies Field<number>;
 }
 
 /** Defines a boolean field. */
-export function flagField(label: string, more: More<boolean> = {}): Field<boolean> {
+export function flagField(label: string, more: FieldOptions<boolean> = {}): Field<boolean> {
   return { control: "yes_no", label, rule: z.boolean(), default: false, ...more };
 }
 
 /** Defines an enum field that defaults to its first choice. Empty input leaves it unchanged. */
-export function choiceField(label: string, choices: readonly [string, ...string[]], more: More<string> = {}) {
+export function choiceField(label: string, choices: readonly [string, ...string[]], more: FieldOptions<string> = {}) {
   const field: Field<string> = { control: "choice", label, rule: z.enum(choices), default: choices[0], choices };
   return { ...field, ignoresEmpty: true, ...more } satisfies Field<string>;
 }
@@ -39,13 +42,17 @@ export function choiceField(label: string, choices: readonly [string, ...string[
 /** Defines a field that references other records by ID. */
 export function recordsField(
   label: string,
-  { of, idsMax, ...more }: More<string[]> & { of: "group" | "role"; idsMax: number },
+  { of, idsMax, ...more }: FieldOptions<string[]> & { of: "group" | "role"; idsMax: number },
 ): Field<string[]> {
   return { control: "records", label, of, rule: list(z.string().max(ID_CHARACTERS_MAX), idsMax), default: [], ...more };
 }
 
 /** Defines an unordered list of strings. */
-export function wordsField(label: string, rule: Field<string[]>["rule"], more: More<string[]> = {}): Field<string[]> {
+export function wordsField(
+  label: string,
+  rule: Field<string[]>["rule"],
+  more: FieldOptions<string[]> = {},
+): Field<string[]> {
   return { control: "words", label, rule, default: [], ...more };
 }
 
@@ -67,7 +74,7 @@ export const zonesField = wordsField(
 /** Defines a list of objects. `row` supplies defaults for stored cells that are missing or have the wrong type. */
 export function rowsField<Row extends { [cell: string]: string | number | boolean }>(
   label: string,
-  { row, rule, ...more }: More<Row[]> & { row: Row; rule: Field<Row[]>["rule"] },
+  { row, rule, ...more }: FieldOptions<Row[]> & { row: Row; rule: Field<Row[]>["rule"] },
 ): Field<Row[]> {
   const isRow = (value: Value): value is { [cell: string]: Value } =>
     typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);

@@ -4,7 +4,7 @@ import type { Node, WriteOptions } from "../../cluster/node/mod.ts";
 import type { RecordKind, RecordView } from "../../cluster/records/mod.ts";
 import { definedIn, type Stored } from "./change.ts";
 
-const USE = "ids of creations";
+const KEY_PURPOSE = "ids of creations";
 
 /** Excluded from ID derivation, where they could be brute-forced, and compared with the record instead. */
 const SECRETS = new Set(["password", "value"]);
@@ -50,30 +50,31 @@ export class IdempotentCreator {
   }
 
   /** Creates at most one record per key and input. Without a key, every call creates one. */
-  async make(creation: CreateRequest, maker: CreateHooks): Promise<CreateOutcome> {
+  async create(creation: CreateRequest, hooks: CreateHooks): Promise<CreateOutcome> {
     const { kinds, key, isKeyStrict } = creation;
     const id = key === "" ? undefined : await this.#idOf(creation);
-    if (id === undefined) return await maker.create();
+    if (id === undefined) return await hooks.create();
     if (isKeyStrict && this.#isKeyReused(kinds, id)) return { kind: "key_reused" };
-    const running = this.#running.get(id) ?? this.#make(id, creation, maker).finally(() => this.#running.delete(id));
+    const running = this.#running.get(id) ??
+      this.#createOnce(id, creation, hooks).finally(() => this.#running.delete(id));
     this.#running.set(id, running);
     return await running;
   }
 
-  async #make(id: string, creation: CreateRequest, maker: CreateHooks): Promise<CreateOutcome> {
+  async #createOnce(id: string, creation: CreateRequest, hooks: CreateHooks): Promise<CreateOutcome> {
     const { kinds } = creation;
     const find = () => kinds.map((kind) => this.#node.get(kind, id)).find((record) => record !== undefined);
-    const made = find();
-    if (made !== undefined) {
-      const isSame = await maker.matchesRequest?.(made) ?? true;
-      return isSame ? await this.#replay(made, creation, maker) : await maker.create();
+    const existing = find();
+    if (existing !== undefined) {
+      const isSame = await hooks.matchesRequest?.(existing) ?? true;
+      return isSame ? await this.#replay(existing, creation, hooks) : await hooks.create();
     }
     // After a deletion, the same request creates a new record.
     const isDeleted = kinds.some((kind) => this.#node.isKnown(kind, id));
-    const outcome = await maker.create(isDeleted ? undefined : id);
+    const outcome = await hooks.create(isDeleted ? undefined : id);
     // Another server may have handled the same request.
-    const quicker = outcome.kind === "created" ? undefined : find();
-    return quicker === undefined ? outcome : await this.#replay(quicker, creation, maker);
+    const concurrent = outcome.kind === "created" ? undefined : find();
+    return concurrent === undefined ? outcome : await this.#replay(concurrent, creation, hooks);
   }
 
   /** Returns the result for a retry whose record already exists. */
@@ -98,18 +99,20 @@ export class IdempotentCreator {
    */
   async #idOf({ principal, kinds: [kind], key, input }: CreateRequest): Promise<string | undefined> {
     await this.#secret.ensure();
-    const secretKey = this.#secret.keyFor(USE);
+    const secretKey = this.#secret.keyFor(KEY_PURPOSE);
     if (secretKey === undefined) return undefined;
     const digits = (value: unknown) =>
       createHmac("sha256", secretKey).update(JSON.stringify(value) ?? "").digest("hex").slice(0, 15);
-    const [who, what] = [digits([principal.userId, kind, key]), digits(withoutSecrets(input))];
-    return `${who.slice(0, 8)}-${who.slice(8, 12)}-8${who.slice(12)}-8${what.slice(0, 3)}-${what.slice(3)}`;
+    const [keyDigits, inputDigits] = [digits([principal.userId, kind, key]), digits(withoutSecrets(input))];
+    return `${keyDigits.slice(0, 8)}-${keyDigits.slice(8, 12)}-8${keyDigits.slice(12)}-8${inputDigits.slice(0, 3)}-${
+      inputDigits.slice(3)
+    }`;
   }
 
   /** Checks whether the key was already used with different input. */
   #isKeyReused(kinds: readonly RecordKind[], id: string): boolean {
-    const begin = id.slice(0, KEY_CHARACTERS);
-    return kinds.some((kind) => this.#node.ids(kind).some((other) => other.startsWith(begin) && other !== id));
+    const prefix = id.slice(0, KEY_CHARACTERS);
+    return kinds.some((kind) => this.#node.ids(kind).some((other) => other.startsWith(prefix) && other !== id));
   }
 }
 

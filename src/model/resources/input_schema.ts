@@ -8,10 +8,10 @@ export type InputSchema = z.ZodObject<Record<string, z.ZodType<Value | undefined
 
 /** Builds the schema for a create or update request. */
 export function inputSchema(kind: Kind, task: "create" | "edit"): InputSchema {
-  const schemaOf = ({ rule, isRequired, ignoresEmpty, default: usual }: Field) => {
+  const schemaOf = ({ rule, isRequired, ignoresEmpty, default: defaultValue }: Field) => {
     if (task === "create" && isRequired) return rule;
     if (ignoresEmpty) return emptyAsOmitted(rule);
-    return Array.isArray(usual) ? rule.optional() : nullAsOmitted(rule); // For lists, `null` means empty.
+    return Array.isArray(defaultValue) ? rule.optional() : nullAsOmitted(rule); // For lists, `null` means empty.
   };
   return z.object(Object.fromEntries([...fieldsFor(kind, task)].map(([name, field]) => [name, schemaOf(field)])));
 }

@@ -44,14 +44,14 @@ export interface Choice {
 /** Read access to the records of one kind, filtered by principal. */
 export class RecordList<T extends ResourceMetadata> {
   readonly kind: Kind;
-  protected readonly parts: ResourceDeps;
+  protected readonly deps: ResourceDeps;
   protected readonly rules: Rules;
   protected readonly reader: Reader;
   readonly #names: NameIndex;
 
   constructor(kind: Kind, rules: Rules, deps: ResourceDeps) {
     this.kind = kind;
-    this.parts = deps;
+    this.deps = deps;
     this.rules = rules;
     this.reader = new Reader({ kind, rules, node: deps.node });
     this.#names = new NameIndex({ node: deps.node, kind, builtIn: rules.builtIn ?? [] });
@@ -83,13 +83,13 @@ export class RecordList<T extends ResourceMetadata> {
 
   /** Lists IDs and names from the index, without decoding records. */
   async choices(): Promise<Choice[]> {
-    const { node } = this.parts;
+    const { node } = this.deps;
     return (await this.#entries()).map(({ kind, id, name }) => ({ id, name, in_conflict: node.inConflict(kind, id) }));
   }
 
   /** Lists records with a name conflict. */
   conflicts(): Array<Pick<Choice, "id" | "name">> {
-    const ids = this.kind.records.flatMap((kind) => this.parts.node.conflicts(kind));
+    const ids = this.kind.records.flatMap((kind) => this.deps.node.conflicts(kind));
     return ids.map((id) => ({ id, name: this.nameOf(id) ?? "" }));
   }
 
@@ -110,16 +110,16 @@ export class RecordList<T extends ResourceMetadata> {
   }
 
   get count(): number {
-    return this.kind.records.reduce((sum, kind) => sum + this.parts.node.count(kind), 0);
+    return this.kind.records.reduce((sum, kind) => sum + this.deps.node.count(kind), 0);
   }
 
   /** Returns one page. When sorted by name, only that page's records are decoded. */
   async page(principal: Principal, query: PageQuery<T>): Promise<Page<T>> {
     const { itemsMax, start = 0, after, search = "", descending = false, by, where } = query;
-    const wanted = searchKey(search);
+    const searched = searchKey(search);
     const isRead = by !== undefined || where !== undefined || !this.reader.seesAll(principal);
     const entries = isRead ? await this.#scanVisible(principal, { by, where }) : await this.#names.entries();
-    const found = [...entries.matching(wanted)];
+    const found = [...entries.matching(searched)];
     if (descending) found.reverse();
     const from = after === undefined ? start : countBefore(found, parseCursor(after));
     const shown = found.slice(from, from + itemsMax);
@@ -134,11 +134,11 @@ export class RecordList<T extends ResourceMetadata> {
 
   /** Returns the first records that match `text`. */
   async search(principal: Principal, text: string, itemsMax: number): Promise<T[]> {
-    const wanted = searchKey(text);
+    const searched = searchKey(text);
     const owned = this.rules.ownedBy?.(principal, principal.userId).map((record) => entryOf(this.kind, record));
     const found: T[] = [];
-    const entries = owned?.filter((entry) => entry.text.includes(wanted)) ??
-      (await this.#names.entries()).matching(wanted);
+    const entries = owned?.filter((entry) => entry.text.includes(searched)) ??
+      (await this.#names.entries()).matching(searched);
     for (const { id } of entries) {
       if (found.length === itemsMax) break;
       const item = this.get(principal, id);
@@ -157,20 +157,20 @@ export class RecordList<T extends ResourceMetadata> {
   }
 
   /** Finds another record whose name differs only in case or looks identical. */
-  protected async namesake({ id, name }: { id: string; name: string }): Promise<string | undefined> {
+  protected async similarName({ id, name }: { id: string; name: string }): Promise<string | undefined> {
     const folded = (text: string) => lineKey(text).toLowerCase();
-    const look = (text: string) => confusableKey(text).toLowerCase();
-    const [ownFolded, ownLook] = [folded(name), look(name)];
-    const isNamesake = (entry: Entry) =>
+    const confusableName = (text: string) => confusableKey(text).toLowerCase();
+    const [ownFolded, ownConfusable] = [folded(name), confusableName(name)];
+    const isSimilar = (entry: Entry) =>
       entry.id !== id && entry.name !== name &&
-      (folded(entry.name) === ownFolded || look(entry.name) === ownLook);
-    return [...(await this.#names.entries()).matching()].find(isNamesake)?.name;
+      (folded(entry.name) === ownFolded || confusableName(entry.name) === ownConfusable);
+    return [...(await this.#names.entries()).matching()].find(isSimilar)?.name;
   }
 
   protected find(idOrName: string): RecordView | undefined {
     const { records: [kind], nameField } = this.kind;
     return this.reader.byId(idOrName) ??
-      (this.rules.find ? this.rules.find(idOrName) : this.parts.node.findByName(kind, nameField, idOrName));
+      (this.rules.find ? this.rules.find(idOrName) : this.deps.node.findByName(kind, nameField, idOrName));
   }
 
   protected builtIn(idOrName: string): Item | undefined {

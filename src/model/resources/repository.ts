@@ -10,11 +10,11 @@ export const repositoryUrl = line.max(2_048)
     "must not contain a password: store it as a Git credential under My account",
   );
 
-/** The user part of an HTTP URL. Git hosts accept a token there, which cannot be told from a username. */
+/** The userinfo of an HTTP URL. Git hosts accept a token there, which is indistinguishable from a username. */
 const URL_USER = /(?<=https?:\/\/)[^\s/]+@/gi;
 const MASK = "***@";
 
-/** Hides the token in a repository URL, or in all URLs of a text. */
+/** Redacts the token in a repository URL, or in all URLs within a string. */
 export function maskRepositoryUrl(text: string): string {
   return text.replace(URL_USER, MASK);
 }

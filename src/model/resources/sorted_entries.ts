@@ -7,7 +7,7 @@ export interface Entry {
   readonly name: string;
   /** The name's {@link sortKey}. */
   readonly key: string | number;
-  /** Name and whatever else is searched, as {@link searchKey}. */
+  /** The name and other searchable fields, normalized by {@link searchKey}. */
   readonly text: string;
 }
 
@@ -64,8 +64,8 @@ export class SortedEntries {
   }
 
   /** Returns the index of the block for a position. */
-  #blockOf(place: SortPosition): number {
-    const at = countWhile(this.#blocks, ({ entries }) => isBefore(entries[entries.length - 1], place));
+  #blockOf(position: SortPosition): number {
+    const at = countWhile(this.#blocks, ({ entries }) => isBefore(entries[entries.length - 1], position));
     return Math.min(at, Math.max(0, this.#blocks.length - 1));
   }
 }
@@ -82,8 +82,8 @@ function* entriesWith(text: string, block: Block): Generator<Entry> {
 }
 
 /** Counts the entries at or before a position. */
-export function countBefore(sorted: readonly SortPosition[], place: SortPosition): number {
-  return countWhile(sorted, (other) => isBefore(other, place) || other.id === place.id);
+export function countBefore(sorted: readonly SortPosition[], position: SortPosition): number {
+  return countWhile(sorted, (other) => isBefore(other, position) || other.id === position.id);
 }
 
 function isBefore(a: SortPosition, b: SortPosition): boolean {

@@ -244,12 +244,12 @@ function reviewKeys(fields: Readonly<Record<string, unknown>>): TemplateReview {
   );
   const errors = misspelledRestrictions(kind, [...unknown, ...nested]);
   const warnings = unknown.filter((key) => !Object.hasOwn(errors, key)).map((field) => {
-    const meant = field === "startup_script"
+    const suggestion = field === "startup_script"
       ? "on_start_script"
       : closestMatch(field, field.includes(".") ? [] : ORDER);
     return {
       field,
-      message: `is ignored: unknown field${meant === undefined ? "" : `, did you mean "${meant}"?`}`,
+      message: `is ignored: unknown field${suggestion === undefined ? "" : `, did you mean "${suggestion}"?`}`,
       line: 0,
     };
   });

@@ -44,11 +44,11 @@ export function undefinedReferences(
   return references.slice(0, REFERENCES_MAX).flatMap(({ field, name }) => {
     const [, group, key] = name.split("."), defined = group === "var" ? variables : custom;
     if (defined === undefined || defined.includes(key)) return [];
-    const meant = closestMatch(key, defined.slice(0, REFERENCES_MAX));
+    const suggestion = closestMatch(key, defined.slice(0, REFERENCES_MAX));
     const problem = group === "var" ? "is not a variable in this zone" : "is not a custom field of the template";
     return [{
       field,
-      message: `${name} ${problem}${meant === undefined ? "" : `, did you mean "${meant}"?`}`,
+      message: `${name} ${problem}${suggestion === undefined ? "" : `, did you mean "${suggestion}"?`}`,
       line: 0,
     }];
   });

@@ -28,8 +28,8 @@ export function misspelledRestrictions(kind: Kind, keys: readonly string[]): Fie
   return Object.fromEntries(keys.flatMap((key) => {
     const given = stem(key.slice(key.lastIndexOf(".") + 1));
     const candidates = key.startsWith("schedule.") ? kind.fields.schedule?.cells ?? [] : restrictions;
-    const meant = candidates.find((name) => editDistance(given, stem(name)) <= (name.length > 8 ? 2 : 1));
-    return meant === undefined ? [] : [[key, `is not a known field, did you mean "${meant}"?`]];
+    const suggestion = candidates.find((name) => editDistance(given, stem(name)) <= (name.length > 8 ? 2 : 1));
+    return suggestion === undefined ? [] : [[key, `is not a known field, did you mean "${suggestion}"?`]];
   }));
 }
 

@@ -98,8 +98,8 @@ function checkStorage(quota: Quota, more: number): Rejection | undefined {
 }
 
 /** Returns a validation error for one field. */
-export function invalid(field: string, why: string): Rejection {
-  return { kind: "invalid", fields: { [field]: why } };
+export function invalid(field: string, reason: string): Rejection {
+  return { kind: "invalid", fields: { [field]: reason } };
 }
 
 /** Returns the rejection if the owner may not use a template. */

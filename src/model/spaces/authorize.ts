@@ -56,7 +56,7 @@ type TemplateFields = Readonly<Record<string, unknown>>;
 interface Rule {
   /** Subject of error messages. */
   readonly title: string;
-  readonly who: readonly Relation[];
+  readonly allowed: readonly Relation[];
   readonly permission?: PermissionNumber;
   readonly templateSwitch?: string;
   /** Open to tokens with the `read` scope. */
@@ -68,33 +68,42 @@ const ADMINISTRATORS = ["owner", "manager"] as const;
 const ALL = ["owner", "shared", "manager"] as const;
 
 const RULES: Readonly<Record<Extract<SpaceAction, string>, Rule>> = {
-  view: { title: "Viewing a space", who: ALL, isReadOnly: true },
-  operate: { title: "Starting or stopping a space", who: ALL },
-  manage: { title: "Changing a space", who: ADMINISTRATORS },
+  view: { title: "Viewing a space", allowed: ALL, isReadOnly: true },
+  operate: { title: "Starting or stopping a space", allowed: ALL },
+  manage: { title: "Changing a space", allowed: ADMINISTRATORS },
   // A manager who could share a space would gain the shell that the rules below withhold.
-  share: { title: "Sharing a space", who: ["owner"], permission: Permission.ShareSpaces },
-  transfer: { title: "Transferring a space", who: ADMINISTRATORS, permission: Permission.TransferSpaces },
-  history: { title: "Listing snapshots", who: ADMINISTRATORS, isReadOnly: true },
-  history_files: { title: "Reading the files of a snapshot", who: ADMINISTRATORS, permission: Permission.CopyFiles },
+  share: { title: "Sharing a space", allowed: ["owner"], permission: Permission.ShareSpaces },
+  transfer: { title: "Transferring a space", allowed: ADMINISTRATORS, permission: Permission.TransferSpaces },
+  history: { title: "Listing snapshots", allowed: ADMINISTRATORS, isReadOnly: true },
+  history_files: {
+    title: "Reading the files of a snapshot",
+    allowed: ADMINISTRATORS,
+    permission: Permission.CopyFiles,
+  },
   terminal: {
     title: "The terminal",
-    who: MEMBERS,
+    allowed: MEMBERS,
     permission: Permission.UseWebTerminal,
     templateSwitch: "with_terminal",
   },
-  ssh: { title: "SSH", who: MEMBERS, permission: Permission.UseSSH, templateSwitch: "with_ssh" },
+  ssh: { title: "SSH", allowed: MEMBERS, permission: Permission.UseSSH, templateSwitch: "with_ssh" },
   editor: {
     title: "The browser editor",
-    who: MEMBERS,
+    allowed: MEMBERS,
     permission: Permission.UseCodeServer,
     templateSwitch: "with_code_server",
   },
-  exec: { title: "Running commands", who: ALL, permission: Permission.RunCommands, templateSwitch: "with_run_command" },
-  files: { title: "Copying files", who: ALL, permission: Permission.CopyFiles, templateSwitch: "with_run_command" },
-  logs: { title: "Reading logs", who: ALL, permission: Permission.ViewLogs, isReadOnly: true },
-  usage: { title: "Reading usage", who: ALL, isReadOnly: true },
-  export: { title: "Exporting volumes", who: ALL, permission: Permission.CopyFiles },
-  forward: { title: "Port access", who: MEMBERS, permission: Permission.UseSpaces },
+  exec: {
+    title: "Running commands",
+    allowed: ALL,
+    permission: Permission.RunCommands,
+    templateSwitch: "with_run_command",
+  },
+  files: { title: "Copying files", allowed: ALL, permission: Permission.CopyFiles, templateSwitch: "with_run_command" },
+  logs: { title: "Reading logs", allowed: ALL, permission: Permission.ViewLogs, isReadOnly: true },
+  usage: { title: "Reading usage", allowed: ALL, isReadOnly: true },
+  export: { title: "Exporting volumes", allowed: ALL, permission: Permission.CopyFiles },
+  forward: { title: "Port access", allowed: MEMBERS, permission: Permission.UseSpaces },
 };
 
 const SHELL_SWITCHES = ["with_terminal", "with_ssh", "with_code_server"];
@@ -123,14 +132,14 @@ export function authorize(
   const relations = principal === undefined ? [] : relationsOf(principal, space);
   if (principal === undefined || relations.length === 0) return { kind: "not_found" };
   const rule = RULES[action];
-  const forbidden = (why: string): Authorization => ({ kind: "forbidden", reason: `${rule.title} ${why}` });
+  const forbidden = (reason: string): Authorization => ({ kind: "forbidden", reason: `${rule.title} ${reason}` });
   if (!isInScope(principal, rule)) return forbidden('requires a token with the "spaces" scope');
   if (rule.permission !== undefined && !principal.can(rule.permission)) {
     return forbidden(`requires the ${permissionName(rule.permission)} permission`);
   }
-  const relation = relations.find((relation) => rule.who.includes(relation));
+  const relation = relations.find((relation) => rule.allowed.includes(relation));
   if (relation === undefined) {
-    return forbidden(`is limited to ${rule.who.map((who) => RELATION_NAMES[who]).join(" and ")}`);
+    return forbidden(`is limited to ${rule.allowed.map((relation) => RELATION_NAMES[relation]).join(" and ")}`);
   }
   const { templateSwitch } = rule;
   if (templateSwitch !== undefined && !isEnabled(records.get("template", space.template_id)?.fields, templateSwitch)) {

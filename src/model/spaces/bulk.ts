@@ -140,11 +140,11 @@ export class BulkAction {
       name: space.name,
       username: resources.users.nameOf(space.user_id) ?? "",
       state: shownStatusOf(node, space),
-      ...this.#judge(space, request),
+      ...this.#evaluate(space, request),
     };
   }
 
-  #judge(space: Space, { action, force }: Request): Verdict {
+  #evaluate(space: Space, { action, force }: Request): Verdict {
     const deps = this.#deps, status = statusOf(space);
     const access = authorize(deps.node, this.#principal, space, action === "stop" ? "operate" : "manage");
     if (access.kind !== "allowed") return failed(access);

@@ -16,7 +16,7 @@ export function hostStateOf(node: Pick<Node, "status">, { node_id }: { readonly 
   return isGone(host) ? "unreachable" : "reachable";
 }
 
-/** Tells the users of a live host that its disk is full, and what they can do. Otherwise returns "". */
+/** Returns a warning and remedy for users if a live host's disk is full, and otherwise "". */
 export function fullDiskWarning(host: MemberStatus | undefined): string {
   const path = host?.metadata?.services?.fullDisk;
   if (!path || isGone(host)) return "";

@@ -9,7 +9,7 @@ const RESOLUTION_MS = 3_600_000;
 /** Returns the time of a space's last use, or undefined if it was never used. */
 export function lastUseOf(space: Space): number | undefined {
   if (space.last_used_ms > 0) return space.last_used_ms;
-  // Releases before 0.4 recorded no use, so the last start or stop stands in.
+  // Releases before 0.4 recorded no use, so fall back to the last start or stop.
   return space.state?.has_started || statusOf(space) === "running" ? space.state?.since_ms : undefined;
 }
 

@@ -101,8 +101,8 @@ function driversOf({ metadata }: MemberStatus): readonly string[] {
 
 function canRun(member: MemberStatus, { platform, zones }: Pick<Template, "platform" | "zones">): boolean {
   const runtimes = driversOf(member), zone = member.metadata?.zone ?? "";
-  const isThere = platform === "container" ? runtimes.length > 0 : runtimes.includes(platform);
-  return !isGone(member) && isThere && zoneAllowed(zones, zone);
+  const hasRuntime = platform === "container" ? runtimes.length > 0 : runtimes.includes(platform);
+  return !isGone(member) && hasRuntime && zoneAllowed(zones, zone);
 }
 
 function phaseIn(state: unknown): unknown {

@@ -14,9 +14,16 @@ function week(days: Readonly<Record<number, DaySchedule>>): DaySchedule[] {
 }
 const OFFICE_WEEK = week({ 1: OFFICE, 2: OFFICE, 3: OFFICE, 4: OFFICE, 5: OFFICE });
 
-/** 2026-01-05 is a Monday. `since` and `until` in hours from the looked up moment; undefined for never. */
+/** 2026-01-05 is a Monday. `since` and `until` are hours relative to the queried time; undefined means never. */
 const CASES: ReadonlyArray<
-  readonly [what: string, days: readonly DaySchedule[], at: string, isOpen: boolean, since?: number, until?: number]
+  readonly [
+    description: string,
+    days: readonly DaySchedule[],
+    at: string,
+    isOpen: boolean,
+    since?: number,
+    until?: number,
+  ]
 > = [
   ["office hours, at noon", OFFICE_WEEK, "2026-01-05T12:00Z", true, -3, 5.5],
   ["office hours, in the first minute", OFFICE_WEEK, "2026-01-05T09:00Z", true, 0, 8.5],
@@ -39,8 +46,8 @@ const CASES: ReadonlyArray<
   ["no day", week({}), "2026-01-05T12:00Z", false],
 ];
 
-for (const [what, days, at, isOpen, since, until] of CASES) {
-  Deno.test(`scheduleAt() evaluates ${what}`, () => {
+for (const [description, days, at, isOpen, since, until] of CASES) {
+  Deno.test(`scheduleAt() evaluates ${description}`, () => {
     const nowMs = Date.parse(at);
     assert.deepEqual(scheduleAt(days, { nowMs, timezone: "UTC" }), {
       isOpen,

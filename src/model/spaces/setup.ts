@@ -36,7 +36,7 @@ export function setupInputs(node: Pick<Node, "get">, space: Space): Readonly<Rec
   };
 }
 
-/** Tells whether a running space has a start or a retry request that setup has not handled. */
+/** Checks whether a running space has a start or a retry request that setup has not handled. */
 export function isSetupDue(space: Space): boolean {
   const start = startId(space);
   return start !== undefined && (space.setup.start !== start || space.setup.request !== space.setup_request);
@@ -56,12 +56,12 @@ interface SetupRequestDeps {
   readonly accounts: Pick<Accounts, "audit">;
 }
 
-/** Asks the host of a running space to run its setup again. That repeats a rebuild that has failed. */
+/** Requests that the host of a running space rerun its setup. This also repeats a failed rebuild. */
 export function retrySetup(deps: SetupRequestDeps, principal: Principal, space: Space): Promise<UpdateOutcome> {
   return requestSetup(deps, principal, space, space.setup.step === "rebuild" ? space.rebuild : null);
 }
 
-/** Asks the host of a running space to rebuild its dev container, given a {@link RebuildRequest}. */
+/** Requests that the host of a running space rebuild its dev container, given a {@link RebuildRequest}. */
 export async function rebuildDevContainer(
   deps: SetupRequestDeps,
   principal: Principal,

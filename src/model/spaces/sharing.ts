@@ -129,8 +129,8 @@ export class SpaceSharing {
     const { visibility, ...settings } = checked.value, hasSettings = Object.keys(settings).length > 0;
     if (visibility === undefined && !hasSettings) return invalid("visibility", "is required");
     if ((visibility !== "private" || hasSettings) && access.as !== "owner") {
-      const what = hasSettings ? "configure its ports" : "open its ports to others";
-      return { kind: "forbidden", reason: `Only the owner of space "${space.name}" can ${what}` };
+      const action = hasSettings ? "configure its ports" : "open its ports to others";
+      return { kind: "forbidden", reason: `Only the owner of space "${space.name}" can ${action}` };
     }
     const allowed = this.allowedVisibilities(space);
     if (visibility !== undefined && !allowed.includes(visibility)) {

@@ -108,7 +108,7 @@ export class SpaceService {
     input: unknown,
     { key = "", isKeyStrict, write }: CreateOptions = {},
   ): Promise<CreateOutcome> {
-    return await this.#deps.resources.creations.make(
+    return await this.#deps.resources.creations.create(
       { principal, kinds: ["space"], key, input, isKeyStrict, write },
       { create: (id) => createSpace(this.#deps, principal, { input, id, write }) },
     );

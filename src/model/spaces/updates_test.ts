@@ -93,7 +93,7 @@ Deno.test("an older server prevents requiring updates, and updating its own stop
   assert.ok(outcome.kind === "wrong_state" && outcome.reason.includes(old.label), JSON.stringify(outcome));
 });
 
-Deno.test("a coding agent cannot start a space that requires an update, and is told why", async () => {
+Deno.test("a coding agent cannot start a space that requires an update, and receives the reason", async () => {
   await using fleet = await fleetFixture({ require_update: true });
   await fleet.addSpaces("ann", { web: "stopped" });
   await fleet.rotateSecret("web");

@@ -14,7 +14,7 @@ export interface ZoneChoice {
 }
 
 /** This server's view of the cluster. */
-interface Viewpoint {
+interface LocalServer {
   readonly node: Node;
   readonly zone: string;
   readonly url: string;
@@ -24,7 +24,7 @@ interface Viewpoint {
 const ORIGIN = /^https?:\/\/[\w.:-]+$/;
 
 /** Returns, by zone, the origin of a live server at which clients can measure their latency to that zone. */
-export function probeOrigins({ node, url }: Viewpoint): Map<string, string> {
+export function probeOrigins({ node, url }: LocalServer): Map<string, string> {
   const isLocal = (url: string) => isLoopback(URL.parse(url)?.hostname ?? "");
   const servers = node.status().members.flatMap((member) => isGone(member) ? [] : member.metadata ?? []);
   const origins = new Map<string, string>();
@@ -37,7 +37,7 @@ export function probeOrigins({ node, url }: Viewpoint): Map<string, string> {
 }
 
 /** Groups the hosts of a template by zone, keeping their order. */
-export function zoneChoices(viewpoint: Viewpoint, hosts: readonly Host[]): ZoneChoice[] {
+export function zoneChoices(viewpoint: LocalServer, hosts: readonly Host[]): ZoneChoice[] {
   const origins = probeOrigins(viewpoint);
   const defaultZone = selectHost(hosts, { ownZone: viewpoint.zone })?.zone;
   return [...Map.groupBy(hosts, ({ zone }) => zone)].map(([zone, [{ roundTripMs }]]) => (

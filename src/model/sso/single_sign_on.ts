@@ -44,8 +44,8 @@ interface Flow extends Attempt {
   readonly linkSessionId?: string;
 }
 
-/** A flow that has begun: the provider's URL to send the browser to, and the cookie value that its callback needs. */
-export interface BegunFlow {
+/** A started flow: the provider's URL to redirect to, and the cookie value that the callback needs. */
+export interface StartedFlow {
   readonly url: string;
   readonly state: string;
   readonly cookie: string;
@@ -53,8 +53,8 @@ export interface BegunFlow {
 
 /** Result of a finished flow. `next` is the local path to continue at. */
 export type SsoResult =
-  /** The provider has to be asked again, with other parameters. */
-  | { readonly kind: "repeated"; readonly flow: BegunFlow }
+  /** The authorization request must be repeated with other parameters. */
+  | { readonly kind: "repeated"; readonly flow: StartedFlow }
   | { readonly kind: "linked"; readonly next: string }
   | {
     readonly kind: "signed_in";
@@ -83,7 +83,7 @@ export class SingleSignOn implements Disposable {
     this.#http = (isLoopback(new URL(config.issuer).hostname) ? directClient : Deno.createHttpClient)({ caCerts });
   }
 
-  /** Waits a while for this server to get its cluster's records, because a browser does not repeat a redirect. */
+  /** Waits briefly for this server to receive its cluster's records, because a browser does not repeat a redirect. */
   async whenJoined(): Promise<void> {
     const { node, clock } = this.#deps, isReady = () => node.status().readiness.kind === "ready";
     if (isReady() || !node.status().clustered) return;
@@ -92,7 +92,7 @@ export class SingleSignOn implements Disposable {
     await withTimeout(clock, JOIN_WAIT_MS, promise).finally(unsubscribe);
   }
 
-  /** Switches to a rotated client secret, also for flows that have begun. */
+  /** Switches to a rotated client secret, also for flows in progress. */
   useClientSecret(secret: string): void {
     if (secret === this.#clientSecret) return;
     this.#clientSecret = secret;
@@ -101,7 +101,7 @@ export class SingleSignOn implements Disposable {
   }
 
   /** Starts a flow. @throws {SsoError} */
-  async begin(purpose: Pick<Flow, "next" | "linkSessionId" | "omitsGroupsScope">): Promise<BegunFlow> {
+  async begin(purpose: Pick<Flow, "next" | "linkSessionId" | "omitsGroupsScope">): Promise<StartedFlow> {
     const { entropy, node } = this.#deps;
     const sealer = await this.#flowSealer();
     const flow: Flow = {

@@ -1,7 +1,7 @@
 import { type TextValidation, validateText, type ValidationOptions } from "./validate_text.ts";
 import { readYaml, readYamlTree, type YamlOptions, type YamlText } from "./yaml_text.ts";
 
-/** Parsing options for a text. By default it is parsed as plain YAML. */
+/** Parsing options for a template source. The default is plain YAML. */
 export interface ReadOptions extends YamlOptions {
   /** Validate it as part of a template. */
   readonly validate?: ValidationOptions;

@@ -13,7 +13,7 @@ import type { JobVolume } from "./volume_identity.ts";
 import type { YamlReader } from "./yaml_reader.ts";
 
 /** The errors that prevent rendering. */
-interface Broken {
+interface RenderFailure {
   readonly kind: "broken";
   readonly problems: readonly SpecificationIssue[];
 }
@@ -27,7 +27,7 @@ export type RenderedJob =
     /** Host directories to create if missing, possibly relative or starting with `~`. Absent if there are none. */
     readonly paths?: readonly string[];
   }
-  | Broken;
+  | RenderFailure;
 
 /**
  * Renders a template's job and volume definition for one space. Values are substituted after parsing, so they cannot
@@ -70,7 +70,7 @@ async function parseDocument<T>(
   return { result, errors: locate(rendering, context.errors) };
 }
 
-function broken(field: string, errors: readonly LineMessage[]): Broken {
+function broken(field: string, errors: readonly LineMessage[]): RenderFailure {
   return { kind: "broken", problems: errors.map((error) => ({ field, ...error })) };
 }
 
@@ -92,7 +92,7 @@ export type RenderedNomadJob =
     readonly volumes: readonly JobVolume[];
     readonly paths?: readonly string[];
   }
-  | Broken;
+  | RenderFailure;
 
 /** Renders an HCL job and its list of host and CSI volumes for one space. */
 export async function renderNomadJob(

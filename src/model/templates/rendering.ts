@@ -4,7 +4,7 @@ import type { ValueMap } from "./language/value.ts";
 import { Placeholders } from "./placeholders.ts";
 import type { YamlBroken } from "./yaml_text.ts";
 
-/** A text rendered with placeholders in place of its values. */
+/** A template source rendered with placeholders instead of values. */
 export type Rendering = Extract<Rendered, { kind: "rendered" }> & { readonly placeholders: Placeholders };
 
 /** Renders a template with placeholders. */

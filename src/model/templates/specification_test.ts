@@ -10,7 +10,7 @@ const numbered = (text: (at: number) => string) => {
   return all.slice(0, JOB_BYTES_MAX);
 };
 
-/** Texts on which parsers and patterns have been quadratic, or run out of stack. */
+/** Inputs on which parsers and patterns have taken quadratic time or overflowed the stack. */
 const HOSTILE: Readonly<Record<string, string>> = {
   "open placeholders": numbered(() => "${{"),
   "open placeholders, closed at the end": `${numbered(() => "${{").slice(2)}}}`,

@@ -1,5 +1,5 @@
 /**
- * Validates a template text by rendering and parsing it exactly as a start does, with sample values. Several trials
+ * Validates a template text by rendering and parsing it exactly as a start does, with sample values. Several passes
  * with different samples cover the template's branches.
  */
 import { createHash } from "node:crypto";
@@ -16,8 +16,8 @@ import { locate, locateYamlError, type Rendering, renderWithPlaceholders } from 
 import { PODMAN_UNSUPPORTED_KEYS, SCHEDULERS, unsupportedKeys } from "./scheduler_support.ts";
 import { readYamlTree } from "./yaml_text.ts";
 
-const TRIALS_MAX = 48;
-/** No further trial starts after this much rendering work, about 10 ms. */
+const PASSES_MAX = 48;
+/** No further pass starts after this much rendering work, about 10 ms. */
 const WORK_MAX = 200_000;
 /** Parsing a character costs about as much as this many units of rendering work. */
 const PARSE_WORK = 8;
@@ -33,7 +33,7 @@ const KNOWN_VALUES: Readonly<Record<string, string>> = {
 /** Matches a line whose own text depends on conditions. */
 const INLINE_CONDITION = /\$\{\{-?\s*(?:if|else|with|range|template|\$\w)/;
 
-/** How to validate a text. */
+/** Options for validating a template source. */
 export interface ValidationOptions {
   /** `text` checks only the template itself. */
   readonly format: "job" | "volumes" | "nomad_volumes" | "text";
@@ -47,7 +47,7 @@ export interface ValidationOptions {
   readonly schedulers?: readonly string[];
 }
 
-/** The result of validating a text. */
+/** The result of validating a template source. */
 export interface TextValidation {
   readonly errors: readonly LineMessage[];
   readonly warnings: readonly LineMessage[];
@@ -57,18 +57,18 @@ export interface TextValidation {
   readonly references: readonly string[];
 }
 
-interface Trial extends Omit<TextValidation, "references"> {
+interface Pass extends Omit<TextValidation, "references"> {
   /** Errors that other values may avoid. */
   readonly conditional: readonly LineMessage[];
 }
 
-const PASSED: Trial = { errors: [], warnings: [], conditional: [], paths: [] };
+const PASSED: Pass = { errors: [], warnings: [], conditional: [], paths: [] };
 
 /** Validates a job or volume definition in bounded time. */
 export function validateText(template: string, options: ValidationOptions): TextValidation {
   const candidates = [...new Set(["1", "", ...literalsIn(template)])];
-  const trials = new Map<string, Trial>(), references = new Set<string>();
-  for (let round = 0, work = 0; round < TRIALS_MAX && work < WORK_MAX; round++) {
+  const passes = new Map<string, Pass>(), references = new Set<string>();
+  for (let round = 0, work = 0; round < PASSES_MAX && work < WORK_MAX; round++) {
     const sample = (name: string) => {
       if (/^\.(?:var|custom)\.\w+$/.test(name)) references.add(name);
       return KNOWN_VALUES[name] ?? options.values?.[name] ?? pickSample(candidates, { name, round });
@@ -77,12 +77,12 @@ export function validateText(template: string, options: ValidationOptions): Text
     if (rendering.kind === "broken") return { errors: rendering.errors, warnings: [], paths: [], references: [] };
     work += rendering.work + template.length;
     const key = rendering.placeholders.redact(rendering.text);
-    if (trials.has(key)) continue;
-    trials.set(key, runTrial(rendering, options));
+    if (passes.has(key)) continue;
+    passes.set(key, runPass(rendering, options));
     work += rendering.text.length * PARSE_WORK;
     if (!template.includes("${{")) break;
   }
-  return { ...combine([...trials.values()], template.split("\n")), references: [...references] };
+  return { ...combine([...passes.values()], template.split("\n")), references: [...references] };
 }
 
 /** The first rounds give all values the same candidate. Later rounds mix them, to reach nested branches. */
@@ -91,7 +91,7 @@ function pickSample(candidates: readonly string[], { name, round }: { name: stri
   return candidates[createHash("sha1").update(`${round}${name}`).digest().readUInt16BE() % candidates.length];
 }
 
-function runTrial(rendering: Rendering, options: ValidationOptions): Trial {
+function runPass(rendering: Rendering, options: ValidationOptions): Pass {
   const { format, paths = [], values = {} } = options;
   if (format === "text") return PASSED;
   const read = readYamlTree(rendering.text);
@@ -145,21 +145,21 @@ function checkDriverSupport(root: Field, job: Job, { platform, schedulers = [] }
   }
 }
 
-/** An error that depends on the branches taken is only a warning, unless no trial avoids it. */
-function combine(trials: readonly Trial[], lines: readonly string[]): Omit<TextValidation, "references"> {
+/** An error that depends on the branches taken is only a warning, unless no pass avoids it. */
+function combine(passes: readonly Pass[], lines: readonly string[]): Omit<TextValidation, "references"> {
   const isUnavoidable = ({ line, message }: LineMessage) =>
-    trials.every(({ errors, conditional }) =>
+    passes.every(({ errors, conditional }) =>
       [...errors, ...conditional].some((other) => other.line === line || other.message === message)
     );
   const isInline = ({ line }: LineMessage) => INLINE_CONDITION.test(lines[line - 1] ?? "");
-  const errors = distinct(trials.flatMap((trial) => trial.errors));
-  const conditional = distinct([...errors.filter(isInline), ...trials.flatMap((trial) => trial.conditional)]);
+  const errors = distinct(passes.flatMap((pass) => pass.errors));
+  const conditional = distinct([...errors.filter(isInline), ...passes.flatMap((pass) => pass.conditional)]);
   const avoidable = conditional.filter((error) => !isUnavoidable(error))
     .map(({ line, message }) => ({ message: `with some values, the start fails: ${message}`, line }));
   return {
     errors: distinct([...errors.filter((error) => !isInline(error)), ...conditional.filter(isUnavoidable)]),
-    warnings: distinct([...trials.flatMap((trial) => trial.warnings), ...avoidable]),
-    paths: trials.flatMap((trial) => trial.paths),
+    warnings: distinct([...passes.flatMap((pass) => pass.warnings), ...avoidable]),
+    paths: passes.flatMap((pass) => pass.paths),
   };
 }
 

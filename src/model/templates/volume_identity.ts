@@ -1,4 +1,4 @@
-/** The owner of a volume: the space being rendered, that space's user, or everybody. */
+/** The owner of a volume: the space being rendered, that space's user, or all users. */
 export type VolumeOwner = "space" | "user" | "everybody";
 
 /** A named volume of a rendered job. */

@@ -9,7 +9,7 @@ const PARSE_TIMEOUT_MS = 5_000;
 const START_TIMEOUT_MS = 120_000;
 /** Starting a worker blocks the server for about 15 ms, so an idle one is kept for a while. */
 const IDLE_TIMEOUT_MS = 10_000;
-/** Queued texts per user, so that one user cannot fill the queue. */
+/** Queued documents per user, so that one user cannot fill the queue. */
 const WAITING_OF_USER_MAX = 8;
 /** Bounds the memory of the queue. */
 const WAITING_MAX = 64;
@@ -34,8 +34,8 @@ interface Task extends YamlRequest {
 }
 
 /**
- * Parses YAML without blocking other requests. Long texts are queued for a worker, round-robin by user. The worker
- * starts on demand and is terminated if a text times out.
+ * Parses YAML without blocking other requests. Long documents are queued for a worker, round-robin by user. The worker
+ * starts on demand and is terminated if a document times out.
  */
 export class YamlReader {
   readonly #clock: Clock;

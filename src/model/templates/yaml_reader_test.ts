@@ -6,7 +6,7 @@ const KIB = 1_024;
 /** Too long to be parsed inline. */
 const long = (text: string) => `${text}\n# ${"x".repeat(20 * KIB)}`;
 
-Deno.test("long texts are parsed in a worker, with the same outcome as short ones", async () => {
+Deno.test("long documents are parsed in a worker, with the same outcome as short ones", async () => {
   const reader = new YamlReader(new VirtualClock());
   for (const lengthen of [(text: string) => text, long]) {
     const read = (text: string, valuesMax?: number) => reader.read("ann", lengthen(text), { valuesMax });
@@ -32,7 +32,7 @@ Deno.test("a worker that does not start fails the request instead of rejecting i
   await assert.rejects(read, /worker did not start within 120 s/);
 });
 
-Deno.test("a text that times out does not block the next one", async () => {
+Deno.test("a document that times out does not block the next one", async () => {
   const clock = new VirtualClock();
   const reader = new YamlReader(clock);
   await reader.read("ann", long("started: true"));

@@ -1,4 +1,4 @@
-/** The worker that parses long YAML texts. */
+/** The worker that parses long YAML documents. */
 /// <reference lib="deno.worker" />
 import { readText } from "./read_text.ts";
 import type { YamlRequest, YamlResponse } from "./yaml_reader.ts";

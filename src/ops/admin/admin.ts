@@ -57,8 +57,8 @@ export const CALLS = {
   /** Lists cluster members, and the IDs of the cordoned ones. Validated loosely, because a newer server may add fields. */
   members: {
     input: nothing,
-    outcome: z.custom<NodeStatus & { readonly cordoned?: readonly string[] }>((answer) =>
-      z.looseObject({ nodeId: text, clustered: yesNo, members: z.array(z.looseObject({})) }).safeParse(answer).success
+    outcome: z.custom<NodeStatus & { readonly cordoned?: readonly string[] }>((response) =>
+      z.looseObject({ nodeId: text, clustered: yesNo, members: z.array(z.looseObject({})) }).safeParse(response).success
     ),
   },
   /** Collects peer views, omitting members that do not respond within a second. */

@@ -4,16 +4,16 @@ import { memberStatus } from "../../../tests/support/in_process/ui_fixture.ts";
 import type { MemberStatus } from "../../cluster/node/mod.ts";
 import { localAdmin, type Outcome } from "./mod.ts";
 
-/** Runs a callback with the admin interface of a server among `members`, of which `answering` report their views. */
+/** Runs a callback with the admin interface of a server among `members`, of which `responding` report their views. */
 async function withAdmin<T>(
   members: readonly MemberStatus[],
   task: (admin: ReturnType<typeof localAdmin>, done: string[]) => Promise<T>,
-  answering: readonly MemberStatus[] = [],
+  responding: readonly MemberStatus[] = [],
 ): Promise<T> {
   await using fixture = await accountsFixture();
   const { node, accounts, resources, check } = fixture;
   node.setStatus({ clustered: true, members, nodeId: members[0].id });
-  node.peerViews = () => Promise.resolve(new Map([members[0], ...answering].map(({ id }) => [id, []])));
+  node.peerViews = () => Promise.resolve(new Map([members[0], ...responding].map(({ id }) => [id, []])));
   const done: string[] = [];
   const cluster = {
     ...KEY,
@@ -53,12 +53,12 @@ Deno.test("forgetMember() resolves an ambiguous name only if exactly one match i
 });
 
 Deno.test("leaveCluster() reports how many peers were reachable", async () => {
-  const leave = (answering: MemberStatus[]) =>
+  const leave = (responding: MemberStatus[]) =>
     withAdmin([self, alive, dead], async (admin, done) => {
       const outcome = await admin.leaveCluster();
       assert.deepEqual(done, ["leave"]);
       return outcome;
-    }, answering);
+    }, responding);
   assert.deepEqual(await leave([alive]), { kind: "leaving", nodeId: self.id, reached: 1, others: 2 });
   assert.deepEqual(await leave([]), { kind: "leaving", nodeId: self.id, reached: 0, others: 2 });
 });

@@ -30,9 +30,9 @@ export async function connectAdmin(dataDir: string): Promise<AdminClient | undef
   const path = await findServed(await findSocketPaths(join(dataDir, SOCKET_FILE)));
   if (path === undefined) return undefined;
   const client = directClient({ proxy: { transport: "unix", path } });
-  const call = async <T>(request: Request, answer: z.ZodType<T>, withinMs = RESPONSE_TIMEOUT_MS) => {
+  const call = async <T>(request: Request, responseSchema: z.ZodType<T>, withinMs = RESPONSE_TIMEOUT_MS) => {
     await checkOwner({ path, dataDir }); // Checked per request, because the client may reconnect.
-    return await ask({ client, path, request, answer, withinMs });
+    return await sendRequest({ client, path, request, responseSchema, withinMs });
   };
   try {
     const { pid } = await call(new Request(`${ORIGIN}/ping`), z.object({ pid: z.number() }), PING_MS_MAX);
@@ -100,11 +100,11 @@ async function checkOwner({ path, dataDir }: { path: string; dataDir: string }):
   );
 }
 
-async function ask<T>({ client, path, request, answer, withinMs }: {
+async function sendRequest<T>({ client, path, request, responseSchema, withinMs }: {
   client: Deno.HttpClient;
   path: string;
   request: Request;
-  answer: z.ZodType<T>;
+  responseSchema: z.ZodType<T>;
   withinMs: number;
 }): Promise<T> {
   let response: Response, content: unknown;
@@ -113,15 +113,15 @@ async function ask<T>({ client, path, request, answer, withinMs }: {
     content = await response.json();
   } catch (cause) {
     const late = cause instanceof DOMException && cause.name === "TimeoutError";
-    const what = late
+    const problem = late
       ? `no response within ${withinMs / 1000} s`
       : "the connection closed before the response was complete";
-    throw new AdminError(`Request to the server at "${path}" failed: ${what}. See the server log for details`, {
+    throw new AdminError(`Request to the server at "${path}" failed: ${problem}. See the server log for details`, {
       cause,
     });
   }
   if (!response.ok) throw new AdminError(`Request to the server at "${path}" failed: ${errorOf(content)}`);
-  const checked = answer.safeParse(content);
+  const checked = responseSchema.safeParse(content);
   if (checked.success) return checked.data;
   throw new AdminError(
     `Cannot parse the response from the server at "${path}": version mismatch. Use the same knot version as the ` +

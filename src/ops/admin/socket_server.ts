@@ -71,7 +71,7 @@ async function removeStale(path: string): Promise<void> {
   for (const socket of await findSocketPaths(path)) {
     const found = await Deno.lstat(socket).catch(() => undefined);
     if (found && !found.isSocket) throw new Error("the path exists and is not a socket");
-    if (found && await answers(socket)) {
+    if (found && await isResponding(socket)) {
       throw new AdminError(
         `Cannot listen on admin socket "${socket}": it is in use by another knot server. Stop that server first`,
       );
@@ -81,7 +81,7 @@ async function removeStale(path: string): Promise<void> {
   }
 }
 
-async function answers(socket: string): Promise<boolean> {
+async function isResponding(socket: string): Promise<boolean> {
   try {
     (await Deno.connect({ transport: "unix", path: socket })).close();
     return true;

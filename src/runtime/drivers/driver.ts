@@ -225,7 +225,7 @@ export interface SpaceVolume {
   readonly name: string;
   /** It has no storage yet, and so no files. The driver may replace it. */
   readonly isUnbound?: true;
-  /** Tells the volume apart from an earlier one of its name. Absent if the runtime gives volumes no IDs. */
+  /** Distinguishes the volume from an earlier one of the same name. Absent if the runtime gives volumes no IDs. */
   readonly uid?: string;
   /** Undefined if the runtime created the volume implicitly. It may then belong to anyone. */
   readonly spaceId: string | undefined;

@@ -61,7 +61,7 @@ Deno.test("a space keeps its driver even if that is no longer configured", async
   registry.start();
   await available.promise;
   assert.equal(registry.forPlatform("container").name, "podman");
-  assert.equal(registry.forPlatform("podman", "docker").name, "podman"); // Its template wants another one now.
+  assert.equal(registry.forPlatform("podman", "docker").name, "podman"); // Its template now selects another engine.
   assert.throws(() => registry.forPlatform("container", "docker"), /Docker is unreachable/);
   await assert.rejects(registry.instances(undefined, "docker"), /Docker is unreachable/);
   registry.close();

@@ -47,7 +47,7 @@ export async function shouldInstallGit(shell: Shell): Promise<boolean> {
   return await runForPath(shell, [FIND_GIT_INSTALLER]) !== undefined;
 }
 
-/** Asks a runner for its dev container. Returns null if none is running. */
+/** Queries a runner for its dev container. Returns null if none is running. */
 export async function inspectDevContainer(runner: Shell): Promise<DevContainer | null> {
   const summary = await runForOutput(runner, [`${DEVCONTAINER_SCRIPT} summary`]);
   try {

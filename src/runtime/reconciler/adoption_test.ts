@@ -38,7 +38,7 @@ Deno.test("a migrated space mounts upstream's volume, but not while upstream's c
   assert.deepEqual(await server.volumes(), ["anne-home"]);
 });
 
-Deno.test("another host's migrated space is not adopted by the namesake of its volume", async () => {
+Deno.test("another host's migrated space is not adopted through a volume of the same name", async () => {
   const volume_data = { "anne-home": { id: "anne-home", type: "volume" } };
   const server = await orphan({}, { volume_data });
   const fields = { name: "far", template_id: "home", user_id: "ana", node_id: "other", volume_data };

@@ -29,7 +29,7 @@ export interface ActionContext extends PrepareOptions {
 /** Carries out the planner's actions. Failures are thrown, and the reconciler decides whether to retry. */
 export class Executor {
   readonly #deps: ExecutorDeps;
-  /** A schedule opens for all spaces at once, and each must see the quota that the others have taken. */
+  /** A schedule opens for all spaces simultaneously, and each must see the quota that the others have taken. */
   readonly #autoStarts = new Mutex();
 
   constructor(deps: ExecutorDeps) {

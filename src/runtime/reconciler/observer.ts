@@ -109,7 +109,7 @@ export class Observer {
     this.#attempts.set(spaceId, attempt);
   }
 
-  /** Hides an instance for a while, so that its space can continue without it. */
+  /** Hides an instance temporarily, so that its space can continue without it. */
   ignore({ id }: DriverInstance): void {
     this.#ignoredUntilMs.set(id, this.#deps.clock.monotonicMs() + IGNORE_MS);
   }

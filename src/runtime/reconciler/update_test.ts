@@ -26,7 +26,7 @@ async function running() {
 
 /** Ways for an update to fail: in the template, or in an engine call. */
 const FAILURES: ReadonlyArray<
-  readonly [what: string, plan: Partial<SimulatedTemplate>, rejected: string, reason: RegExp]
+  readonly [description: string, plan: Partial<SimulatedTemplate>, rejected: string, reason: RegExp]
 > = [
   ["whose image is missing", { image: "box:2" }, "pull", /: cannot pull$/],
   ["whose job is invalid", { isBroken: true }, "", /is invalid/],
@@ -35,8 +35,8 @@ const FAILURES: ReadonlyArray<
   ["that exits immediately", { command: "exit 3" }, "", /exited with code 3, 3 times/],
 ];
 
-for (const [what, plan, rejected, reason] of FAILURES) {
-  Deno.test(`an update to a container ${what} is rolled back`, async () => {
+for (const [description, plan, rejected, reason] of FAILURES) {
+  Deno.test(`an update to a container ${description} is rolled back`, async () => {
     const { server, engine, id, containers, update, before } = await running();
     engine.fault = ({ method, subject }) =>
       method === rejected && subject !== before.id ? new DriverError("rejected", `cannot ${method}`) : undefined;

@@ -31,7 +31,7 @@ const BODIES: Readonly<Record<string, unknown>> = {
 /** Tested elsewhere: setup has already run, and streams do not end. */
 const ELSEWHERE = ["POST /api/setup", "GET /api/events"];
 /** Routes that accept any body and report on it. */
-const FORGIVING = ["POST /api/users/:id/reset-totp", "POST /api/templates/validate"];
+const LENIENT_ROUTES = ["POST /api/users/:id/reset-totp", "POST /api/templates/validate"];
 
 /** Space operations need an engine, and are covered by `tests/engines`. */
 const isForEngines = (path: string) => /^\/((api|proxy)\/(spaces|volumes)|logs|space-io)/.test(path);
@@ -82,11 +82,11 @@ Deno.test("every route handles authentication, permissions, names, MessagePack a
   await using fixture = await apiFixture({ config: { ipRateLimiting: false } });
   await fixture.admin();
   await fixture.user("nobody");
-  let number = 0, asked = 0;
+  let number = 0, sentCount = 0;
   for (const { method, path, handler } of fixture.api.app.routes) {
     const [access, route] = [accessOf(handler), `${method} ${path}`];
     if (access === undefined || ELSEWHERE.includes(route)) continue;
-    asked++;
+    sentCount++;
     const nobody = (await fixture.signIn("nobody")).sessionToken;
     const hasBody = method === "POST" || method === "PUT";
     const good = () => JSON.parse(JSON.stringify(BODIES[route] ?? {}).replaceAll("NAME", `name${++number}`));
@@ -109,14 +109,15 @@ Deno.test("every route handles authentication, permissions, names, MessagePack a
     };
     if (access.kind !== "open") assert.equal(await statusOf({}), 401, `${route} without authentication`);
     if ("permission" in access) assert.equal(await statusOf({ as: nobody }), 403, `${route} without the permission`);
-    for (const way of [{}, { by: "name" }, { isPacked: true }] as const) {
-      const status = await statusOf({ as: await root(), ...way });
-      const isAnswered = status < 300 || (isForEngines(path) && [400, 404, 409, 421, 423].includes(status));
-      assert.ok(isAnswered, `${route} ${JSON.stringify(way)}: ${status}`);
+    for (const variant of [{}, { by: "name" }, { isPacked: true }] as const) {
+      const status = await statusOf({ as: await root(), ...variant });
+      const isHandled = status < 300 || (isForEngines(path) && [400, 404, 409, 421, 423].includes(status));
+      assert.ok(isHandled, `${route} ${JSON.stringify(variant)}: ${status}`);
     }
     const described = OTHER_ROUTES[route.replace(/:(\w+)/g, "{$1}")];
-    const isStrict = hasBody && (described === undefined || described.body !== undefined) && !FORGIVING.includes(route);
+    const isStrict = hasBody && (described === undefined || described.body !== undefined) &&
+      !LENIENT_ROUTES.includes(route);
     if (isStrict) assert.equal(await statusOf({ as: await root(), body: [7] }), 400, `${route} with a bad body`);
   }
-  assert.ok(asked > 50, `${asked} routes`);
+  assert.ok(sentCount > 50, `${sentCount} routes`);
 });

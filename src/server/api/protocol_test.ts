@@ -17,9 +17,9 @@ Deno.test("MessagePack requests and responses match upstream's client", async ()
   assert.equal(response.headers.get("content-type"), MESSAGE_PACK);
   const group = new Unpackr({ useRecords: false }).unpack(new Uint8Array(await response.arrayBuffer()));
   assert.deepEqual([group.name, group.max_spaces, group.group_id], ["devs", 3, created.body.group_id]);
-  const refused = await fixture.api.app.request("/api/groups", { headers: { accept: `${MESSAGE_PACK};q=1, */*` } });
+  const rejected = await fixture.api.app.request("/api/groups", { headers: { accept: `${MESSAGE_PACK};q=1, */*` } });
   assert.match(
-    new Unpackr({ useRecords: false }).unpack(new Uint8Array(await refused.arrayBuffer())).error,
+    new Unpackr({ useRecords: false }).unpack(new Uint8Array(await rejected.arrayBuffer())).error,
     /Authentication required/,
   );
 });
@@ -241,10 +241,10 @@ Deno.test("a read with wait returns when the record arrives, and is authorized a
   assert.equal((await fixture.send("GET", "/api/groups/ops?wait=soon", { as })).status, 400);
 
   const { sessionToken: lost } = await fixture.signIn("root");
-  const refused = fixture.send("GET", "/api/groups/ops?wait=5s", { as: lost });
+  const rejected = fixture.send("GET", "/api/groups/ops?wait=5s", { as: lost });
   assert.equal((await fixture.send("POST", "/api/auth/logout", { as: lost })).status, 200);
   await fixture.group("ops");
-  assert.equal((await refused).status, 401);
+  assert.equal((await rejected).status, 401);
 });
 
 Deno.test("a failed write returns 507, or 503 with Retry-After", async () => {

@@ -51,58 +51,58 @@ export interface Api {
 }
 
 /** Creates the API. `app.fetch` needs the connection info from `Deno.serve` as its second argument. */
-export function apiRoutes(parts: ApiDeps): Api {
-  const auth = createAuthMiddleware(parts);
-  const awaited = new AwaitedRecords(parts);
-  const shared = { parts, served: new ServedVersions(), awaited };
-  const events = eventRoutes(parts, auth);
-  const streams = streamRoutes(parts, createAuthMiddleware(parts, Permission.UseSpaces));
-  const terminals = terminalRoutes(parts, createAuthMiddleware(parts, Permission.UseSpaces));
+export function apiRoutes(deps: ApiDeps): Api {
+  const auth = createAuthMiddleware(deps);
+  const awaited = new AwaitedRecords(deps);
+  const shared = { deps, served: new ServedVersions(), awaited };
+  const events = eventRoutes(deps, auth);
+  const streams = streamRoutes(deps, createAuthMiddleware(deps, Permission.UseSpaces));
+  const terminals = terminalRoutes(deps, createAuthMiddleware(deps, Permission.UseSpaces));
   const app = new Hono({ getPath: normalizedPath });
 
-  const metrics = createMetrics(parts);
+  const metrics = createMetrics(deps);
   app.use("*", metrics.count);
-  app.use("/api/*", securityHeaders, memberListVersion(parts.node));
+  app.use("/api/*", securityHeaders, memberListVersion(deps.node));
   app.use("/api/*", async (c, next) => {
     await next();
     if (c.req.method === "HEAD") await c.res.body?.cancel(); // An unread stream would stay open.
   });
-  app.route("/metrics", metricsRoutes(metrics, createAuthMiddleware(parts, Permission.ViewClusterInfo)));
-  app.route("/", healthRoutes(parts, auth));
+  app.route("/metrics", metricsRoutes(metrics, createAuthMiddleware(deps, Permission.ViewClusterInfo)));
+  app.route("/", healthRoutes(deps, auth));
   app.route("/agents", upstreamAgentRoutes(auth));
-  app.route("/api/auth", authRoutes(parts, auth));
-  app.route("/api/setup", setupRoutes(parts, auth));
-  app.route("/api", serverInfoRoutes(parts, auth));
-  app.route("/api/members", memberRoutes(parts, auth));
-  app.route("/api/cluster-info", clusterInfoRoutes(parts, auth));
-  app.route("/api/servers", serverRoutes(parts, auth));
-  app.route("/api/users", whoamiRoutes(parts, createAuthMiddleware(parts, Permission.ManageUsers)));
-  const { users, templates } = parts.resources;
+  app.route("/api/auth", authRoutes(deps, auth));
+  app.route("/api/setup", setupRoutes(deps, auth));
+  app.route("/api", serverInfoRoutes(deps, auth));
+  app.route("/api/members", memberRoutes(deps, auth));
+  app.route("/api/cluster-info", clusterInfoRoutes(deps, auth));
+  app.route("/api/servers", serverRoutes(deps, auth));
+  app.route("/api/users", whoamiRoutes(deps, createAuthMiddleware(deps, Permission.ManageUsers)));
+  const { users, templates } = deps.resources;
   const own = new Map<unknown, Hono<SignedIn>>([
     [users, userRoutes(shared)],
     [templates, templateRoutes(shared)],
   ]);
-  for (const collection of parts.resources.all) {
+  for (const collection of deps.resources.all) {
     app.route(`/api/${apiPath(collection.kind)}`, own.get(collection) ?? collectionRoutes(collection, shared));
   }
-  const spaces = createAuthMiddleware(parts, Permission.UseSpaces);
-  app.route("/api/spaces", deletedSpaceRoutes(parts, spaces));
-  app.route("/api/volumes", unusedVolumeRoutes(parts, spaces));
-  app.route("/api/spaces", operationRoutes(parts, spaces));
-  app.route("/api/spaces", spaceMoveRoutes(parts, spaces));
-  app.route("/api/spaces", volumeLossRoutes(parts, spaces));
-  app.route("/api", snapshotRoutes(parts, spaces));
-  app.route("/api/spaces", bulkRoutes(parts, spaces));
-  app.route("/api/spaces", sharingRoutes(parts, spaces));
-  app.route("/api/spaces", spaceRoutes(parts, spaces, shared.served));
+  const spaces = createAuthMiddleware(deps, Permission.UseSpaces);
+  app.route("/api/spaces", deletedSpaceRoutes(deps, spaces));
+  app.route("/api/volumes", unusedVolumeRoutes(deps, spaces));
+  app.route("/api/spaces", operationRoutes(deps, spaces));
+  app.route("/api/spaces", spaceMoveRoutes(deps, spaces));
+  app.route("/api/spaces", volumeLossRoutes(deps, spaces));
+  app.route("/api", snapshotRoutes(deps, spaces));
+  app.route("/api/spaces", bulkRoutes(deps, spaces));
+  app.route("/api/spaces", sharingRoutes(deps, spaces));
+  app.route("/api/spaces", spaceRoutes(deps, spaces, shared.served));
   app.route("/proxy/spaces", terminals.routes);
-  app.route("/api/spaces", spaceFileRoutes(parts, spaces));
+  app.route("/api/spaces", spaceFileRoutes(deps, spaces));
   app.route("/", streams.routes);
-  app.route("/api/sessions", sessionRoutes(parts, auth));
-  app.route("/api/audit-logs", auditLogRoutes(parts, auth));
-  app.route("/api/search", searchRoutes(parts, auth));
+  app.route("/api/sessions", sessionRoutes(deps, auth));
+  app.route("/api/audit-logs", auditLogRoutes(deps, auth));
+  app.route("/api/search", searchRoutes(deps, auth));
   app.route("/api/events", events.routes);
-  app.route("/api/openapi.json", openApiRoutes(parts.version, auth));
+  app.route("/api/openapi.json", openApiRoutes(deps.version, auth));
   assertAccessDeclared(app);
 
   const methodsAt = allowedMethods(app);
@@ -119,7 +119,7 @@ export function apiRoutes(parts: ApiDeps): Api {
   });
   app.onError((error, c) => {
     if (error instanceof ApiError) return respondError(c, error);
-    parts.log.error("Request failed", {
+    deps.log.error("Request failed", {
       method: c.req.method,
       path: c.req.path,
       error: String(error),

@@ -27,8 +27,8 @@ interface Recorded {
 
 const REQUESTS = new URL("../../../tests/fixtures/original_client.jsonl", import.meta.url);
 
-/** Fields that the client reads, where a wrong or missing one shows in what it prints. */
-const ANSWERS: Readonly<Record<string, (body: TestResponse["body"]) => void>> = {
+/** Checks of the response fields that the client reads and prints. */
+const RESPONSE_CHECKS: Readonly<Record<string, (body: TestResponse["body"]) => void>> = {
   "GET /api/auth/using-totp": (body) => assert.deepEqual(body, { using_totp: false }),
   "GET /api/ping": (body) => assert.deepEqual(Object.keys(body), ["status", "version", "zone"]),
   "GET /api/server-info": (body) => assert.deepEqual(Object.keys(body), ["version", "wildcard_domain", "clustered"]),
@@ -75,13 +75,13 @@ Deno.test("each request of upstream's Go client gets the expected response", asy
     const response = await fixture.send(method, filled, { headers, raw: bodyOf(request, given) });
     assert.equal(response.status, request.status, `${name}: ${response.text}`);
     if (response.text !== "") assert.match(response.headers.get("content-type")!, /^application\/json/, name);
-    ANSWERS[name]?.(response.body);
+    RESPONSE_CHECKS[name]?.(response.body);
     if (path === "/api/auth") given.token = response.body.token;
     if (answersId !== undefined) given[answersId] = response.body[answersId];
   }
 });
 
-/** The recorded bytes, with the ids of this server in place of those that it was recorded from. */
+/** Returns the recorded bytes, with the recorded IDs replaced by this server's. */
 function bodyOf({ body, idsInBody = {} }: Recorded, given: Readonly<Record<string, string>>): BodyInit | undefined {
   if (body === undefined) return undefined;
   const bytes = Buffer.from(body, "base64");

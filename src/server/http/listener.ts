@@ -16,7 +16,7 @@ export interface ListenerOptions {
   readonly hostname: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** Without it the listener speaks plain HTTP. */
+  /** If absent, the listener serves plain HTTP. */
   readonly tls?: TlsPair;
   readonly handler: Deno.ServeHandler<Deno.NetAddr>;
   readonly clock: Clock;

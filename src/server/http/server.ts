@@ -17,7 +17,7 @@ export interface WebOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** PEM files; without them the server speaks plain HTTP. */
+  /** PEM files. If absent, the server uses plain HTTP. */
   readonly tls?: { readonly certFile: string; readonly keyFile: string };
   /** Addresses and CIDR ranges whose `X-Forwarded-For` is trusted. */
   readonly trustedProxies: readonly string[];
@@ -91,7 +91,7 @@ export function serveWeb(
     throw new Error(`Cannot listen on "${listen}" (${configKey}): ${reasonOf(error, port)}`, { cause: error });
   }
   const [{ address }] = listeners;
-  if (isLoopback(address) && !isLoopback(host)) { // Debian, for one, gives a host's own name the address 127.0.1.1.
+  if (isLoopback(address) && !isLoopback(host)) { // Debian, for example, resolves the machine's own hostname to 127.0.1.1.
     const reason = `"${host}" resolves to ${address}: set server.listen to ":${port}" to listen on all interfaces`;
     log.warn("The web UI and API are only reachable from this machine", { listen, reason });
   }

@@ -8,10 +8,10 @@ import { silentLogger, systemClock as clock } from "../../base/mod.ts";
 import { serveWeb, type WebOptions } from "./mod.ts";
 
 /** Responds with the client's address. */
-const whoAsks = new Hono().get("/", (c) => c.text((c.env as { remoteAddr: Deno.NetAddr }).remoteAddr.hostname));
+const echoAddress = new Hono().get("/", (c) => c.text((c.env as { remoteAddr: Deno.NetAddr }).remoteAddr.hostname));
 
 function serve({ host = "", port = 0, tls }: { host?: string; port?: number; tls?: WebOptions["tls"] } = {}) {
-  const web = serveWeb(whoAsks, {
+  const web = serveWeb(echoAddress, {
     listen: `${host}:${port}`,
     host,
     port,
@@ -106,8 +106,8 @@ Deno.test("a host name that resolves only to loopback is reported", async () => 
     () => false,
   );
   if (!isAlone) return; // Applies only where the host name resolves to loopback, as on Debian.
-  await serveWeb(whoAsks, { ...options, listen: `${name}:0`, host: name }).shutdown();
+  await serveWeb(echoAddress, { ...options, listen: `${name}:0`, host: name }).shutdown();
   strictEqual(lines.length, 1);
-  await serveWeb(whoAsks, { ...options, listen: "127.0.0.1:0", host: "127.0.0.1" }).shutdown();
+  await serveWeb(echoAddress, { ...options, listen: "127.0.0.1:0", host: "127.0.0.1" }).shutdown();
   strictEqual(lines.length, 1);
 });

@@ -5,12 +5,12 @@ import { UDP_PACKET_BYTES_MAX } from "../../../src/cluster/transport/udp.ts";
 import type { Address, Transport } from "../../../src/cluster/transport/transport.ts";
 
 /** The outcome of a transmission: one delay per delivered copy, or none if it is lost. */
-export interface Fate {
+export interface Delivery {
   readonly delaysMs: readonly number[];
 }
 
-/** Decides the fate of one packet or stream segment; a dial is a segment of 0 bytes each way. */
-export type FateHook = (from: Address, to: Address, channel: "packet" | "stream", bytes: number) => Fate;
+/** Decides the delays or loss of one packet or stream segment. A dial is a segment of 0 bytes in each direction. */
+export type DeliveryHook = (from: Address, to: Address, channel: "packet" | "stream", bytes: number) => Delivery;
 
 /** One node's payload bytes and packet counts, including duplicates and retransmissions. */
 export interface Traffic {
@@ -28,7 +28,7 @@ const RETRANSMIT_LAST_MS = 5_000;
 /** Consecutive losses after which a segment is delivered anyway. Use a partition for a lasting outage. */
 const CONSECUTIVE_LOSSES_MAX = 16;
 
-const ONE_MILLISECOND: Fate = { delaysMs: [1] };
+const ONE_MILLISECOND: Delivery = { delaysMs: [1] };
 
 /**
  * An in-memory network for tests and the simulator. It is deterministic given a virtual clock and a seeded generator.
@@ -37,7 +37,7 @@ const ONE_MILLISECOND: Fate = { delaysMs: [1] };
  */
 export class MemoryNetwork {
   /** Decides each transmission's outcome. Defaults to one copy after 1 ms. */
-  fate: FateHook = () => ONE_MILLISECOND;
+  delivery: DeliveryHook = () => ONE_MILLISECOND;
   readonly clock: Clock;
   readonly #random: Random;
   readonly #hosts = new Map<Address, MemoryTransport>();
@@ -131,11 +131,11 @@ export class MemoryNetwork {
     return this.#severed.size === 0 || !this.#severed.has(linkKey(from, to));
   }
 
-  /** Sends one datagram, subject to {@link fate}. */
+  /** Sends one datagram, subject to {@link delivery}. */
   sendPacket(from: Address, to: Address, payload: Uint8Array): void {
     const copy = copyPooled(payload);
     this.count(from, "packet", "sent", copy.length);
-    const { delaysMs } = this.fate(from, to, "packet", copy.length);
+    const { delaysMs } = this.delivery(from, to, "packet", copy.length);
     if (!this.reaches(from, to)) return;
     for (const delayMs of delaysMs) {
       this.clock.after(delayMs, () => {
@@ -152,7 +152,7 @@ export class MemoryNetwork {
     let waitedMs = 0;
     for (let attempt = 0;; attempt++) {
       this.count(from, "stream", "sent", bytes);
-      const { delaysMs } = this.fate(from, to, "stream", bytes);
+      const { delaysMs } = this.delivery(from, to, "stream", bytes);
       if (delaysMs.length > 0) return waitedMs + delaysMs[0];
       waitedMs += this.retransmitMs(attempt);
       if (attempt === CONSECUTIVE_LOSSES_MAX) return waitedMs;

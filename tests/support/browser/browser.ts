@@ -29,7 +29,7 @@ const COLOUR_RULES = ["color-contrast", "link-in-text-block"];
 export async function accessibilityProblems(page: Page, runOnly: readonly string[] = AXE_TAGS): Promise<string[]> {
   if (await page.evaluate("globalThis.axe === undefined")) await page.evaluate(await axeSource());
   return await page.evaluate(async (runOnly) => {
-    // deno-lint-ignore no-explicit-any -- the script of the line above put it there.
+    // deno-lint-ignore no-explicit-any -- the injected script defines it
     const { violations } = await (globalThis as any).axe.run({ runOnly });
     return violations.map((violation: { id: string; nodes: Array<{ html: string; failureSummary: string }> }) =>
       `${violation.id}: ${violation.nodes.map((node) => `${node.html} ${node.failureSummary}`).join("; ")}`
@@ -42,7 +42,7 @@ export async function problemsAt(page: Page, widths: readonly number[]): Promise
   const problems: string[] = [];
   for (const width of widths) {
     await page.setViewportSize({ width, height: 844 });
-    if (await scrollsSideways(page)) problems.push(`${width}: too wide`);
+    if (await overflowsHorizontally(page)) problems.push(`${width}: too wide`);
     for (const colorScheme of ["light", "dark"] as const) {
       await page.emulateMedia({ colorScheme });
       const found = await accessibilityProblems(page, colorScheme === "dark" ? COLOUR_RULES : undefined);
@@ -53,7 +53,7 @@ export async function problemsAt(page: Page, widths: readonly number[]): Promise
 }
 
 /** Checks whether the page scrolls horizontally or a list cell overlaps its neighbor. */
-async function scrollsSideways(page: Page): Promise<boolean> {
+async function overflowsHorizontally(page: Page): Promise<boolean> {
   return await page.evaluate(`document.documentElement.scrollWidth > window.innerWidth ||
     [...document.querySelectorAll(".space > *, td, th")].some((place) => place.scrollWidth > place.clientWidth + 1)`);
 }

@@ -4,7 +4,7 @@ const PROGRAMS = ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium"] as co
 /** The browser of the tests, or the one that KNOT_CHROMIUM names. */
 export const CHROMIUM: string = Deno.env.get("KNOT_CHROMIUM") ?? PROGRAMS.find(isFile) ?? PROGRAMS[0];
 
-/** Whether this machine has a browser at all. */
+/** Checks whether Chromium is installed. */
 export function browserIsInstalled(): boolean {
   return isFile(CHROMIUM);
 }

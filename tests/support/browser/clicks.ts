@@ -43,30 +43,30 @@ export async function clickAgain(
   const isQuick = moment === "after the response";
   const [arrived, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let count = 0;
-  server.onForm = async (answer) => {
+  server.onForm = async (respond) => {
     count++;
     arrived.resolve();
     if (moment === "while the first is processed") await released.promise;
-    const ready = await answer();
+    const ready = await respond();
     await released.promise;
     return ready;
   };
   if (isQuick) released.resolve();
-  const begunMs = performance.now();
+  const startedMs = performance.now();
   await page.mouse.click(x + 5, y + 5);
   if (isQuick) await page.getByText(done).first().waitFor();
   for (const ms of afterMs) {
     if (ms > 0) await arrived.promise;
-    await pause(Math.max(0, begunMs + ms - performance.now()));
+    await pause(Math.max(0, startedMs + ms - performance.now()));
     const clickCount = ms < DOUBLE_CLICK_MS ? 2 : 1; // As the browser counts.
     await page.mouse.down({ clickCount });
     await page.mouse.up({ clickCount });
     if (!isQuick || clickCount === 1) continue;
-    await pause(ARRIVES_WITHIN_MS);
-    assert.equal(count, 1, "a double click pressed what took the place of the button");
+    await pause(SUBMIT_DELAY_MS);
+    assert.equal(count, 1, "a double click hit the element that replaced the button");
   }
   if (!isQuick) {
-    await pause(ARRIVES_WITHIN_MS);
+    await pause(SUBMIT_DELAY_MS);
     released.resolve();
     await page.getByText(done).first().waitFor();
   }
@@ -78,4 +78,4 @@ function pause(ms: number): Promise<void> {
 }
 
 /** Time for a submitted form to reach the server. */
-const ARRIVES_WITHIN_MS = 200;
+const SUBMIT_DELAY_MS = 200;

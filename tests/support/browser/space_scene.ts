@@ -82,12 +82,12 @@ export async function spaceScene(): Promise<SpaceScene> {
     ids[name] = idOf(await spaces.service.create(ana, { name, template_id, description }));
   };
   /** Writes the state that a space's host would report. */
-  const tell = async (name: string, host: keyof typeof others, state: object, run = true) => {
+  const report = async (name: string, host: keyof typeof others, state: object, run = true) => {
     const { id, metadata } = others[host];
     const wanted = { run, request: "1", restart: false, renew: false };
     const since_ms = clock.wallMs() - 2 * MINUTE_MS;
-    const said = { server: id, request: "1", since_ms, engine: "docker", has_started: true, ...state };
-    const fields = { node_id: id, zone: metadata.zone, wanted, state: said };
+    const observed = { server: id, request: "1", since_ms, engine: "docker", has_started: true, ...state };
+    const fields = { node_id: id, zone: metadata.zone, wanted, state: observed };
     await node.write([{ op: "update", kind: "space", id: ids[name], fields }]);
   };
   await make("web-shop", nodeJs, "new checkout");
@@ -97,8 +97,8 @@ export async function spaceScene(): Promise<SpaceScene> {
   await make("load-test", debian, "200 clients");
   await make("playground", debian, "");
   await make("old-notes", python, "");
-  await tell("legacy-shop", "lon2", { phase: "failed", reason: "the image dev/php:7.4 is not in the registry" });
-  await tell("load-test", "lon3", { phase: "stopped", request: "0" });
+  await report("legacy-shop", "lon2", { phase: "failed", reason: "the image dev/php:7.4 is not in the registry" });
+  await report("load-test", "lon3", { phase: "stopped", request: "0" });
   await spaces.service.act(ana, ids["web-shop"], "start");
   await spaces.service.act(ana, ids.notebook, "start");
   await spaces.service.act(ana, ids["old-notes"], "start");
@@ -111,7 +111,7 @@ export async function spaceScene(): Promise<SpaceScene> {
       lastContactMs: clock.wallMs() - (member.state === "dead" ? 4 * MINUTE_MS : 0),
     })),
   });
-  await tell("legacy-shop", "lon2", { phase: "failed", reason: "the image dev/php:7.4 is not in the registry" });
+  await report("legacy-shop", "lon2", { phase: "failed", reason: "the image dev/php:7.4 is not in the registry" });
   const volume_loss = { id: "1", volumes: ["ana-home"], detected_at_ms: clock.wallMs() - 9 * MINUTE_MS };
   await node.write([{ op: "update", kind: "space", id: ids["legacy-shop"], fields: { volume_loss } }]);
   await templates.update(OPERATOR, python, { job: job("python:3.13") });

@@ -8,7 +8,7 @@ const TICK_MS = 100;
 export interface UiServer extends UiFixture {
   readonly url: string;
   /** Intercepts form submissions. Its argument runs the normal handler. */
-  onForm: ((answer: () => Promise<Response>) => Promise<Response>) | undefined;
+  onForm: ((respond: () => Promise<Response>) => Promise<Response>) | undefined;
 }
 
 /** Serves on a free port until it is disposed of. */
@@ -17,8 +17,8 @@ export async function serveUi(options: Parameters<typeof uiFixture>[0] = {}): Pr
   const api = apiRoutes({ ...fixture, version: "1.2.3", zone: "au", url: "" });
   const app = api.app.route("/", fixture.app);
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request, { remoteAddr }) => {
-    const answer = async () => await app.fetch(request, { remoteAddr });
-    return request.method === "POST" && served.onForm !== undefined ? served.onForm(answer) : answer();
+    const respond = async () => await app.fetch(request, { remoteAddr });
+    return request.method === "POST" && served.onForm !== undefined ? served.onForm(respond) : respond();
   });
   const ticking = setInterval(() => fixture.clock.advance(TICK_MS), TICK_MS);
   const served: UiServer = {

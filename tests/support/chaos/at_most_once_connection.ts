@@ -2,11 +2,11 @@ import { HttpConnection, type HttpResponse } from "../http_connection.ts";
 
 /** The outcome of a request. */
 export type Outcome =
-  | { readonly kind: "answered"; readonly answer: HttpResponse }
+  | { readonly kind: "responded"; readonly response: HttpResponse }
   /** The connection failed, so the request was never sent. */
   | { readonly kind: "not_sent"; readonly reason: string }
   /** The request was at least partly sent but got no response, so it may still take effect. */
-  | { readonly kind: "unanswered"; readonly reason: string };
+  | { readonly kind: "unknown"; readonly reason: string };
 
 /**
  * A connection that sends each request at most once. `fetch` silently retries when a keep-alive connection breaks, and
@@ -35,10 +35,10 @@ export class AtMostOnceConnection implements Disposable {
     }
     const timer = setTimeout(() => this[Symbol.dispose](), this.#timeoutMs); // Ends the wait with an error.
     try {
-      return { kind: "answered", answer: await this.#connection.request(method, path, body) };
+      return { kind: "responded", response: await this.#connection.request(method, path, body) };
     } catch (error) {
       this[Symbol.dispose]();
-      return { kind: "unanswered", reason: String(error) };
+      return { kind: "unknown", reason: String(error) };
     } finally {
       clearTimeout(timer);
     }

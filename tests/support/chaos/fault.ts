@@ -3,7 +3,7 @@ import type { LinkRule } from "../netns/mod.ts";
 
 /** A fault to inject. Servers are identified by index. */
 export type Fault =
-  /** `kill -9`, and a new start at the end. */
+  /** `kill -9`, followed by a restart when the fault ends. */
   | { readonly kind: "kill"; readonly server: number }
   /** `kill -9` of all servers simultaneously, so that only durable data survives. */
   | { readonly kind: "power_cut" }
@@ -30,7 +30,7 @@ export const FAULT_KINDS = [
 const FAULTS_MAX = 3;
 const LOSS_PERCENT = { least: 5, more: 40 };
 
-/** One to three faults for one round. No server is killed, or paused, twice at one time. */
+/** Draws one to three faults for one round. No server is killed or paused by two faults at the same time. */
 export function randomFaults(servers: number, random: Random): Fault[] {
   const victims = shuffled(Array.from({ length: servers }, (_, index) => index), random).slice(1);
   const drawn = shuffled(FAULT_KINDS, random).slice(0, 1 + random.below(FAULTS_MAX));

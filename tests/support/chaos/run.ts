@@ -15,7 +15,7 @@ const CLIENTS = 4;
 /** Request timeout, so that a paused server does not block a client. */
 const CLIENT_TIMEOUT_MS = 1_000;
 /** Maximum delay of a fault within its round, and its duration. */
-const BEGIN_MS_MAX = 500;
+const START_DELAY_MS_MAX = 500;
 const FAULT_MS = { least: 500, more: 3_500 };
 /** Time limit for convergence after the last fault. Dead members are redialed every 5 s, and starts take seconds. */
 const AGREEMENT_MS_MAX = 60_000;
@@ -128,7 +128,7 @@ class ChaosRun {
   async #injectFault(fault: Fault): Promise<void> {
     this.#count(fault.kind);
     const [beginMs, durationMs] = [
-      this.#random.below(BEGIN_MS_MAX),
+      this.#random.below(START_DELAY_MS_MAX),
       FAULT_MS.least + this.#random.below(FAULT_MS.more),
     ];
     await pause(beginMs);
@@ -234,9 +234,9 @@ class ChaosRun {
   }
 
   #counts(): string {
-    const [acknowledged, refused, unanswered] = (["acknowledged", "refused", "unanswered"] as const)
-      .map((ending) => this.#writes.count(ending));
-    return `${acknowledged} acknowledged, ${refused} refused, ${unanswered} unanswered`;
+    const [acknowledged, rejected, unknown] = (["acknowledged", "rejected", "unknown"] as const)
+      .map((result) => this.#writes.count(result));
+    return `${acknowledged} acknowledged, ${rejected} rejected, ${unknown} unknown`;
   }
 
   #report(line: string): void {

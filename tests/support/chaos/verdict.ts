@@ -52,18 +52,18 @@ function textsOf(groups: readonly ObservedGroup[]): Map<string, string> {
 }
 
 function problemOf(entry: Entry, [group, ...others]: readonly ObservedGroup[]): string | undefined {
-  if (others.length > 0) return `is there ${others.length + 1} times`;
+  if (others.length > 0) return `exists ${others.length + 1} times`;
   if (group === undefined) {
-    const mustBeThere = entry.created === "acknowledged" && entry.deleted === undefined;
-    return mustBeThere ? "is missing: its creation was acknowledged" : undefined;
+    const mustExist = entry.created === "acknowledged" && entry.deleted === undefined;
+    return mustExist ? "is missing: its creation was acknowledged" : undefined;
   }
-  if (entry.created === "refused") return "is there: its creation was refused";
-  if (entry.deleted === "acknowledged") return "is back: its deletion was acknowledged";
+  if (entry.created === "rejected") return "exists: its creation was rejected";
+  if (entry.deleted === "acknowledged") return "reappeared: its deletion was acknowledged";
   if (entry.id !== undefined && group.group_id !== entry.id) return `has the id ${group.group_id}, not ${entry.id}`;
   for (const counter of COUNTERS) {
     const value = group[counter], acknowledged = entry.acknowledged[counter];
-    const { unanswered } = entry;
-    if (value === acknowledged || (unanswered?.counter === counter && unanswered.value === value)) continue;
+    const { unknownUpdate } = entry;
+    if (value === acknowledged || (unknownUpdate?.counter === counter && unknownUpdate.value === value)) continue;
     return `has ${counter} ${value}: ${acknowledged} was acknowledged last`;
   }
   return undefined;

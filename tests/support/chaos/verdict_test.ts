@@ -30,7 +30,7 @@ function assertFound(found: readonly string[], ...patterns: RegExp[]): void {
 Deno.test("findings() is empty if all acknowledged writes are present", () => {
   const { writes, entry } = historyOfOne();
   writes.updated(entry, "acknowledged", "max_tunnels", 1);
-  writes.updated(entry, "refused", "max_tunnels", 2);
+  writes.updated(entry, "rejected", "max_tunnels", 2);
   assertFound(findings(writes, bothShow(group({ max_tunnels: 1 }))));
 });
 
@@ -46,7 +46,7 @@ Deno.test("findings() reports an acknowledged update replaced by an older value"
 
 Deno.test("findings() reports a rejected update that was applied", () => {
   const { writes, entry } = historyOfOne();
-  writes.updated(entry, "refused", "compute_units", 1);
+  writes.updated(entry, "rejected", "compute_units", 1);
   assertFound(findings(writes, bothShow(group({ compute_units: 1 }))), /has compute_units 1: 0 was acknowledged last/);
 });
 
@@ -54,15 +54,15 @@ Deno.test("findings() reports a resurrected group", () => {
   const { writes, entry } = historyOfOne();
   writes.deleted(entry, "acknowledged");
   assertFound(findings(writes, bothShow()));
-  assertFound(findings(writes, bothShow(group())), /is back/);
+  assertFound(findings(writes, bothShow(group())), /reappeared/);
 });
 
 Deno.test("findings() accepts either outcome of a write without a response", () => {
   const { writes, entry } = historyOfOne();
-  writes.updated(entry, "unanswered", "compute_units", 1);
+  writes.updated(entry, "unknown", "compute_units", 1);
   assertFound(findings(writes, bothShow(group())));
   assertFound(findings(writes, bothShow(group({ compute_units: 1 }))));
-  writes.deleted(entry, "unanswered");
+  writes.deleted(entry, "unknown");
   assertFound(findings(writes, bothShow()));
 });
 

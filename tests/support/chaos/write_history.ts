@@ -8,9 +8,9 @@ export type WriteOutcome =
   /** The write succeeded and must never be lost. */
   | "acknowledged"
   /** The write was rejected or never sent. */
-  | "refused"
+  | "rejected"
   /** The outcome is unknown: the write may have been applied, or may be later. */
-  | "unanswered";
+  | "unknown";
 
 /** A client's record of one of its groups. No other client writes to it. */
 export interface Entry {
@@ -24,7 +24,7 @@ export interface Entry {
   /** The latest requests, for failure reports. */
   readonly history: string[];
   /** An update with an unknown outcome. There is at most one, because the client then stops using the group. */
-  unanswered: { readonly counter: Counter; readonly value: number } | undefined;
+  unknownUpdate: { readonly counter: Counter; readonly value: number } | undefined;
 }
 
 /** Lines kept per group, enough to show the writes around a failure. */
@@ -42,31 +42,31 @@ export class WriteHistory {
     const entry: Entry = {
       name,
       id: undefined,
-      created: "unanswered",
+      created: "unknown",
       deleted: undefined,
       acknowledged: { compute_units: 0, storage_units: 0, max_tunnels: 0 },
       history: [],
-      unanswered: undefined,
+      unknownUpdate: undefined,
     };
     this.entries.push(entry);
     return entry;
   }
 
-  created(entry: Entry, ending: WriteOutcome, id?: string): void {
-    entry.created = ending;
+  created(entry: Entry, result: WriteOutcome, id?: string): void {
+    entry.created = result;
     entry.id = id;
-    this.tally.create[ending]++;
+    this.tally.create[result]++;
   }
 
-  updated(entry: Entry, ending: WriteOutcome, counter: Counter, value: number): void {
-    if (ending === "acknowledged") entry.acknowledged[counter] = value;
-    if (ending === "unanswered") entry.unanswered = { counter, value };
-    this.tally.update[ending]++;
+  updated(entry: Entry, result: WriteOutcome, counter: Counter, value: number): void {
+    if (result === "acknowledged") entry.acknowledged[counter] = value;
+    if (result === "unknown") entry.unknownUpdate = { counter, value };
+    this.tally.update[result]++;
   }
 
-  deleted(entry: Entry, ending: WriteOutcome): void {
-    if (ending !== "refused") entry.deleted = ending;
-    this.tally.delete[ending]++;
+  deleted(entry: Entry, result: WriteOutcome): void {
+    if (result !== "rejected") entry.deleted = result;
+    this.tally.delete[result]++;
   }
 
   /** Appends a line to a group's history. */
@@ -76,11 +76,11 @@ export class WriteHistory {
   }
 
   /** Counts the requests with an outcome. */
-  count(ending: WriteOutcome): number {
-    return this.tally.create[ending] + this.tally.update[ending] + this.tally.delete[ending];
+  count(result: WriteOutcome): number {
+    return this.tally.create[result] + this.tally.update[result] + this.tally.delete[result];
   }
 }
 
 function none(): Record<WriteOutcome, number> {
-  return { acknowledged: 0, refused: 0, unanswered: 0 };
+  return { acknowledged: 0, rejected: 0, unknown: 0 };
 }

@@ -41,7 +41,7 @@ export async function flood(plan: FloodPlan): Promise<FloodReport> {
   }
 }
 
-async function floodHere({ url, token, connections, seconds, only = "" }: FloodPlan): Promise<FloodReport> {
+async function runFlood({ url, token, connections, seconds, only = "" }: FloodPlan): Promise<FloodReport> {
   const requests = hostileRequests().filter(({ name }) => new RegExp(only).test(name));
   const report: Record<string, { statuses: Record<string, number>; longestMs: number }> = {};
   const endMs = performance.now() + seconds * 1_000;
@@ -84,5 +84,5 @@ async function statusOf(
 }
 
 if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  self.onmessage = async ({ data }: MessageEvent<FloodPlan>) => self.postMessage(await floodHere(data));
+  self.onmessage = async ({ data }: MessageEvent<FloodPlan>) => self.postMessage(await runFlood(data));
 }

@@ -113,7 +113,7 @@ function escaped(record: object, bytes: number): string {
   return `${text},"x":"${filled("\\u0061", bytes - text.length - 8)}"}`;
 }
 
-/** An array of nils, and a text that fills up the body. */
+/** Builds an array of nils, padded with a string to the body's size. */
 function packedNils(count: number, bytes: number): Uint8Array<ArrayBuffer> {
   const packed = new Uint8Array(bytes).fill(0xc0, 3, 3 + count);
   packed.set([0xdc, (count + 1) >> 8, (count + 1) & 0xff]);

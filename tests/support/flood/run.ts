@@ -23,7 +23,7 @@ export interface FloodTestPlan {
 export interface FloodTestResult {
   /** Another user's template list latencies per server, starting with the flooded one. */
   readonly waitsMs: ReadonlyArray<readonly number[]>;
-  /** Log lines in which a server suspected another one, or called it dead. */
+  /** Log lines in which a server marked another one suspect or dead. */
   readonly suspicions: readonly string[];
   readonly responses: FloodReport;
 }

@@ -31,9 +31,9 @@ export interface RequestOptions {
 }
 
 export async function apiFixture(
-  { ready, parts, config }: {
+  { ready, deps, config }: {
     ready?: boolean;
-    parts?: Partial<ApiDeps>;
+    deps?: Partial<ApiDeps>;
     config?: Parameters<typeof accountsFixture>[0] extends infer T
       ? NonNullable<T> extends { config?: infer C } ? C : never
       : never;
@@ -51,7 +51,7 @@ export async function apiFixture(
     url: "http://127.0.0.1:3000",
     clock,
     log,
-    ...parts,
+    ...deps,
   });
   const send: ApiFixture["send"] = async (method, path, { as, body, headers = {}, raw, ip = "192.0.2.1" } = {}) => {
     const request = new Request(`http://127.0.0.1:3000${path}`, {

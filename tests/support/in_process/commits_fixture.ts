@@ -37,10 +37,10 @@ export class Disk {
   }
 
   /** Commits all queued jobs and returns the number of commits. */
-  settle(refuses: (rows: readonly StoredRow[]) => boolean = () => false): number {
+  settle(shouldFail: (rows: readonly StoredRow[]) => boolean = () => false): number {
     let commits = 0;
     for (let rows = this.begin(); rows !== undefined; rows = this.begin()) {
-      if (refuses(rows)) this.commits.failed("disk full");
+      if (shouldFail(rows)) this.commits.failed("disk full");
       else this.commits.committed();
       commits++;
     }

@@ -20,6 +20,6 @@ export async function makeCertificate(directory: string, addresses: readonly str
     ...["-addext", "basicConstraints=critical,CA:FALSE", "-addext", `subjectAltName=${names}`],
   ];
   const { success, stderr } = await new Deno.Command("openssl", { args, stdout: "null", stderr: "piped" }).output();
-  if (!success) throw new Error(`Cannot make a certificate: openssl: ${new TextDecoder().decode(stderr)}`);
+  if (!success) throw new Error(`Cannot create a certificate: openssl: ${new TextDecoder().decode(stderr)}`);
   return { caFile: certFile, certFile, keyFile };
 }

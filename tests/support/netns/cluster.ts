@@ -56,11 +56,11 @@ export class NamespaceCluster implements AsyncDisposable {
   readonly #directory: string;
   readonly #httpClient: Deno.HttpClient | undefined;
 
-  private constructor(parts: NamespaceClusterDeps) {
-    this.lab = parts.lab;
-    this.servers = parts.servers;
-    this.#directory = parts.directory;
-    this.#httpClient = parts.httpClient;
+  private constructor(deps: NamespaceClusterDeps) {
+    this.lab = deps.lab;
+    this.servers = deps.servers;
+    this.#directory = deps.directory;
+    this.#httpClient = deps.httpClient;
   }
 
   /** Starts 1 to 9 servers, sets up the first, and waits until all see each other as alive. */

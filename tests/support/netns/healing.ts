@@ -45,15 +45,15 @@ export async function timeHealing(
 ): Promise<Healing> {
   const sides = changesOfSides(records, changes);
   await cluster.lab.drop(between(cluster));
-  const apart = performance.now();
+  const partitionedAt = performance.now();
   await pause(partitionMs * CHANGE_AFTER_SHARE, signal);
   // Each side edits a different field, and both edits must survive.
   await changeAll(cluster, SIDES[0], sides[0], ({ id }) => ({ value: valueOf(id) }));
   await changeAll(cluster, SIDES[1], sides[1], () => ({ restricted: true }));
-  await pause(partitionMs - (performance.now() - apart), signal);
+  await pause(partitionMs - (performance.now() - partitionedAt), signal);
   const feeds = await Promise.all(cluster.admins.map((admin, index) => {
-    const news = SIDES[0].some((server) => server === index) ? sides[1] : sides[0];
-    return ChangeFeed.open(admin, news.map(({ id }) => id));
+    const expected = SIDES[0].some((server) => server === index) ? sides[1] : sides[0];
+    return ChangeFeed.open(admin, expected.map(({ id }) => id));
   }));
   try {
     const { healedAtMs, firstPacketMs } = await heal(cluster);

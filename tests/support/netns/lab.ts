@@ -30,10 +30,10 @@ export class NetworkLab implements AsyncDisposable {
   readonly #cable: string;
   #client: string | undefined;
 
-  private constructor(parts: { router: string; cable: string; hosts: readonly LabHost[] }) {
-    this.router = parts.router;
-    this.#cable = parts.cable;
-    this.hosts = parts.hosts;
+  private constructor(deps: { router: string; cable: string; hosts: readonly LabHost[] }) {
+    this.router = deps.router;
+    this.#cable = deps.cable;
+    this.hosts = deps.hosts;
   }
 
   /**
@@ -48,7 +48,7 @@ export class NetworkLab implements AsyncDisposable {
     const cable = `kn${Deno.pid}-${number}`; // Device names are limited to 15 characters.
     const names = Array.from({ length: count }, (_, index) => namespaceName(number, String(index + 1)));
     try {
-      const network = await layCable(router, cable);
+      const network = await createRouter(router, cable);
       const hosts = names.map((namespace, index) => ({ namespace, address: `${network}.${index + 1}` }));
       for (const labHost of hosts) await connect(labHost, router, `${network}.${ROUTER_HOST}`);
       return new NetworkLab({ router, cable, hosts });
@@ -148,7 +148,7 @@ export class NetworkLab implements AsyncDisposable {
 }
 
 /** Creates the router and its veth pair to the host. Returns the first three octets of the claimed network. */
-async function layCable(router: string, cable: string): Promise<string> {
+async function createRouter(router: string, cable: string): Promise<string> {
   await shell([
     `ip netns add ${router}`,
     `ip -n ${router} link set lo up`,

@@ -28,7 +28,7 @@ export async function namespacesUnavailableReason(): Promise<string | undefined>
     await shell([`ip netns add ${probe}`, `ip netns exec ${probe} nft add table inet probe`]);
     return undefined;
   } catch (error) {
-    return `needs the right to make network namespaces: ${error instanceof Error ? error.message : error}`;
+    return `needs permission to create network namespaces: ${error instanceof Error ? error.message : error}`;
   } finally {
     await succeeds([`ip netns del ${probe}`]);
   }
@@ -38,8 +38,8 @@ export async function namespacesUnavailableReason(): Promise<string | undefined>
 export async function removeLeftovers(): Promise<void> {
   const names = (await shell(["ip netns list"])).split("\n").map((line) => line.split(" ")[0]);
   for (const name of names) {
-    const maker = NAME.exec(name)?.[1];
-    if (maker !== undefined && !await succeeds([`kill -0 ${maker}`])) await removeNamespace(name);
+    const ownerPid = NAME.exec(name)?.[1];
+    if (ownerPid !== undefined && !await succeeds([`kill -0 ${ownerPid}`])) await removeNamespace(name);
   }
 }
 

@@ -141,9 +141,9 @@ export class UserAccess {
   ): Promise<void> {
     const { node, sessions, tokens } = this.#deps;
     const user = node.get("user", userId);
-    const stays = principal.userId === userId && principal.credential.kind === "session" && user !== undefined;
-    if (stays) await sessions.rebind(principal.credential.id, user);
-    await sessions.endAllOf(userId, { but: stays ? principal.credential.id : undefined });
+    const keepsSession = principal.userId === userId && principal.credential.kind === "session" && user !== undefined;
+    if (keepsSession) await sessions.rebind(principal.credential.id, user);
+    await sessions.endAllOf(userId, { but: keepsSession ? principal.credential.id : undefined });
     if (withTokens && principal.userId !== userId) await tokens.deleteAllOf(userId);
   }
 

@@ -105,7 +105,7 @@ const COMMIT_ROWS_MAX = 500;
 const TEXT_CHARACTERS_MAX = 512;
 const FLUSH_AFTER_MS = 250;
 /** Retry delay after a failed commit. */
-const FLUSH_AGAIN_MS = 5_000;
+const FLUSH_RETRY_MS = 5_000;
 /** Delay before the first pruning, so that short-lived processes also prune. */
 const PRUNE_FIRST_MS = 60_000;
 const PRUNE_INTERVAL_MS = 3_600_000;
@@ -196,7 +196,7 @@ export class AuditLog implements AuditService {
         await this.#deps.store.add(rows);
       } catch (error) {
         this.#warnings.warn("Cannot write to the audit log", { error: String(error) });
-        this.#cancelFlush ??= this.#deps.clock.after(FLUSH_AGAIN_MS, () => void this.#flush());
+        this.#cancelFlush ??= this.#deps.clock.after(FLUSH_RETRY_MS, () => void this.#flush());
         return;
       }
       this.#waiting.splice(0, rows.length);
@@ -312,6 +312,6 @@ function matches(item: AuditItem, { text, actor, actorType, event, fromMs, toMs 
   if (toMs !== undefined && whenMs > toMs) return false;
   if (!text) return true;
   const words = [item.actor, item.event, item.details, ...Object.values(item.properties ?? {})];
-  const wanted = searchKey(text);
-  return words.some((word) => searchKey(word).includes(wanted));
+  const query = searchKey(text);
+  return words.some((word) => searchKey(word).includes(query));
 }

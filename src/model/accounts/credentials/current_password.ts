@@ -26,9 +26,9 @@ export class CurrentPasswordCheck {
   /** Returns a rejection unless `password` is the user's current password. */
   async verify(user: RecordView, password: string): Promise<Rejection | undefined> {
     if (passwordHashOf(user) === "") {
-      return wrong("is not set for this account: ask an administrator to make this change");
+      return passwordRejection("is not set for this account: ask an administrator to make this change");
     }
-    if (password === "") return wrong("is required for this change");
+    if (password === "") return passwordRejection("is required for this change");
     const retryAfterSeconds = this.#attempts.take(user.id);
     if (retryAfterSeconds > 0) {
       return {
@@ -40,10 +40,10 @@ export class CurrentPasswordCheck {
     const right = await this.#hasher.verify(password, passwordHashOf(user));
     if (right !== false) this.#attempts.refund(user.id);
     if (right === "busy") return BUSY;
-    return right ? undefined : wrong("is incorrect");
+    return right ? undefined : passwordRejection("is incorrect");
   }
 }
 
-function wrong(why: string): Rejection {
-  return { kind: "invalid", fields: { current_password: why } };
+function passwordRejection(reason: string): Rejection {
+  return { kind: "invalid", fields: { current_password: reason } };
 }

@@ -13,7 +13,7 @@ const TOKEN_MS = 14 * 24 * 3_600_000;
 /** Minimum interval between renewals, to limit writes. */
 const RENEW_AFTER_MS = 24 * 3_600_000;
 /** Resolution of the last-used time, to limit writes. */
-const USE_NOTED_EVERY_MS = 3_600_000;
+const LAST_USE_INTERVAL_MS = 3_600_000;
 
 /** A parsed API token record. */
 export interface StoredToken {
@@ -78,7 +78,7 @@ export class TokenStore {
   renew(token: StoredToken): void {
     const now = this.#clock.wallMs();
     const moves = !token.endIsFixed && token.expiresAtMs - now < TOKEN_MS - RENEW_AFTER_MS;
-    if ((!moves && now - token.lastUsedAtMs < USE_NOTED_EVERY_MS) || this.#renewing.has(token.id)) return;
+    if ((!moves && now - token.lastUsedAtMs < LAST_USE_INTERVAL_MS) || this.#renewing.has(token.id)) return;
     this.#renewing.add(token.id);
     const fields = { last_used_at: now, ...(moves && { expires_at: now + TOKEN_MS }) };
     this.#node.write([{ op: "update", kind: "api_token", id: token.id, fields }])

@@ -78,10 +78,10 @@ export class ClusterKey {
         {},
       );
     }
-    const isNews = key !== this.#current;
+    const hasChanged = key !== this.#current;
     this.#current = key;
     use(key, new Set(record.sets.members));
-    if (!isNews || key === configured) return;
+    if (!hasChanged || key === configured) return;
     log.warn("The cluster key was rotated and server.cluster.key is outdated; using the current key", {
       wayOut: 'set server.cluster.key to the output of "knot cluster key"',
     });

@@ -46,7 +46,7 @@ Deno.test("a rotated key replaces the configured key on every server", async () 
 
 Deno.test("a rotation records the current members, excluding those admitted under an old key", async () => {
   const node = new MemoryNode(systemClock);
-  const [met, away, pretender] = [
+  const [met, away, impostor] = [
     memberStatus("aa"),
     memberStatus("bb", { state: "dead", lastContactMs: undefined }),
     memberStatus("cc", { lastContactMs: undefined }),
@@ -55,7 +55,7 @@ Deno.test("a rotation records the current members, excluding those admitted unde
   node.setStatus({ members: [met, away] });
   await key.change(NEW);
   assert.deepEqual(members.at(-1), [met.id, away.id]);
-  node.setStatus({ members: [met, away, pretender] });
+  node.setStatus({ members: [met, away, impostor] });
   await key.change(OLD);
   assert.deepEqual(members.at(-1), [met.id, away.id]);
 });

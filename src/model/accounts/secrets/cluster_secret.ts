@@ -15,7 +15,7 @@ const PROPOSAL_WAIT_MS = 1_000;
 /**
  * A shared random secret that lets one server verify what another signed.
  *
- * Setup creates it. A server that lacks it all the same, in a cluster from an early release or with incomplete data,
+ * Setup creates it. A server that still lacks it, in a cluster from an early release or with incomplete data,
  * proposes one at first use. A proposal never replaces an existing secret, and one of several proposals wins the merge.
  */
 export class ClusterSecret {

@@ -20,11 +20,12 @@ export interface Exposure {
 /** Estimates the exposure from local records, which may be newer than the stolen server's. */
 export function exposureOf(node: Node): Exposure {
   const users = node.list("user");
-  const having = (field: string) => users.filter((user) => readFields(user, { [field]: "" })[field] !== "").length;
+  const countUsersWith = (field: string) =>
+    users.filter((user) => readFields(user, { [field]: "" })[field] !== "").length;
   return {
     passwords: users.filter((user) => passwordHashOf(user) !== "").length,
-    oneTimeCodes: having("totp_secret"),
-    servicePasswords: having("service_password"),
+    oneTimeCodes: countUsersWith("totp_secret"),
+    servicePasswords: countUsersWith("service_password"),
     variables: node.list("template_variable").map((variable) => readFields(variable, { name: "" }).name).sort(),
   };
 }

@@ -36,8 +36,8 @@ Deno.test("role managers can grant, edit and delete only permissions that they h
   await fixture.user("mia", { roles: [manager] });
   const { principal: mia } = await fixture.signIn("mia");
   assert.equal((await roles.create(mia, { name: "a", permissions: [Permission.ManageGroups] })).kind, "created");
-  const refused = await roles.create(mia, { name: "b", permissions: [Permission.ManageUsers] });
-  assert.ok(refused.kind === "forbidden" && refused.reason.includes("Manage Users"));
+  const rejected = await roles.create(mia, { name: "b", permissions: [Permission.ManageUsers] });
+  assert.ok(rejected.kind === "forbidden" && rejected.reason.includes("Manage Users"));
   assert.equal((await roles.create(mia, { name: "b", permissions: [4000] })).kind, "forbidden");
   assert.equal((await roles.update(mia, manager, { permissions: [5, 4, 0] })).kind, "forbidden");
   assert.equal((await roles.update(mia, strong, { permissions: [] })).kind, "forbidden");
@@ -85,9 +85,9 @@ Deno.test("group and role names are unique regardless of case", async () => {
   for (const service of [fixture.resources.groups, fixture.resources.roles]) {
     await service.create(OPERATOR, { name: "qa" });
     const { id } = await service.create(OPERATOR, { name: "dev" }) as { id: string };
-    const refused = { kind: "name_taken", fields: { name: 'is taken by "qa"' } };
-    assert.deepEqual(await service.create(OPERATOR, { name: "QA" }), refused);
-    assert.deepEqual(await service.update(OPERATOR, id, { name: "Qa" }), refused);
+    const rejected = { kind: "name_taken", fields: { name: 'is taken by "qa"' } };
+    assert.deepEqual(await service.create(OPERATOR, { name: "QA" }), rejected);
+    assert.deepEqual(await service.update(OPERATOR, id, { name: "Qa" }), rejected);
     assert.equal(
       (await service.update(OPERATOR, id, { name: "Dev" })).kind,
       "updated",

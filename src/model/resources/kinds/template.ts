@@ -238,8 +238,8 @@ function checkHealthTarget(record: RecordView | undefined, given: Partial<Health
   const stored = readFields(record ?? { fields: {} }, { health_check_type: "none", health_check_config: "" });
   const { health_check_type: type, health_check_config: config } = { ...stored, ...given };
   if ((type !== "tcp" && type !== "http") || healthTarget(type, config) !== undefined) return undefined;
-  const why = type === "tcp" ? "must be a port, such as 5432" : "must be a port or a URL, such as 8080/health";
-  return { kind: "invalid", fields: { health_check_config: `${why}, for a ${type} health check` } };
+  const reason = type === "tcp" ? "must be a port, such as 5432" : "must be a port or a URL, such as 8080/health";
+  return { kind: "invalid", fields: { health_check_config: `${reason}, for a ${type} health check` } };
 }
 
 /** Rejects a schedule without days, which would stop every space of the template. */
@@ -282,7 +282,7 @@ interface HealthCheck {
   readonly health_check_config: string;
 }
 
-/** Checks whether a text exceeds the size limit, which is possible if it was stored before the limit existed. */
+/** Checks whether a field exceeds the size limit, which is possible if it was stored before the limit existed. */
 export function isLegacyOversizedText(text: string): boolean {
   return text.length > JOB_BYTES_MAX / 3 && new TextEncoder().encode(text).length > JOB_BYTES_MAX;
 }

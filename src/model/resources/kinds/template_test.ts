@@ -70,19 +70,19 @@ Deno.test("create() reports every invalid field, and list items by their path", 
 Deno.test("a health check without a port or an address is rejected, and a stored one stays until it is changed", async () => {
   await using all = await fixture();
   const { templates, create, node } = all;
-  const refused = async (id: string, input: Record<string, unknown>) => {
+  const rejected = async (id: string, input: Record<string, unknown>) => {
     const outcome = await templates.update(OPERATOR, id, input);
     return outcome.kind === "invalid" ? outcome.fields.health_check_config : outcome.kind;
   };
   const id = await create({ name: "db" });
-  assert.match(await refused(id, { health_check_type: "tcp" }) ?? "", /^must be a port, such as 5432/);
-  assert.equal(await refused(id, { health_check_type: "tcp", health_check_config: "localhost:5432" }), "updated");
+  assert.match(await rejected(id, { health_check_type: "tcp" }) ?? "", /^must be a port, such as 5432/);
+  assert.equal(await rejected(id, { health_check_type: "tcp", health_check_config: "localhost:5432" }), "updated");
   assert.match(
-    await refused(id, { health_check_type: "http", health_check_config: "a b" }) ?? "",
+    await rejected(id, { health_check_type: "http", health_check_config: "a b" }) ?? "",
     /^must be a port or/,
   );
   await node.write([{ op: "update", kind: "template", id, fields: { health_check_config: "" } }]);
-  assert.equal(await refused(id, { description: "other" }), "updated");
+  assert.equal(await rejected(id, { description: "other" }), "updated");
 });
 
 Deno.test("create() rejects an unknown group and a name that is taken", async () => {
@@ -136,7 +136,7 @@ Deno.test("unprivileged users see only summaries of the active templates for the
   await create({ name: "off", active: false });
   await create({ name: "elsewhere", zones: ["gb"] });
   await create({ name: "not-here", zones: ["!au"] });
-  const names = async (viewer: Principal) => (await templates.list(viewer)).map((template) => template.name);
+  const names = async (caller: Principal) => (await templates.list(caller)).map((template) => template.name);
   assert.deepEqual(await names(guest()), ["all"]);
   assert.deepEqual(await names(guest(["g1"])), ["all", "devs"]);
   assert.deepEqual(await names(OPERATOR), ["all", "devs", "elsewhere", "not-here", "off"]);
@@ -248,18 +248,18 @@ Deno.test("a schedule without any enabled day is rejected", async () => {
   await using all = await fixture();
   const { templates } = all;
   const week = (enabled: boolean) => Array(7).fill({ enabled, from: "9:00am", to: "5:00pm" });
-  const refused = { kind: "invalid", fields: { schedule: "must have at least one enabled day" } };
+  const rejected = { kind: "invalid", fields: { schedule: "must have at least one enabled day" } };
   const created = await templates.create(OPERATOR, { name: "a", platform: "docker", schedule: week(false) });
   assert.equal(created.kind, "created");
-  assert.deepEqual(await templates.update(OPERATOR, "a", { schedule_enabled: true }), refused);
+  assert.deepEqual(await templates.update(OPERATOR, "a", { schedule_enabled: true }), rejected);
   assert.equal(
     (await templates.update(OPERATOR, "a", { schedule_enabled: true, schedule: week(true) })).kind,
     "updated",
   );
-  assert.deepEqual(await templates.update(OPERATOR, "a", { schedule: week(false) }), refused);
+  assert.deepEqual(await templates.update(OPERATOR, "a", { schedule: week(false) }), rejected);
   assert.deepEqual(
     await templates.create(OPERATOR, { name: "b", platform: "docker", schedule_enabled: true }),
-    refused,
+    rejected,
   );
 });
 
@@ -281,8 +281,8 @@ Deno.test("import() coerces values to their field's type, as upstream does", asy
     "",
   ]);
   assert.deepEqual(ports, [{ name: "8080", port: 8080, protocol: "tcp" }]);
-  const refused = await templateFiles.import(OPERATOR, "name: x\nplatform: docker\nactive: perhaps\n");
-  assert.deepEqual(refused, { kind: "invalid", fields: { active: "must be true or false" } });
+  const rejected = await templateFiles.import(OPERATOR, "name: x\nplatform: docker\nactive: perhaps\n");
+  assert.deepEqual(rejected, { kind: "invalid", fields: { active: "must be true or false" } });
 });
 
 Deno.test("import() reports invalid input", async () => {
@@ -344,18 +344,18 @@ Deno.test("create(), update() and import() validate the job on every container p
       "volumes",
       1,
     ]]);
-    const refused = await templates.create(OPERATOR, { name: "a", platform, job, volumes });
-    assert.ok(refused.kind === "invalid");
+    const rejected = await templates.create(OPERATOR, { name: "a", platform, job, volumes });
+    assert.ok(rejected.kind === "invalid");
     assert.match(
-      refused.fields.job,
+      rejected.fields.job,
       /line 1: unknown field "imge", did you mean "image"\?; .*line 2: the container port/,
     );
-    assert.match(refused.fields.volumes, /^line 1: volumes must be a mapping/);
+    assert.match(rejected.fields.volumes, /^line 1: volumes must be a mapping/);
     const id = await create({ name: platform, platform });
-    assert.deepEqual(await templates.update(OPERATOR, id, { job, volumes }), refused);
+    assert.deepEqual(await templates.update(OPERATOR, id, { job, volumes }), rejected);
     const file = JSON.stringify({ name: "a", platform, job, volumes });
-    assert.deepEqual(await templateFiles.import(OPERATOR, file), refused);
-    assert.deepEqual(await templateFiles.import(OPERATOR, file.replace('"a"', `"${platform}"`)), refused);
+    assert.deepEqual(await templateFiles.import(OPERATOR, file), rejected);
+    assert.deepEqual(await templateFiles.import(OPERATOR, file.replace('"a"', `"${platform}"`)), rejected);
   }
   assert.equal(templates.get(OPERATOR, "a"), undefined);
   assert.equal((await templates.create(OPERATOR, { name: "n", platform: "nomad", job })).kind, "created");

@@ -41,7 +41,7 @@ export const token = defineKind({
   omitted: ["created_at", "updated_at", "in_conflict"],
   example: { name: "prometheus", create: "--set scopes=metrics", edit: "--set name=grafana" },
   rules({ node, clock, accounts: { tokens, access } }) {
-    const made = new AttemptLimiter(CREATION_LIMITS, () => clock.monotonicMs());
+    const creationLimiter = new AttemptLimiter(CREATION_LIMITS, () => clock.monotonicMs());
     return {
       find: (id) => tokens.record(id),
       computed(record) {
@@ -68,15 +68,15 @@ export const token = defineKind({
           const name = `exceeds the token limit: delete one of your ${TOKENS_OF_USER_MAX} tokens first`;
           return { kind: "invalid", fields: { name } };
         }
-        const retryAfterSeconds = made.take(principal.userId);
+        const retryAfterSeconds = creationLimiter.take(principal.userId);
         if (retryAfterSeconds === 0) return undefined;
         return { kind: "rate_limited", reason: "You have created too many tokens", retryAfterSeconds };
       },
       store({ task, principal, given: { expires_after = "", ...values } }) {
         if (task !== "create") return { values };
         const { bearer, token_hash } = tokens.newValue();
-        const life = tokens.lifetimeFields(node.get("user", principal.userId)!, endMs(expires_after) || undefined);
-        return { values: { ...values, ...life, token_hash }, secret: bearer };
+        const lifetime = tokens.lifetimeFields(node.get("user", principal.userId)!, endMs(expires_after) || undefined);
+        return { values: { ...values, ...lifetime, token_hash }, secret: bearer };
       },
       renewed() {
         const { bearer, token_hash } = tokens.newValue();

@@ -41,7 +41,7 @@ const NOT_YOURSELF = { kind: "forbidden", reason: "You cannot delete yourself" }
 const OUTRANKED = { kind: "forbidden", reason: "You cannot assign a role that has a permission you lack" } as const;
 
 /** The user inputs that these rules inspect. */
-type Given = {
+type UserInput = {
   active: boolean;
   email: string;
   timezone: string;
@@ -60,17 +60,17 @@ export function userRules(
   const mutex = new Mutex();
 
   /** Rejects removal of the last active admin. */
-  const lastAdmin = (change: Change<Given>): Rejection | undefined => {
+  const lastAdmin = (change: Change<UserInput>): Rejection | undefined => {
     if (!removesAdmin(change)) return undefined;
     const admins = activeAdmins(node, members);
     if (admins.length !== 1 || admins[0] !== change.id) return undefined;
     if (change.task === "delete") return { kind: "forbidden", reason: "The last active admin cannot be deleted" };
-    const why = "cannot be removed from the last active admin";
-    return { kind: "invalid", fields: change.given.active === false ? { active: why } : { roles: why } };
+    const reason = "cannot be removed from the last active admin";
+    return { kind: "invalid", fields: change.given.active === false ? { active: reason } : { roles: reason } };
   };
 
   /** Encrypts changed secrets. Empty values from a caller who cannot read secrets mean "unchanged". */
-  const sealed = (record: RecordView, given: Partial<Given>, { seesSecrets }: { seesSecrets: boolean }) => {
+  const sealed = (record: RecordView, given: Partial<UserInput>, { seesSecrets }: { seesSecrets: boolean }) => {
     const stored = readFields(record, { service_password: "", ssh_private_key: "" });
     const changed = SEALED.filter((name) => {
       const text = given[name];
@@ -112,9 +112,9 @@ export function userRules(
       const { principal, record, given } = change;
       const { password, current_password = "", service_password: _service, ssh_private_key: _key, ...open } = given;
       if (record === undefined) {
-        const made = await access.newPassword(password ?? "", { isOwn: true });
-        if (made.kind !== "hashed") return made;
-        const secrets = { ...made.fields, ...servicePasswordField(sealer, entropy) };
+        const prepared = await access.newPassword(password ?? "", { isOwn: true });
+        if (prepared.kind !== "hashed") return prepared;
+        const secrets = { ...prepared.fields, ...servicePasswordField(sealer, entropy) };
         return { values: { ...open, timezone: open.timezone || timezone, ...secrets } };
       }
       const own = isOwn(principal, record);
@@ -143,7 +143,7 @@ export function userRules(
       // Do not act as an oracle for a password that has since changed.
       !isUnchangedSinceCreation(record, "password_hash") ||
       await access.hasPassword(record, String(Object(input).password)),
-  } satisfies Rules<Given, Given>;
+  } satisfies Rules<UserInput, UserInput>;
 }
 
 function isOwn({ userId }: Principal, record: RecordView | undefined): boolean {
@@ -155,7 +155,7 @@ function seesSecrets({ principal, record }: Pick<Change, "principal" | "record">
 }
 
 /** Checks whether a change demotes, deactivates or deletes an admin. */
-function removesAdmin(change: Change<Given>): boolean {
+function removesAdmin(change: Change<UserInput>): boolean {
   if (change.record?.sets.roles?.includes(ADMIN_ROLE_ID) !== true) return false;
   return change.task === "delete" || change.given.active === false || removed(change, "roles").includes(ADMIN_ROLE_ID);
 }

@@ -61,7 +61,7 @@ export const variable = defineKind({
   unlisted: ["value"],
   example: { name: "registry_password", create: "--set protected=yes", edit: "--secret value < password.txt" },
   rules({ node, zone, accounts: { sealer } }) {
-    const named = (name: string, place?: string) => node.findByName(SHARED, "name", name, place);
+    const named = (name: string, scope?: string) => node.findByName(SHARED, "name", name, scope);
     const counts = (record: RecordView | undefined) => record !== undefined && zoneAllowed(record.sets.zones, zone);
     return {
       find: (name) =>

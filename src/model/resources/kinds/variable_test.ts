@@ -48,8 +48,8 @@ Deno.test("a variable name can have zone-specific, default and server-local valu
   assert.equal(node.get("template_variable", local), undefined, "its kind is not replicated");
 
   for (const zones of [[], ["!nz"], ["us", "nz"], ["au"]]) {
-    const refused = await variables.create(OPERATOR, { name: "registry", zones });
-    assert.deepEqual(refused, { kind: "name_taken", fields: { name: "is taken" } }, zones.join());
+    const rejected = await variables.create(OPERATOR, { name: "registry", zones });
+    assert.deepEqual(rejected, { kind: "name_taken", fields: { name: "is taken" } }, zones.join());
   }
   assert.equal((await variables.create(OPERATOR, { name: "registry", local: true })).kind, "name_taken");
   assert.equal((await variables.update(OPERATOR, own, { zones: ["au", "gb"] })).kind, "name_taken");
@@ -71,8 +71,8 @@ Deno.test("a local variable stays local, and a shared one shared", async () => {
   const { variables, create } = all;
   for (const local of [true, false]) {
     const id = await create({ name: "path", value: "/srv", local });
-    const refused = await variables.update(OPERATOR, id, { local: !local });
-    assert.ok(refused.kind === "invalid" && "local" in refused.fields);
+    const rejected = await variables.update(OPERATOR, id, { local: !local });
+    assert.ok(rejected.kind === "invalid" && "local" in rejected.fields);
     assert.equal((await variables.update(OPERATOR, id, { local, value: "/data" })).kind, "updated");
     assert.deepEqual([variables.get(OPERATOR, id)!.value, variables.get(OPERATOR, id)!.local], ["/data", local]);
   }

@@ -218,8 +218,8 @@ export class Mapping {
     for (const [name, [key, { path }]] of this.#entries) {
       // Compose reserves "x-" keys for anchors and for other tools.
       if (this.#known.has(name) || name.startsWith("x-") || key.hasTooManyErrors) continue;
-      const meant = closestMatch(name, this.#known);
-      key.error(`unknown field "${path}"${meant === undefined ? "" : `, did you mean "${meant}"?`}`);
+      const suggestion = closestMatch(name, this.#known);
+      key.error(`unknown field "${path}"${suggestion === undefined ? "" : `, did you mean "${suggestion}"?`}`);
     }
   }
 

@@ -263,8 +263,8 @@ function nil(at: number): Expression {
 }
 
 function unknownFunction(name: string): string {
-  const meant = closestMatch(name, FUNCTIONS.keys());
+  const suggestion = closestMatch(name, FUNCTIONS.keys());
   return `unknown function "${name.slice(0, 40)}"${
-    meant === undefined ? ": strings need quotes, and values start with a dot" : `, did you mean "${meant}"?`
+    suggestion === undefined ? ": strings need quotes, and values start with a dot" : `, did you mean "${suggestion}"?`
   }`;
 }

@@ -126,8 +126,8 @@ export class Missing {
   static named(path: string, at: number, suggest?: () => string | undefined): Missing {
     const remedy = path.startsWith(".var.") ? ": add a variable of this name for this zone or for all zones" : "";
     return new Missing(() => {
-      const meant = suggest?.();
-      return `${path} is undefined${meant === undefined ? remedy : `, did you mean "${meant}"?`}`;
+      const suggestion = suggest?.();
+      return `${path} is undefined${suggestion === undefined ? remedy : `, did you mean "${suggestion}"?`}`;
     }, at);
   }
 }

@@ -40,7 +40,7 @@ export const KNOWN_LISTS: readonly string[] = Object.keys(Backup.shape);
 /** Parses an upstream backup, plain or encrypted with `key`. @throws {BackupError} */
 export function parseUpstreamBackup(file: Uint8Array, key: string | undefined): UpstreamBackup {
   if (file.length === 0) throw new BackupError("the file is empty");
-  // An encrypted file has no header and may begin with "{", so only an attempt tells the two apart.
+  // An encrypted file has no header and may start with "{", so only an attempt can distinguish the two.
   const json = parseJson(decryptBytes(file, key ?? "") ?? file);
   if (json === undefined) throw new BackupError(explainUnreadable(file, key));
   if (![...KNOWN_LISTS, "Scripts"].some((name) => name in Object(json))) {

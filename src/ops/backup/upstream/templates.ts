@@ -44,7 +44,7 @@ export function importTemplates(importer: Importer, entries: readonly UpstreamEn
   for (const template of templates) {
     const { id, label, entry, data: { groups, zones, ...data } } = template;
     const liveGroups = importer.existing(label, "group", groups);
-    // An empty list means everybody, so the deleted groups stay if no other is left.
+    // An empty list means unrestricted, so the deleted groups are kept if no other remains.
     const appliesToNobody = groups.length > 0 && liveGroups.length === 0;
     if (appliesToNobody) {
       importer.note("warning", label, "all its groups are deleted, so nobody can use it until you edit them");

@@ -132,16 +132,16 @@ export class EngineClient implements Disposable {
   }
 
   /** Creates the error for a malformed response. */
-  invalidResponse(call: Call, why: string): DriverError {
+  invalidResponse(call: Call, reason: string): DriverError {
     return new DriverError(
       "unavailable",
-      `${this.#description} sent an invalid response to the request to ${call.operation}: ${why}`,
+      `${this.#description} sent an invalid response to the request to ${call.operation}: ${reason}`,
     );
   }
 
   /** Creates the error for a failure reported inside a successful response. */
-  streamError(call: Call, why: string): DriverError {
-    return this.#responseError(call, 500, why);
+  streamError(call: Call, reason: string): DriverError {
+    return this.#responseError(call, 500, reason);
   }
 
   [Symbol.dispose](): void {

@@ -21,7 +21,7 @@ export async function resolveHostGateway(
 ): Promise<readonly string[]> {
   if (engine.name !== "podman" || !hosts.some((entry) => HOST_GATEWAY.test(entry))) return hosts;
   if ((await engine.info()).version.localeCompare(HOST_GATEWAY_VERSION, "en", { numeric: true }) >= 0) return hosts;
-  const wanted = ["", "bridge"].includes(network) ? "podman" : network;
-  const { gateway = "127.0.0.1" } = (await engine.networks()).find(({ name }) => name === wanted) ?? {};
+  const networkName = ["", "bridge"].includes(network) ? "podman" : network;
+  const { gateway = "127.0.0.1" } = (await engine.networks()).find(({ name }) => name === networkName) ?? {};
   return hosts.map((entry) => entry.replace(HOST_GATEWAY, gateway));
 }

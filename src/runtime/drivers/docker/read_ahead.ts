@@ -9,7 +9,7 @@ const MAX_QUEUED_READS = 32;
 /** Options of {@link readAheadOnExit}. */
 export interface ReadAheadOptions {
   readonly clock: Clock;
-  /** Asks the engine whether the command still runs. Must not reject. */
+  /** Queries the engine whether the command is still running. Must not reject. */
   readonly isRunning: () => Promise<boolean>;
 }
 

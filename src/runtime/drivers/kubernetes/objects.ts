@@ -89,7 +89,7 @@ export async function createObject<T>({ api, clock }: Namespace, request: ApiReq
   }
 }
 
-/** Checks whether a quota has no room at present. Only the message tells that from other admission errors. */
+/** Checks whether a quota is currently exhausted. Only the message distinguishes this from other admission errors. */
 export function isQuotaError(error: unknown): boolean {
   return error instanceof ApiError && /exceeded quota|status unknown for quota/.test(error.message);
 }

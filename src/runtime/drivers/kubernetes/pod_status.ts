@@ -8,19 +8,19 @@ import { CONTAINER_NAME, type PodVolume } from "./pod_manifest.ts";
 const PERMANENT_PULL_ERROR =
   /InvalidImageName|ErrImageNeverPull|not found|manifest unknown|access denied|unauthorized|forbidden/i;
 
-interface Explained {
+interface StatusReason {
   readonly reason?: string;
   readonly message?: string;
 }
 
-interface Termination extends Explained {
+interface Termination extends StatusReason {
   readonly exitCode: number;
 }
 
 interface ContainerStatus {
   readonly name: string;
   readonly containerID?: string;
-  readonly state: { readonly waiting?: Explained; readonly running?: object; readonly terminated?: Termination };
+  readonly state: { readonly waiting?: StatusReason; readonly running?: object; readonly terminated?: Termination };
   readonly lastState?: { readonly terminated?: Termination };
 }
 
@@ -33,9 +33,9 @@ export interface Pod extends KubernetesObject {
       readonly ports?: ReadonlyArray<{ hostPort?: number; containerPort: number; protocol: string }>;
     }>;
   };
-  readonly status: Explained & {
+  readonly status: StatusReason & {
     readonly phase?: string;
-    readonly conditions?: ReadonlyArray<Explained & { readonly type: string; readonly status: string }>;
+    readonly conditions?: ReadonlyArray<StatusReason & { readonly type: string; readonly status: string }>;
     readonly containerStatuses?: readonly ContainerStatus[];
     readonly initContainerStatuses?: readonly ContainerStatus[];
   };
@@ -136,7 +136,7 @@ function schedulingReason(message: string): string {
   return /volume/i.test(detail) ? `unbound volume (${detail})` : `no suitable node (${detail})`;
 }
 
-function waitingStatus(waiting: Explained = {}): Status {
+function waitingStatus(waiting: StatusReason = {}): Status {
   if (!waiting.reason?.includes("Image")) return { state: "pending", reason: waiting.message };
   const state = PERMANENT_PULL_ERROR.test(`${waiting.reason} ${waiting.message}`) ? "stopped" : "pending";
   return {
@@ -145,6 +145,6 @@ function waitingStatus(waiting: Explained = {}): Status {
   };
 }
 
-function explain({ message, reason }: Explained): string {
+function explain({ message, reason }: StatusReason): string {
   return (message ?? reason ?? "no reason given").trim();
 }

@@ -116,14 +116,14 @@ export class Pods {
   /** Deletes a preparing pod once it has finished. Returns false if it has failed or is held up instead. */
   async #awaitPreparation({ spaceId, temporaryFor }: Workload, signal: AbortSignal | undefined): Promise<boolean> {
     const { clock } = this.#namespace;
-    let unhinderedMs = clock.monotonicMs();
+    let lastUnblockedMs = clock.monotonicMs();
     for await (const instance of pollInstance(this, spaceId, { clock, timeoutMs: PREPARATION_TIMEOUT_MS })) {
       signal?.throwIfAborted();
       if (instance === undefined) return true;
       // No reconciler would resume a temporary workload.
-      if (instance.reason === undefined || temporaryFor) unhinderedMs = clock.monotonicMs();
+      if (instance.reason === undefined || temporaryFor) lastUnblockedMs = clock.monotonicMs();
       if (instance.state === "removing") await this.terminate(instance);
-      else if (instance.state === "stopped" || clock.monotonicMs() - unhinderedMs > HELD_UP_MS) break;
+      else if (instance.state === "stopped" || clock.monotonicMs() - lastUnblockedMs > HELD_UP_MS) break;
     }
     return false;
   }

@@ -20,14 +20,14 @@ export async function chooseNode(
   job: JobSpec,
   { missingVolumes, load }: { readonly missingVolumes: readonly string[]; readonly load: (nodeId: string) => number },
 ): Promise<string> {
-  const trial = withoutVolumes(job, missingVolumes);
+  const dryRunJob = withoutVolumes(job, missingVolumes);
   const failureOn = async (nodeIds: readonly string[]) => {
     const constraint = {
       LTarget: "${node.unique.id}",
       Operand: "set_contains_any",
       RTarget: nodeIds.join(",") || "none",
     };
-    const body = { Job: { ...trial, Constraints: [...job.Constraints ?? [], constraint] } };
+    const body = { Job: { ...dryRunJob, Constraints: [...job.Constraints ?? [], constraint] } };
     const query = job.Namespace ? { namespace: job.Namespace } : {};
     return placementFailure(
       await api.json<Placement>({ operation: "plan the job", method: "PUT", path: `/job/${job.ID}/plan`, query, body }),

@@ -18,7 +18,7 @@ const VolumeRecord = z.object({
   /** The name of a host volume, or the ID of a CSI volume. */
   source: z.string(),
   nodeId: z.string().optional(),
-  /** How the volume is requested by a job that does not say. */
+  /** The default access settings, for a job that specifies none. */
   access: z.object({ AccessMode: z.string(), AttachmentMode: z.string() }).optional(),
   /** The volume existed before knot needed it, and is never deleted. */
   isExternal: z.boolean(),

@@ -17,7 +17,7 @@ export interface Scheduler extends Pick<Driver, "probe" | "instances" | "changes
   translate(workload: Workload): Promise<Submission>;
   /** Requests that an instance stop and disappear, without waiting. Never affects a newer instance of the space. */
   terminate(instance: InstanceRef): Promise<void>;
-  /** Tells users what can be done about an instance that does not stop. */
+  /** The remedy to show users for an instance that does not stop. */
   stopAdvice(instance: InstanceRef): string;
   openExec(instance: InstanceRef, request: ExecRequest): Promise<ExecChannel>;
   listVolumes(): Promise<SpaceVolume[]>;

@@ -36,7 +36,7 @@ else
 fi
 sync -f /volume || sync`;
 
-/** Tells whether an instance's "space ID" is that of a helper. */
+/** Checks whether an instance's "space ID" is that of a helper. */
 export function isVolumeHelper(spaceId: string): boolean {
   return spaceId.startsWith(HELPER_PREFIX);
 }

@@ -55,7 +55,7 @@ export class Takeover {
   }
 
   start(): void {
-    void this.#repeat(() => this.#beat()); // Separate, so that a long takeover does not silence this server.
+    void this.#repeat(() => this.#heartbeat()); // Separate, so that a long takeover does not silence this server.
     void this.#repeat(() => this.#check());
   }
 
@@ -83,7 +83,7 @@ export class Takeover {
     }
   }
 
-  async #beat(): Promise<void> {
+  async #heartbeat(): Promise<void> {
     const key = heartbeatKey(this.#deps.nodeId);
     const last = await this.#driver.claims.read(key);
     await this.#driver.claims.swap(key, last?.version, String((Number(last?.value) || 0) + 1));

@@ -156,9 +156,9 @@ Deno.test("only public routes serve unauthenticated clients", async () => {
     const path = await pathOf(fixture, route);
     const body = ["POST", "PUT"].includes(route.method) ? {} : undefined;
     for (const as of [undefined, "", "wrong", "x".repeat(43)]) {
-      const { status, body: answer } = await fixture.send(route.method, path, { as, body });
+      const { status, body: result } = await fixture.send(route.method, path, { as, body });
       assert.equal(status, 401, `${route.name} as ${as}`);
-      assert.deepEqual(Object.keys(answer), ["error"]);
+      assert.deepEqual(Object.keys(result), ["error"]);
     }
     const cookie = { cookie: "__KNOT_WEBUI_SESSION=wrong" };
     assert.equal((await fixture.send(route.method, path, { body, headers: cookie })).status, 401, route.name);
@@ -195,7 +195,7 @@ Deno.test("a route rejects a user who has every permission except the required o
 });
 
 /** Sends a request to a route, with the id of a record that exists. */
-async function ask(fixture: ApiFixture, as: string, route: Route): Promise<{ status: number; text: string }> {
+async function callRoute(fixture: ApiFixture, as: string, route: Route): Promise<{ status: number; text: string }> {
   const path = `${await pathOf(fixture, route)}${route.path.endsWith("has-permission") ? "?permission=0" : ""}`;
   const changes = { name: "changed", value: "changed", job: "image: changed" };
   if (route.path !== "/api/events") {
@@ -241,7 +241,7 @@ Deno.test("a read-scoped token can use every GET route, but cannot write or read
   for (const route of routesOf(fixture)) {
     const { name } = route;
     if (OPEN.includes(name)) continue;
-    const { status, text } = await ask(fixture, token, route);
+    const { status, text } = await callRoute(fixture, token, route);
     assert.equal(stored(fixture), before, `${name} changed something`);
     assert.doesNotMatch(text, /SECRET|scrypt/, name);
     const isReading = name.startsWith("GET ") && !WHOLE.includes(name);
@@ -278,7 +278,7 @@ Deno.test("a scoped token can access its scope and its owner's identity", async 
       if (OPEN.includes(name) || method === "DELETE") continue; // The records are needed for the next scope.
       const isPart = new RegExp(`^${prefix}(/|$)`).test(path.replace("/proxy/", "/api/")) &&
         !/\/whoami\/(git-|service-password)/.test(path);
-      const { status, text } = await ask(fixture, token, route);
+      const { status, text } = await callRoute(fixture, token, route);
       assert.equal(status !== 403, isPart || everywhere.includes(name), `${name} with ${scope}: ${status} ${text}`);
     }
   }
@@ -319,14 +319,14 @@ Deno.test("a request in flight has no effect once its user is deactivated", asyn
   const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
   const headers = { authorization, "content-type": "application/json" };
   const request = new Request("http://127.0.0.1:3000/api/groups", { method: "POST", headers, body: readable });
-  const answer = fixture.api.app.fetch(request);
+  const result = fixture.api.app.fetch(request);
   const writer = writable.getWriter();
   await writer.write(new TextEncoder().encode('{"name":'));
   await fixture.user("other", { roles: [ADMIN_ROLE_ID] });
   await fixture.resources.users.update(OPERATOR, "root", { active: false });
   await writer.write(new TextEncoder().encode('"late"}'));
   await writer.close();
-  assert.equal((await answer).status, 401);
+  assert.equal((await result).status, 401);
   assert.equal(fixture.node.count("group"), 0);
 });
 

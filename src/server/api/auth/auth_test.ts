@@ -53,15 +53,15 @@ Deno.test("too many failed sign-ins return 429 with Retry-After", async () => {
     fixture.send("POST", "/api/auth", { body: { email: "ann@example.com", password }, ip });
   const responses = await Promise.all(Array.from({ length: 11 }, (_, i) => attempt(`192.0.2.${i}`, "wrong password")));
   assert.deepEqual(responses.map(({ status }) => status).sort(), [...Array(10).fill(401), 429]);
-  const refused = await attempt("192.0.2.77", PASSWORD);
-  assert.equal(refused.status, 429);
-  assert.ok(Number(refused.headers.get("retry-after")) > 0);
+  const rejected = await attempt("192.0.2.77", PASSWORD);
+  assert.equal(rejected.status, 429);
+  assert.ok(Number(rejected.headers.get("retry-after")) > 0);
   fixture.clock.advance(30_000);
   assert.equal((await attempt("192.0.2.77", PASSWORD)).status, 200);
 });
 
 Deno.test("the web sign-in sets an HttpOnly, SameSite cookie", async () => {
-  await using fixture = await apiFixture({ parts: { url: "https://knot.example" } });
+  await using fixture = await apiFixture({ deps: { url: "https://knot.example" } });
   await fixture.user("ann");
   const body = { email: "ann@example.com", password: PASSWORD };
   const plain = await fixture.send("POST", "/api/auth/web", { body });
@@ -69,7 +69,7 @@ Deno.test("the web sign-in sets an HttpOnly, SameSite cookie", async () => {
   for (const part of [`${COOKIE}=`, "HttpOnly", "SameSite=Lax", "Path=/", "Max-Age=1209600"]) {
     assert.ok(set.includes(part), part);
   }
-  assert.ok(!set.includes("Secure"), "the test came by http, to another host than the public one");
+  assert.ok(!set.includes("Secure"), "the request used HTTP and a host other than the public one");
   const proxied = await fixture.send("POST", "/api/auth/web", { body, headers: { host: "knot.example" } });
   assert.ok(proxied.headers.get("set-cookie")!.includes("Secure"));
   const [cookie, browser] = plain.headers.getSetCookie().map((line) => line.split(";")[0]);

@@ -53,8 +53,8 @@ export function openApi(version: string): ReturnType<typeof createDocument> {
 function routesOf(kind: Kind): Readonly<Record<string, RouteDescription>> {
   const { many, one, permission } = kind;
   const path = `/api/${apiPath(kind)}`;
-  const shown = (where: { isListed: boolean }) =>
-    responseSchema(kind, { ...where, more: kind === KINDS.users ? extraUserSchema(where) : {} });
+  const shown = (context: { isListed: boolean }) =>
+    responseSchema(kind, { ...context, more: kind === KINDS.users ? extraUserSchema(context) : {} });
   const list = z.array(shown({ isListed: true }));
   const body = inputSchema(kind, "create");
   const write = ["wait", "copies"];

@@ -15,12 +15,12 @@ async function documentOf(fixture: ApiFixture): Promise<ApiDocument> {
 Deno.test("the OpenAPI document lists exactly the API's routes", async () => {
   await using fixture = await apiFixture();
   const { paths = {} } = await documentOf(fixture);
-  const told = Object.entries(paths).flatMap(([path, operations]) =>
+  const documented = Object.entries(paths).flatMap(([path, operations]) =>
     Object.keys(operations).map((method) => `${method.toUpperCase()} ${path}`)
   );
   const served = fixture.api.app.routes.filter(({ method }) => method !== "ALL")
     .map(({ method, path }) => `${method} ${path.replace(/:(\w+)/g, "{$1}")}`);
-  assert.deepEqual(told.sort(), [...new Set(served)].sort());
+  assert.deepEqual(documented.sort(), [...new Set(served)].sort());
 });
 
 Deno.test("the OpenAPI document marks required authentication and request bodies", async () => {
@@ -52,11 +52,11 @@ Deno.test("requests generated from the OpenAPI document get documented responses
     return response;
   });
   const responses = await client.run({ count: COUNT, seed: SEED });
-  const countOf = (isWanted: (key: string) => boolean) =>
-    [...responses].reduce((sum, [key, count]) => isWanted(key) ? sum + count : sum, 0);
+  const countOf = (predicate: (key: string) => boolean) =>
+    [...responses].reduce((sum, [key, count]) => predicate(key) ? sum + count : sum, 0);
   const isPossible = (key: string) => !/\/(spaces|volumes|logs|space-io)/.test(key); // There is no engine here to run a space.
   const [good, all] = [countOf((key) => isPossible(key) && / 2\d\d$/.test(key)), countOf(isPossible)];
   // 26 to 37 % of requests succeed, depending on the seed. Far fewer would indicate a broken generator.
-  assert.ok(good > all / 5, `only ${good} of ${all} requests did anything`);
+  assert.ok(good > all / 5, `only ${good} of ${all} requests succeeded`);
   assert.deepEqual(fixture.log.lines.filter(({ level }) => level === "error"), []);
 });

@@ -18,43 +18,43 @@ function awaitedFixture() {
       },
     },
   });
-  const there = new Map<string, string>();
-  const tell = () => [...listeners].forEach((listener) => listener({ kind: "group", id: "any", change: "changed" }));
-  return { clock, awaited, listeners, there, tell };
+  const records = new Map<string, string>();
+  const notify = () => [...listeners].forEach((listener) => listener({ kind: "group", id: "any", change: "changed" }));
+  return { clock, awaited, listeners, records, notify };
 }
 
 Deno.test("AwaitedRecords resolves as soon as the record arrives", async () => {
-  const { clock, awaited, listeners, there, tell } = awaitedFixture();
-  const waiting = awaited.wait(() => there.get("a"), SECOND);
-  tell();
-  there.set("a", "here");
-  tell();
+  const { clock, awaited, listeners, records, notify } = awaitedFixture();
+  const waiting = awaited.wait(() => records.get("a"), SECOND);
+  notify();
+  records.set("a", "here");
+  notify();
   assert.equal(await waiting, "here");
   assert.deepEqual([listeners.size, clock.timers], [0, 0]);
 });
 
 Deno.test("AwaitedRecords returns an existing record immediately, and respects its timeout", async () => {
-  const { clock, awaited, listeners, there } = awaitedFixture();
-  there.set("a", "here");
-  assert.equal(await awaited.wait(() => there.get("a"), SECOND), "here");
-  const waiting = awaited.wait(() => there.get("b"), SECOND);
+  const { clock, awaited, listeners, records } = awaitedFixture();
+  records.set("a", "here");
+  assert.equal(await awaited.wait(() => records.get("a"), SECOND), "here");
+  const waiting = awaited.wait(() => records.get("b"), SECOND);
   clock.advance(1_000);
   assert.equal(await waiting, undefined);
   assert.deepEqual([listeners.size, clock.timers], [0, 0]);
 });
 
 Deno.test("AwaitedRecords releases all waiters on close, and propagates errors", async () => {
-  const { clock, awaited, there, tell } = awaitedFixture();
+  const { clock, awaited, records, notify } = awaitedFixture();
   const failing = awaited.wait(() => {
-    if (there.has("a")) throw new Error("broken");
+    if (records.has("a")) throw new Error("broken");
   }, SECOND);
-  there.set("a", "here");
-  tell();
+  records.set("a", "here");
+  notify();
   await assert.rejects(failing, /broken/);
-  const waiting = awaited.wait(() => there.get("b"), SECOND);
+  const waiting = awaited.wait(() => records.get("b"), SECOND);
   awaited.close();
   await assert.rejects(waiting, /stopping/);
-  await assert.rejects(awaited.wait(() => there.get("b"), SECOND), /stopping/);
+  await assert.rejects(awaited.wait(() => records.get("b"), SECOND), /stopping/);
   assert.equal(clock.timers, 0);
 });
 

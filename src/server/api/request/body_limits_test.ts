@@ -118,7 +118,7 @@ Deno.test("a body with too many values is rejected before parsing", async () => 
     assert.deepEqual([status, text.includes("10000 values")], [413, true], part);
   }
   const many = new Uint8Array(20_000).fill(0xc0);
-  many.set([0xdd, 0, 0, 0x4e, 0x1b]); // An array of so many nils.
+  many.set([0xdd, 0, 0, 0x4e, 0x1b]); // An array of that many nils.
   assert.equal((await post(many, MESSAGE_PACK)).status, 413);
   // Inside a string they do not count as values.
   const job = '[{"a":0,\\\\"b":"\\""}],'.repeat(5_000);
@@ -161,7 +161,7 @@ Deno.test("an oversized stored string can be read, exported and written back, bu
     const current = async () => (await fixture.send("GET", path, { as })).body;
     assert.equal(await put({ zones: ["au"] }), 200, "without the text");
     assert.equal(await put({ ...await current(), zones: ["gb"] }), 200, "the whole record");
-    // As it was read before others changed it.
+    // A stale copy, read before the concurrent edits.
     assert.equal(await put({ ...read.body, zones: ["us"] }, { "if-match": read.headers.get("etag")! }), 200);
     assert.equal((await current())[field], long);
     assert.equal(await put({ [field]: `${long}.` }), 400);

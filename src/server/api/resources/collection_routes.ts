@@ -29,7 +29,7 @@ const ESCAPED_BYTES = 2;
 
 /** Dependencies shared by all collection routes. */
 export interface CollectionRouteDeps {
-  readonly parts: ApiDeps;
+  readonly deps: ApiDeps;
   readonly served: ServedVersions;
   readonly awaited: AwaitedRecords;
 }
@@ -47,23 +47,21 @@ export interface CollectionHooks<T> {
 /** Creates a kind's CRUD routes. Access rules and response shapes are derived from its definition. */
 export function collectionRoutes<T extends ResourceMetadata>(
   collection: Collection<T>,
-  { parts, served, awaited }: CollectionRouteDeps,
+  { deps, served, awaited }: CollectionRouteDeps,
   { more, where, warnings }: CollectionHooks<T> = {},
 ): Hono<SignedIn> {
   const { kind } = collection;
   const { permission, many } = kind;
   const one = kind.api?.one ?? kind.one;
-  const access = accessTo(kind, createAuthMiddleware(parts, permission));
+  const access = accessTo(kind, createAuthMiddleware(deps, permission));
   const fieldsOf = createSerializer<T>(kind);
-  const shown = (principal: Principal, where: { readonly isListed: boolean }) => {
+  const shown = (principal: Principal, context: { readonly isListed: boolean }) => {
     const moreOf = more?.();
     return (item: T) =>
-      moreOf ? { ...fieldsOf(item, where), ...moreOf(item, principal, where) } : fieldsOf(item, where);
+      moreOf ? { ...fieldsOf(item, context), ...moreOf(item, principal, context) } : fieldsOf(item, context);
   };
   const missing = () =>
-    parts.node.isStale(kind.records[0])
-      ? staleAccessError()
-      : new ApiError(404, `No ${one} found with this ID or name`);
+    deps.node.isStale(kind.records[0]) ? staleAccessError() : new ApiError(404, `No ${one} found with this ID or name`);
   const warn = async (c: Context, id: string, ignored: readonly string[]) => {
     const item = warnings && collection.get(OPERATOR, id);
     sendWarnings(c, [...ignored, ...(item && await warnings?.(item) || [])]);
@@ -76,7 +74,7 @@ export function collectionRoutes<T extends ResourceMetadata>(
     const limit = limitOf(c);
     const listed = shown(principal, { isListed: true });
     if (permission === undefined) {
-      return respond(c, (await collection.list(principal, { owner: requestedOwner(c, parts) })).map(listed));
+      return respond(c, (await collection.list(principal, { owner: requestedOwner(c, deps) })).map(listed));
     }
     if (limit === undefined) {
       const all = await collection.list(principal);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type ApiFixture, apiFixture } from "../../../../tests/support/in_process/api_fixture.ts";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
 
-/** Reads events from one stream as they come. */
+/** Reads the events of one stream incrementally. */
 class Listener {
   readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
   #text = "";
@@ -173,13 +173,13 @@ Deno.test("a stalled subscriber is disconnected", async () => {
   await response.body!.cancel();
 });
 
-Deno.test("a user has twenty streams at most, and close() ends all", async () => {
+Deno.test("a user can open at most twenty streams, and close() ends them all", async () => {
   await using fixture = await apiFixture();
   const as = await signedIn(fixture, "ann", []);
   const listeners = [];
   for (let i = 0; i < 20; i++) listeners.push(await listen(fixture, as));
-  const refused = await fixture.send("GET", "/api/events", { as });
-  assert.deepEqual([refused.status, refused.headers.get("retry-after")], [503, "10"]);
+  const rejected = await fixture.send("GET", "/api/events", { as });
+  assert.deepEqual([rejected.status, rejected.headers.get("retry-after")], [503, "10"]);
   await listeners[0].cancel();
   listeners[0] = await listen(fixture, as);
   fixture.api.close();

@@ -14,8 +14,8 @@ import { writeOptions } from "../request/write_options.ts";
 
 /** Routes under `/api/templates`. Users can read the templates available to them. */
 export function templateRoutes(shared: CollectionRouteDeps): Hono<SignedIn> {
-  const { node, spaces, resources: { templates, templateFiles: files } } = shared.parts;
-  const auth = createAuthMiddleware(shared.parts, Permission.ManageTemplates);
+  const { node, spaces, resources: { templates, templateFiles: files } } = shared.deps;
+  const auth = createAuthMiddleware(shared.deps, Permission.ManageTemplates);
   const manage = auth.permit(Permission.ManageTemplates);
   const routes = new Hono<SignedIn>();
 
@@ -52,7 +52,7 @@ export function templateRoutes(shared: CollectionRouteDeps): Hono<SignedIn> {
   routes.get("/:id/zones", auth.signedIn(), (c) => {
     const template = templates.get(c.var.principal, c.req.param("id"));
     if (!template) throw new ApiError(404, "No template found with this ID or name");
-    const zones = zoneChoices(shared.parts, spaces.service.hostsFor(c.var.principal, template.id));
+    const zones = zoneChoices(shared.deps, spaces.service.hostsFor(c.var.principal, template.id));
     return respond(
       c,
       zones.map(({ zone, url, roundTripMs = null, isDefault }) => ({

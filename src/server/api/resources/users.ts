@@ -13,7 +13,7 @@ import { rejectionError } from "../response/rejection_error.ts";
 import type { ExtraFields } from "../response/serializer.ts";
 
 /** Serializes usage across all zones. `used_tunnels` exists for upstream's clients and is always 0. */
-function usageBody({ spaces, running, computeUnits, storageUnits }: Used) {
+function usageBody({ spaces, running, computeUnits, storageUnits }: Usage) {
   return {
     number_spaces: spaces,
     number_spaces_deployed: running,
@@ -23,7 +23,7 @@ function usageBody({ spaces, running, computeUnits, storageUnits }: Used) {
   };
 }
 
-type Used = ReturnType<ApiDeps["spaces"]["service"]["quotaOf"]>["used"];
+type Usage = ReturnType<ApiDeps["spaces"]["service"]["quotaOf"]>["used"];
 
 const USE_NUMBERS = [
   "number_spaces",
@@ -52,10 +52,10 @@ const ResetRequest = z.object({ current_password: z.string().optional().catch(un
 
 /** Routes under `/api/users`. */
 export function userRoutes(shared: CollectionRouteDeps): Hono<SignedIn> {
-  const { parts } = shared;
-  const { accounts: { access }, resources: { users } } = parts;
-  const own = createAuthMiddleware(parts, Permission.ManageUsers).selfOrPermit(Permission.ManageUsers);
-  const routes = collectionRoutes(users, shared, { more: () => extraUserFields(parts), where: stateFilter });
+  const { deps } = shared;
+  const { accounts: { access }, resources: { users } } = deps;
+  const own = createAuthMiddleware(deps, Permission.ManageUsers).selfOrPermit(Permission.ManageUsers);
+  const routes = collectionRoutes(users, shared, { more: () => extraUserFields(deps), where: stateFilter });
   const named = (c: Context<SignedIn>): User => {
     const user = users.get(c.var.principal, c.req.param("id") ?? "");
     if (!user) throw new ApiError(404, "No user found with this ID or name");
@@ -77,7 +77,7 @@ export function userRoutes(shared: CollectionRouteDeps): Hono<SignedIn> {
     if (outcome.kind !== "updated") throw rejectionError(outcome, "user");
     return respondOk(c, outcome);
   });
-  routes.get("/:id/quota", own, (c) => respond(c, quotaOf(parts, named(c))));
+  routes.get("/:id/quota", own, (c) => respond(c, quotaOf(deps, named(c))));
   return routes;
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { apiFixture } from "../../../../tests/support/in_process/api_fixture.ts";
 
-Deno.test("a long list has the shape of a short one", async () => {
+Deno.test("long and short lists have the same response format", async () => {
   await using fixture = await apiFixture();
   const as = await fixture.admin();
   assert.deepEqual((await fixture.send("GET", "/api/groups", { as })).body, { count: 0, groups: [] });

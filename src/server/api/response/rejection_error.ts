@@ -6,17 +6,17 @@ import { ApiError } from "./api_error.ts";
 const RETRY_AFTER_SECONDS = 1;
 
 /** Maps a service rejection to an HTTP error. */
-export function rejectionError(rejection: Rejection, what: string): ApiError {
+export function rejectionError(rejection: Rejection, subject: string): ApiError {
   switch (rejection.kind) {
     case "invalid":
     case "name_taken":
-      return new ApiError(400, sentence(what, rejection.fields), { fields: rejection.fields });
+      return new ApiError(400, formatFieldErrors(subject, rejection.fields), { fields: rejection.fields });
     case "not_found":
-      return new ApiError(404, `No ${what} found with this ID or name`);
+      return new ApiError(404, `No ${subject} found with this ID or name`);
     case "contested": // The client's `If-Match` precondition failed (RFC 9110 §13.1.1).
       return new ApiError(
         412,
-        `The ${what} has been modified since you read it: fetch it again and retry`,
+        `The ${subject} has been modified since you read it: fetch it again and retry`,
         {
           fields: Object.fromEntries(rejection.names.map((name) => [name, "was modified by another user"])),
         },
@@ -27,7 +27,7 @@ export function rejectionError(rejection: Rejection, what: string): ApiError {
         "This Idempotency-Key was already used for a different request: use a new key for each record",
       );
     case "changed":
-      return new ApiError(503, `Too many concurrent updates to this ${what}: fetch it again and retry`, {
+      return new ApiError(503, `Too many concurrent updates to this ${subject}: fetch it again and retry`, {
         retryAfterSeconds: RETRY_AFTER_SECONDS,
       });
     case "forbidden":
@@ -49,6 +49,6 @@ export function rejectionError(rejection: Rejection, what: string): ApiError {
   }
 }
 
-function sentence(what: string, fields: FieldErrors): string {
-  return `Invalid ${what}: ${Object.entries(fields).map(([name, reason]) => `${name} ${reason}`).join("; ")}`;
+function formatFieldErrors(subject: string, fields: FieldErrors): string {
+  return `Invalid ${subject}: ${Object.entries(fields).map(([name, reason]) => `${name} ${reason}`).join("; ")}`;
 }

@@ -4,7 +4,7 @@ import { hasAllowlists } from "../../../cluster/records/mod.ts";
 import { type Field, idName, type Kind, type ResourceMetadata } from "../../../model/resources/mod.ts";
 
 /** Returns additional response fields for a record. */
-export type ExtraFields<T> = (item: T, principal: Principal, where: { readonly isListed: boolean }) => object;
+export type ExtraFields<T> = (item: T, principal: Principal, context: { readonly isListed: boolean }) => object;
 
 /** Creates a kind's response serializer, which renames the ID and drops the version and omitted fields. */
 export function createSerializer<T extends ResourceMetadata>(kind: Kind) {
@@ -12,8 +12,8 @@ export function createSerializer<T extends ResourceMetadata>(kind: Kind) {
   return (item: T, { isListed }: { readonly isListed: boolean }) => (isListed ? listed : one)(item);
 }
 
-function fieldsShown<T extends ResourceMetadata>(kind: Kind, where: { readonly isListed: boolean }) {
-  const left = leftOut(kind, where);
+function fieldsShown<T extends ResourceMetadata>(kind: Kind, context: { readonly isListed: boolean }) {
+  const left = leftOut(kind, context);
   const known = new WeakMap<T, object>();
   return (item: T): object => {
     let shown = known.get(item);

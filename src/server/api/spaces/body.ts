@@ -31,17 +31,17 @@ function flagsOf(space: Space) {
 }
 
 /** Serializes a space for a list response. */
-export function listBody(parts: ApiDeps, space: Space) {
-  const template = parts.node.get("template", space.template_id)?.fields ?? {};
-  const ways = ["ssh", "terminal", "code_server", "vscode_tunnel"];
+export function listBody(deps: ApiDeps, space: Space) {
+  const template = deps.node.get("template", space.template_id)?.fields ?? {};
+  const features = ["ssh", "terminal", "code_server", "vscode_tunnel"];
   return {
-    ...commonBody(parts, space),
-    ...Object.fromEntries(ways.map((way) => [`template_has_${way}`, template[`with_${way}`] === true])),
+    ...commonBody(deps, space),
+    ...Object.fromEntries(features.map((feature) => [`template_has_${feature}`, template[`with_${feature}`] === true])),
   };
 }
 
-function commonBody(parts: ApiDeps, space: Space) {
-  const { node, resources, spaces, zone } = parts;
+function commonBody(deps: ApiDeps, space: Space) {
+  const { node, resources, spaces, zone } = deps;
   const template = node.get("template", space.template_id)?.fields ?? {};
   const member = node.status().members.find(({ id }) => id === space.node_id);
   const hostState = hostStateOf(node, space), isReached = hostState === "reachable";
@@ -62,7 +62,7 @@ function commonBody(parts: ApiDeps, space: Space) {
     username: resources.users.nameOf(space.user_id) ?? "",
     user_id: space.user_id,
     platform: String(template.platform ?? ""),
-    ...accessFields(parts, space),
+    ...accessFields(deps, space),
     depends_on: [],
     has_http_vnc: false,
     has_terminal: isRunning && has("with_terminal"),
@@ -108,9 +108,9 @@ function commonBody(parts: ApiDeps, space: Space) {
 }
 
 /** Serializes a space for a detail response. */
-export function spaceBody(parts: ApiDeps, space: Space) {
+export function spaceBody(deps: ApiDeps, space: Space) {
   return {
-    ...commonBody(parts, space),
+    ...commonBody(deps, space),
     shell: space.shell,
     has_ever_started: space.state?.has_started ?? false,
     volume_data: space.volume_data,

@@ -83,7 +83,7 @@ Deno.test("a bulk request reports on each space, and rejects a selection that co
   await fleet.send("ben", "POST", "/api/spaces/shared/share", { shares: ["ann"] });
   await fleet.rotateSecret("shared");
   const bulk = (body: object, query = "") => fleet.send("ann", "POST", `/api/spaces/bulk${query}`, body);
-  const mistakes = [
+  const invalidInputs = [
     {},
     { filter: {} },
     { filter: { template: "" } },
@@ -92,8 +92,8 @@ Deno.test("a bulk request reports on each space, and rejects a selection that co
     { space_ids: ["up"], dryrun: true },
     { space_ids: ["up"], filter: { state: "failed" } },
   ];
-  for (const mistake of mistakes) {
-    assert.equal((await bulk({ action: "stop", ...mistake })).status, 400, JSON.stringify(mistake));
+  for (const invalidInput of invalidInputs) {
+    assert.equal((await bulk({ action: "stop", ...invalidInput })).status, 400, JSON.stringify(invalidInput));
   }
   assert.equal((await bulk({ action: "stop", space_ids: ["up"] }, "?dry_run=true")).status, 400);
 

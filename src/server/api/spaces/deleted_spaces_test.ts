@@ -29,7 +29,7 @@ Deno.test("a deleted space is listed on its server and can be restored once", as
   assert.equal((await fixture.send("GET", "/api/spaces/deleted", { as })).body.count, 0);
 });
 
-Deno.test("a deleted space does not take the name of a newer one", async () => {
+Deno.test("undeleting a space does not take the name of a newer one", async () => {
   await using fixture = await apiFixture();
   const as = await fixture.admin();
   const space = { name: "web", user_id: await fixture.user("ana") };

@@ -8,15 +8,15 @@ import { apiRoutes } from "../mod.ts";
 
 const SECOND_MS = 1_000;
 
-interface Asked {
+interface SpaceFixture {
   readonly fixture: AccountsFixture;
   readonly engine: SimulatedEngine;
   readonly userId: string;
-  ask(path: string, init?: RequestInit): Promise<Response>;
+  send(path: string, init?: RequestInit): Promise<Response>;
 }
 
-/** Ann, who may run commands and see logs, and her space "web-shop". */
-async function withSpace(use: (asked: Asked) => Promise<void>): Promise<void> {
+/** Runs `use` with the user Ann, who may run commands and view logs, and her space "web-shop". */
+async function withSpace(use: (context: SpaceFixture) => Promise<void>): Promise<void> {
   await using fixture = await accountsFixture();
   const { accounts, node, clock, log, resources } = fixture;
   const engine = simulatedEngine(clock);
@@ -24,16 +24,16 @@ async function withSpace(use: (asked: Asked) => Promise<void>): Promise<void> {
   const role = await fixture.role("developer", [Permission.UseSpaces, Permission.RunCommands, Permission.ViewLogs]);
   const userId = await fixture.user("ann", { roles: [role] });
   await runningSpace({ node, resources, spaces, engine }, { userId });
-  const parts = { node, accounts, resources, spaces, version: "1", zone: "au", url: "http://127.0.0.1", clock, log };
-  const api = apiRoutes(parts);
+  const deps = { node, accounts, resources, spaces, version: "1", zone: "au", url: "http://127.0.0.1", clock, log };
+  const api = apiRoutes(deps);
   const { sessionToken } = await fixture.signIn("ann");
   const headers = { Authorization: `Bearer ${sessionToken}`, "Content-Type": "application/octet-stream" };
-  const ask = async (path: string, init: RequestInit = {}) => {
+  const send = async (path: string, init: RequestInit = {}) => {
     const request = new Request(`http://127.0.0.1/api/spaces/web-shop/${path}`, { headers, ...init });
     return await api.app.fetch(request, { remoteAddr: { transport: "tcp", hostname: "192.0.2.1", port: 1 } });
   };
   try {
-    await use({ fixture, engine, userId, ask });
+    await use({ fixture, engine, userId, send });
   } finally {
     api.close();
     await spaces.close();
@@ -41,10 +41,10 @@ async function withSpace(use: (asked: Asked) => Promise<void>): Promise<void> {
 }
 
 Deno.test("command and log streams end when the permission is removed", () =>
-  withSpace(async ({ fixture: { node, clock }, userId, ask }) => {
+  withSpace(async ({ fixture: { node, clock }, userId, send }) => {
     const open = [
-      await ask("exec?command=cat", { method: "POST", body: new ReadableStream() }), // Its input does not end.
-      await ask("logs?follow=true"),
+      await send("exec?command=cat", { method: "POST", body: new ReadableStream() }), // Its input does not end.
+      await send("logs?follow=true"),
     ];
     const responses = Promise.all(open.map((response) => response.text()));
     await clock.advance(2 * SECOND_MS);
@@ -56,8 +56,8 @@ Deno.test("command and log streams end when the permission is removed", () =>
   }));
 
 Deno.test("a stream that ends because of a disk failure reports that cause", () =>
-  withSpace(async ({ fixture: { node, clock }, userId, ask }) => {
-    const text = (await ask("logs?follow=true")).text();
+  withSpace(async ({ fixture: { node, clock }, userId, send }) => {
+    const text = (await send("logs?follow=true")).text();
     await clock.advance(2 * SECOND_MS);
     node.stale.set(userId, "user");
     await clock.advance(2 * SECOND_MS);
@@ -65,23 +65,23 @@ Deno.test("a stream that ends because of a disk failure reports that cause", () 
   }));
 
 Deno.test("exec in a stopped space returns 400", () =>
-  withSpace(async ({ engine, ask }) => {
+  withSpace(async ({ engine, send }) => {
     for (const { id } of await engine.containers({})) await engine.stop(id);
-    const response = await ask("exec?command=ls", { method: "POST" });
+    const response = await send("exec?command=ls", { method: "POST" });
     assert.deepEqual([response.status, await response.json()], [400, {
       error: 'Space "web-shop" is not running. Start it first',
     }]);
   }));
 
 Deno.test("the log tail defaults to 1,000 lines and has no upper limit", () =>
-  withSpace(async ({ engine, ask }) => {
+  withSpace(async ({ engine, send }) => {
     const tails: unknown[] = [];
     engine.logs = (_, { tail } = {}) => {
       tails.push(tail);
       return ReadableStream.from([]);
     };
     for (const query of ["", "?tail=0", "?tail=20", "?tail=20000", "?tail=-1", "?tail=all"]) {
-      await (await ask(`logs${query}`)).text();
+      await (await send(`logs${query}`)).text();
     }
     assert.deepEqual(tails, [1_000, 0, 20, 20_000, undefined, undefined]);
   }));

@@ -65,17 +65,17 @@ Deno.test("a space reports an unreachable host, and its start stays pending", as
   await using fixture = await apiFixture();
   const as = await withTemplate(fixture);
   const id = await runningSpace(fixture, { userId: await fixture.user("ana"), name: "web" });
-  const told = async () => {
+  const received = async () => {
     const { state, reason } = (await fixture.send("GET", `/api/spaces/${id}`, { as })).body;
     return `${state}: ${reason}`;
   };
-  assert.equal(await told(), "running: ");
+  assert.equal(await received(), "running: ");
   const far = memberStatus("gb", { state: "leaving" });
   fixture.node.setStatus({ members: [far] });
   await fixture.node.write([{ op: "update", kind: "space", id, fields: { node_id: far.id } }]);
-  assert.match(await told(), /^running: The space's server is unreachable/);
+  assert.match(await received(), /^running: The space's server is unreachable/);
   await fixture.send("POST", `/api/spaces/${id}/stop`, { as });
-  assert.match(await told(), /^waiting: /);
+  assert.match(await received(), /^waiting: /);
 });
 
 function runsDocker({ node }: ApiFixture): void {
@@ -92,8 +92,8 @@ Deno.test("repeatedly creating and deleting spaces is rate-limited", async () =>
     const { space_id } = (await make()).body;
     await fixture.node.write([{ op: "delete", kind: "space", id: space_id }]);
   }
-  const refused = await make();
-  assert.deepEqual([refused.status, refused.headers.get("Retry-After")], [429, "180"]);
+  const rejected = await make();
+  assert.deepEqual([rejected.status, rejected.headers.get("Retry-After")], [429, "180"]);
   fixture.clock.advance(180_000);
   assert.equal((await make()).status, 201);
 });

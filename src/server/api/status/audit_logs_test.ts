@@ -20,7 +20,7 @@ Deno.test("the audit log supports pagination and filters, with upstream's field 
   ]);
   assert.deepEqual(details(await get("?q=THREE")), ["Created group three"]);
   const last = new Date(fixture.clock.wallMs()).toISOString();
-  for (const from of [encodeURIComponent(last), last.replace("Z", "+00:00")]) { // As date -Iseconds has it.
+  for (const from of [encodeURIComponent(last), last.replace("Z", "+00:00")]) { // The format of `date -Iseconds`.
     assert.deepEqual(details(await get(`?from=${from}`)), ["Created group three"], from);
   }
   const today = new Date(fixture.clock.wallMs()).toISOString().slice(0, 10);

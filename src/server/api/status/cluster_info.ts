@@ -22,7 +22,7 @@ const STATES: Readonly<Record<MemberStatus["state"], string>> = {
 export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
   routes.get("/", auth.permit(Permission.ViewClusterInfo), async (c) => {
-    const seenBy = asked(c.req.query("opinions")) ? await viewsOfEach(node) : undefined;
+    const seenBy = isEnabled(c.req.query("opinions")) ? await viewsOfEach(node) : undefined;
     const spacesByServer = Map.groupBy(spaces.service.list(OPERATOR), (space) => space.node_id);
     const members = node.status().members.map((member) =>
       memberBody(member, {
@@ -81,7 +81,7 @@ function memberBody(
   return { id: member.id, address: advertised?.address ?? "", state: STATES[member.state] ?? "Unknown", metadata };
 }
 
-function asked(flag: string | undefined): boolean {
+function isEnabled(flag: string | undefined): boolean {
   return flag === "" || flag === "1" || flag === "true";
 }
 

@@ -13,7 +13,7 @@ import {
   type TerminalRequest,
 } from "../../../runtime/connect/mod.ts";
 
-/** Limit of the socket's send buffer. Upstream's clients acknowledge nothing, and others may lie. */
+/** Limit of the socket's send buffer. Upstream's clients acknowledge nothing, and other clients are untrusted. */
 const BUFFERED_BYTES_MAX = 256 * 1024;
 /** A WebSocket has no drain event, so its buffer is polled. */
 const DRAIN_POLL_MS = 10;

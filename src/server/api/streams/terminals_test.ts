@@ -9,12 +9,12 @@ import { apiRoutes } from "../mod.ts";
 /** A raw client of the terminal protocol. */
 class Client {
   readonly socket: WebSocket;
-  readonly told: Array<Record<string, unknown>> = [];
-  /** False where the server refused. */
+  readonly messages: Array<Record<string, unknown>> = [];
+  /** False if the server rejected the upgrade. */
   readonly opened: Promise<boolean>;
   readonly closed: Promise<void>;
   output = "";
-  #look = () => {};
+  #wake = () => {};
 
   constructor(url: string, headers: Record<string, string>) {
     this.socket = new WebSocket(url, { headers });
@@ -24,23 +24,23 @@ class Client {
     const open = new Promise<boolean>((resolve) => this.socket.onopen = () => resolve(true));
     this.opened = Promise.race([open, this.closed.then(() => false)]);
     this.socket.onmessage = ({ data }) => {
-      if (typeof data === "string") this.told.push(JSON.parse(data));
+      if (typeof data === "string") this.messages.push(JSON.parse(data));
       else this.output += new TextDecoder().decode(data);
-      this.#look();
+      this.#wake();
     };
   }
 
-  /** Waits for a message, or for what `found` looks for. */
+  /** Waits until `found` returns a value, checking after each message. */
   async until<T>(found: () => T | undefined | false): Promise<T> {
     while (true) {
       const value = found();
       if (value !== undefined && value !== false) return value;
-      await new Promise<void>((resolve) => this.#look = resolve);
+      await new Promise<void>((resolve) => this.#wake = resolve);
     }
   }
 
-  hears(type: string): Promise<Record<string, unknown>> {
-    return this.until(() => this.told.find((told) => told.type === type));
+  receive(type: string): Promise<Record<string, unknown>> {
+    return this.until(() => this.messages.find((message) => message.type === type));
   }
 }
 
@@ -104,11 +104,11 @@ Deno.test("upstream's client can type and resize, and its shell ends with the co
   client.socket.send("typed ");
   client.socket.send(bytes("as bytes"));
   await client.until(() => client.output === "typed as bytes");
-  assert.deepEqual(client.told, [], "it knows no text messages");
+  assert.deepEqual(client.messages, [], "the client receives no text messages");
   client.socket.close();
   await client.closed;
   const next = b.open("?name=");
-  await next.hears("opened");
+  await next.receive("opened");
   next.socket.send("new");
   await next.until(() => next.output === "new");
   next.socket.close();
@@ -117,52 +117,52 @@ Deno.test("upstream's client can type and resize, and its shell ends with the co
 Deno.test("a reattaching client receives the output it missed", async () => {
   await using b = await fixture();
   const first = b.open("?name=&cols=90&rows=30", { shell: "auto" });
-  const { name } = await first.hears("opened");
+  const { name } = await first.receive("opened");
   first.socket.send("one ");
   await first.until(() => first.output === "one ");
   first.socket.close();
   await first.closed;
   const second = b.open(`?name=${name}&from=2`);
-  assert.deepEqual(await second.hears("opened"), { type: "opened", name, from: 2, typed: 0 });
+  assert.deepEqual(await second.receive("opened"), { type: "opened", name, from: 2, typed: 0 });
   second.socket.send("two");
   await second.until(() => second.output === "e two");
   const third = b.open(`?name=${name}`);
   await third.until(() => third.output === "one two");
   await second.closed;
-  assert.equal(second.told.at(-1)?.type, "taken");
+  assert.equal(second.messages.at(-1)?.type, "taken");
   third.socket.send("\nexit 3\n");
-  assert.deepEqual(await third.hears("exited"), { type: "exited", exit_code: 3 });
+  assert.deepEqual(await third.receive("exited"), { type: "exited", exit_code: 3 });
   await third.closed;
 });
 
 Deno.test("a reattaching client learns how many input messages arrived", async () => {
   await using b = await fixture();
   const first = b.open("?name=&writer=a");
-  const { name } = await first.hears("opened");
+  const { name } = await first.receive("opened");
   for (const text of ["one ", "two "]) first.socket.send(text);
   first.socket.send(bytes('\x01{"ping":7}'));
-  assert.deepEqual(await first.hears("pong"), { type: "pong", ping: 7, typed: 2 });
+  assert.deepEqual(await first.receive("pong"), { type: "pong", ping: 7, typed: 2 });
   const other = b.open(`?name=${name}&writer=b`);
-  assert.equal((await other.hears("opened")).typed, 0);
+  assert.equal((await other.receive("opened")).typed, 0);
   other.socket.send("three");
   await other.until(() => other.output === "one two three");
   first.socket.send("late"); // From an abandoned connection.
   await first.closed;
   const again = b.open(`?name=${name}&writer=a`);
-  assert.equal((await again.hears("opened")).typed, 2);
+  assert.equal((await again.receive("opened")).typed, 2);
   await again.until(() => again.output === "one two three");
 });
 
 Deno.test("output pauses until the client acknowledges it", async () => {
   await using b = await fixture();
   const client = b.open("?name=");
-  await client.hears("opened");
+  await client.receive("opened");
   for (let i = 0; i < 10; i++) client.socket.send("x".repeat(100_000));
   await client.until(() => client.output.length >= 200_000);
   client.socket.send(bytes('\x01{"ping":7}'));
-  assert.deepEqual(await client.hears("pong"), { type: "pong", ping: 7, typed: 0 });
+  assert.deepEqual(await client.receive("pong"), { type: "pong", ping: 7, typed: 0 });
   assert.equal(client.output.length, 200_000);
-  client.socket.send(bytes('\x01{"seen":9000000}')); // No more counts than was sent.
+  client.socket.send(bytes('\x01{"seen":9000000}')); // Acknowledgements beyond the bytes sent are ignored.
   await client.until(() => client.output.length === 400_000);
   await client.until(() => {
     client.socket.send(bytes(`\x01{"seen":${client.output.length}}`));
@@ -170,7 +170,7 @@ Deno.test("output pauses until the client acknowledges it", async () => {
   });
 });
 
-Deno.test("a cookie opens a terminal only for pages of this server", async () => {
+Deno.test("a cookie opens a terminal only for same-origin requests", async () => {
   await using b = await fixture();
   const Cookie = `${SESSION_COOKIE}=${b.sessionToken}`;
   const host = b.path.split("/")[0];
@@ -185,40 +185,40 @@ Deno.test("a cookie opens a terminal only for pages of this server", async () =>
 
 Deno.test("a rejected client gets the reason before the upgrade", async () => {
   await using b = await fixture();
-  const ask = async (path: string, token = b.sessionToken) => {
+  const request = async (path: string, token = b.sessionToken) => {
     const response = await fetch(`http://${b.path.replace("web-shop/terminal", path)}`, {
       headers: { Authorization: `Bearer ${token}` },
     });
     return [response.status, (await response.json()).error];
   };
-  assert.deepEqual(await ask("web-shop/terminal/bash"), [200, undefined]);
-  assert.equal((await ask("web-shop/terminal/bash", "wrong"))[0], 401);
-  assert.equal((await ask("web-shop/terminal/vscode-tunnel"))[0], 404);
-  assert.equal((await ask("other/terminal/bash"))[0], 404);
+  assert.deepEqual(await request("web-shop/terminal/bash"), [200, undefined]);
+  assert.equal((await request("web-shop/terminal/bash", "wrong"))[0], 401);
+  assert.equal((await request("web-shop/terminal/vscode-tunnel"))[0], 404);
+  assert.equal((await request("other/terminal/bash"))[0], 404);
   const role = await b.role("manager", [Permission.UseSpaces, Permission.ManageSpaces]);
   const id = await b.user("max", { roles: [role] });
   const { sessionToken } = await b.signIn("max");
-  assert.deepEqual(await ask(`${b.spaceId}/terminal/bash`, sessionToken), [
+  assert.deepEqual(await request(`${b.spaceId}/terminal/bash`, sessionToken), [
     403,
     "This action requires the Use Web Terminal permission",
   ]);
   await b.resources.users.update(OPERATOR, id, { roles: [role, await b.role("typist", [Permission.UseWebTerminal])] });
-  assert.match((await ask(`${b.spaceId}/terminal/bash`, sessionToken))[1], /is limited to the space/);
+  assert.match((await request(`${b.spaceId}/terminal/bash`, sessionToken))[1], /is limited to the space/);
   const wanted = { run: false, request: "2", restart: false, renew: false };
   await b.node.write([{ op: "update", kind: "space", id: b.spaceId, fields: { wanted } }]);
-  assert.deepEqual(await ask("web-shop/terminal/bash"), [404, 'Space "web-shop" is not running. Start it first']);
+  assert.deepEqual(await request("web-shop/terminal/bash"), [404, 'Space "web-shop" is not running. Start it first']);
 });
 
 Deno.test("a terminal closes when its user signs out, and the shell ends", async () => {
   await using b = await fixture();
   const client = b.open("?name=");
-  await client.hears("opened");
+  await client.receive("opened");
   client.socket.send("x");
   await client.until(() => client.output === "x");
   await b.accounts.sessions.delete(b.principal, b.principal.credential.id);
   b.clock.advance(1_000);
   await client.closed;
-  assert.equal(client.told.at(-1)?.type, "refused");
+  assert.equal(client.messages.at(-1)?.type, "refused");
 });
 
 function bytes(text: string): Uint8Array<ArrayBuffer> {

@@ -1,7 +1,7 @@
 /** The cookies that carry a single sign-on flow to its callback. */
 import type { Context } from "hono";
 import { deleteCookie, getCookie, setCookie } from "hono/cookie";
-import { type BegunFlow, type SingleSignOn, SSO_FLOW_TTL_MS } from "../../../model/sso/mod.ts";
+import { type SingleSignOn, SSO_FLOW_TTL_MS, type StartedFlow } from "../../../model/sso/mod.ts";
 
 /** Holds the newest flow, and is the only cookie that knot 0.3 reads. */
 const FLOW_COOKIE = "knot_sso";
@@ -9,7 +9,7 @@ const FLOW_COOKIE = "knot_sso";
 const OWN_COOKIES_MAX = 4, OWN_COOKIE_LENGTH_MAX = 1_000;
 
 /** Stores a flow that has begun. */
-export function setFlowCookies(c: Context, sso: SingleSignOn, { state, cookie }: BegunFlow): void {
+export function setFlowCookies(c: Context, sso: SingleSignOn, { state, cookie }: StartedFlow): void {
   const prefix = cookiePrefix(sso);
   const options = { prefix, httpOnly: true, sameSite: "Lax", maxAge: SSO_FLOW_TTL_MS / 1000 } as const;
   setCookie(c, FLOW_COOKIE, cookie, options);

@@ -14,12 +14,12 @@ const FILES_PER_SERVER = 4;
 const BYTES_PER_SERVER = 2 * 1024 * 1024;
 
 /** Returns the first unmet requirement of the demo with its remedy, or undefined. */
-export async function findObstacle(options: DemoOptions): Promise<string | undefined> {
+export async function checkPrerequisites(options: DemoOptions): Promise<string | undefined> {
   if (Deno.build.os === "windows") return "Cannot start servers on Windows, where knot is only a client. Use WSL 2";
   const binary = options.binary ?? Deno.env.get("KNOT_BINARY");
   return (binary ? await badExecutable(resolve(ROOT, binary)) : oldRuntime()) ??
     await fewFiles(options.servers) ??
-    await noRoom(options.servers);
+    await diskSpaceProblem(options.servers);
 }
 
 function oldRuntime(version = Deno.version.deno): string | undefined {
@@ -37,8 +37,8 @@ async function badExecutable(file: string): Promise<string | undefined> {
       return `Cannot run --binary "${file}": it is not executable. Run \`chmod +x ${file}\``;
     }
   } catch (error) {
-    const why = error instanceof Deno.errors.NotFound ? "there is no such file" : (error as Error).message;
-    return `Cannot run --binary "${file}": ${why}. \`deno task compile\` builds dist/knot`;
+    const reason = error instanceof Deno.errors.NotFound ? "there is no such file" : (error as Error).message;
+    return `Cannot run --binary "${file}": ${reason}. \`deno task compile\` builds dist/knot`;
   }
 }
 
@@ -57,7 +57,7 @@ async function fewFiles(servers: number): Promise<string | undefined> {
 }
 
 /** Tries to write as much as the servers will. */
-async function noRoom(servers: number): Promise<string | undefined> {
+async function diskSpaceProblem(servers: number): Promise<string | undefined> {
   let file: string | undefined;
   try {
     file = await Deno.makeTempFile({ prefix: "knot-cluster-" });
