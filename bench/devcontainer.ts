@@ -1,4 +1,4 @@
-/** Compares the first build and the restart of a dev container space with the reference CLI on the same Docker. */
+/** Compares the first build and the restart of a dev container space with the reference CLI on plain Docker. */
 import { RUNNER_IMAGE } from "../src/model/templates/mod.ts";
 import { openEngine } from "../src/runtime/drivers/mod.ts";
 import { type Lab, startDevSpace, startLab } from "../tests/support/devcontainers/lab.ts";
@@ -54,18 +54,19 @@ async function measureSpace(lab: Lab, { name, repo }: { name: string; repo: stri
   return { buildMs: build.elapsedMs, restartMs: restart.elapsedMs };
 }
 
-/** Runs the runner's CLI against the lab's engine, on an existing clone, and then empties the engine's caches. */
+/**
+ * Runs the runner's CLI on an existing clone, against an empty rootful Docker that is already up. That Docker is the
+ * runner's version, because with Docker 20.10 the CLI would fetch a Dockerfile frontend from Docker Hub.
+ */
 async function measureReference({ forge: { directory }, engines: [{ host }] }: Lab): Promise<Sample> {
   const run = (script: string) => runShell(`export DOCKER_HOST=$1\n${script}`, host, directory);
-  await run(`chown -R 1000 "$2"; chmod 666 "\${1#unix://}"
-    docker run -d --name cli --user dev --network host -v "\${1#unix://}:/run/docker.sock" -v "$2:$2" -w "$2/work/shop" \\
-      -e NODE_EXTRA_CA_CERTS="$2/tls.pem" -e SSL_CERT_FILE="$2/tls.pem" ${RUNNER_IMAGE} sleep infinity`);
+  await run(`docker run -d --name cli --privileged --user 0 -v /var/lib/docker -v "$2:$2" -w "$2/work/shop" \\
+      -e NODE_EXTRA_CA_CERTS="$2/tls.pem" -e SSL_CERT_FILE="$2/tls.pem" --entrypoint dockerd ${RUNNER_IMAGE}
+    docker exec cli timeout 60 sh -c 'until docker info; do sleep 0.1; done' >/dev/null 2>&1 || { docker logs cli; exit 1; }`);
   const up = "docker exec cli devcontainer up --workspace-folder . --no-lockfile --skip-post-attach";
   const compose = "docker exec cli docker compose --project-name shop_devcontainer";
   const build = await timed(() => run(up));
   const restart = await timed(() => run(`${compose} stop; ${up}`));
-  await run(
-    `${compose} down --volumes; docker image prune --all --force; docker builder prune --all --force; docker rm -f cli`,
-  );
+  await run("docker rm --force --volumes cli");
   return { buildMs: build.elapsedMs, restartMs: restart.elapsedMs };
 }

@@ -11,6 +11,8 @@ const BUFFER_BYTES = 256 * 1024;
 const WHOLE_BODY_BYTES_MAX = 64 * 1024;
 /** Applications with large cookies or policies exceed the default of 16 KiB. */
 const HEADER_BYTES_MAX = 64 * 1024;
+/** Only requests that last this long watch for a client's disconnect, because a request's signal costs 10% of the rate. */
+const WATCH_CLIENT_AFTER_MS = 100;
 const NULL_BODY_STATUSES = [204, 205, 304];
 
 /** A request as it is sent to the application. */
@@ -58,6 +60,7 @@ class ResponseRelay implements Dispatcher.DispatchHandler {
   #whole: Uint8Array<ArrayBuffer> | null = null;
   #receivedBytes = 0;
   #stream: ReadableStreamDefaultController<Uint8Array> | undefined;
+  #watchTimer: ReturnType<typeof setTimeout> | undefined;
   #isDone = false;
 
   constructor(request: Request, onDone: () => void) {
@@ -66,10 +69,12 @@ class ResponseRelay implements Dispatcher.DispatchHandler {
   }
 
   onRequestStart(controller: Dispatcher.DispatchController): void {
-    const { signal } = this.#request;
     const abort = () => this.#isDone || controller.abort(new Error("The client disconnected"));
-    if (signal.aborted) abort();
-    else signal.addEventListener("abort", abort);
+    this.#watchTimer ??= setTimeout(() => {
+      const { signal } = this.#request;
+      if (signal.aborted) abort();
+      else signal.addEventListener("abort", abort);
+    }, WATCH_CLIENT_AFTER_MS);
   }
 
   onResponseStart(
@@ -119,6 +124,7 @@ class ResponseRelay implements Dispatcher.DispatchHandler {
   }
 
   #finish(): void {
+    clearTimeout(this.#watchTimer);
     if (!this.#isDone) this.#onDone();
     this.#isDone = true;
   }

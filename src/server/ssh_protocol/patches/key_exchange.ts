@@ -4,7 +4,7 @@
  * KEXINIT packets, which both sides hash, stay untouched.
  */
 import { Buffer } from "node:buffer";
-import { x25519 } from "@noble/curves/ed25519.js";
+import { createPublicKey, diffieHellman, generateKeyPairSync } from "node:crypto";
 import { ml_kem768 } from "@noble/post-quantum/ml-kem.js";
 import constants from "ssh2/lib/protocol/constants.js";
 import Protocol from "ssh2/lib/protocol/Protocol.js";
@@ -54,9 +54,11 @@ function hybridPrimitives(): object {
         const { cipherText, sharedSecret } = ml_kem768.encapsulate(
           new Uint8Array(clientKeys.subarray(0, ML_KEM_KEY_BYTES)),
         );
-        const { secretKey, publicKey } = x25519.keygen();
-        reply = Buffer.concat([cipherText, publicKey]);
-        return sha256(sharedSecret, x25519.getSharedSecret(secretKey, clientKeys.subarray(ML_KEM_KEY_BYTES)));
+        const { privateKey, publicKey } = generateKeyPairSync("x25519");
+        const x = clientKeys.toString("base64url", ML_KEM_KEY_BYTES);
+        const clientKey = createPublicKey({ format: "jwk", key: { kty: "OKP", crv: "X25519", x } });
+        reply = Buffer.concat([cipherText, Buffer.from(publicKey.export({ format: "jwk" }).x!, "base64url")]);
+        return sha256(sharedSecret, diffieHellman({ privateKey, publicKey: clientKey }));
       } catch (error) {
         return error; // As ssh2 expects.
       }
