@@ -2,11 +2,14 @@
 
 import { type ByteStream, StreamError } from "./byte_stream.ts";
 import { type Frame, FrameType, INITIAL_WINDOW_BYTES, jsonFrame, protocolError } from "./frame.ts";
+import { countGarbage } from "./garbage.ts";
 import { LaneSequencer, MAIN_LANE, TransferDetector } from "./lanes.ts";
 import { ReceiveWindow, type WindowPool } from "./receive_window.ts";
 
 /** The most that a channel sends before the next channel gets its turn. */
 const DATA_FRAME_BYTES = 64 * 1024;
+/** A write waits for more credit instead of sending a smaller part of itself. */
+const FRAGMENT_BYTES_MIN = 4096;
 /** Unread chunks are merged up to this size, so that tiny frames cannot multiply the memory a window takes. */
 const MERGE_BYTES = 2048;
 /** The longest error code or message in a reset. */
@@ -99,9 +102,11 @@ export class Channel implements ByteStream {
       if (this.#endReceived) this.release(undefined);
       return { type: FrameType.end, channelId: this.id, value: 0 };
     }
-    if (this.#credit === 0) return undefined;
+    // Avoids the silly window syndrome (RFC 9293, 3.8.6.2). A reader that catches up grants at least half a window.
+    if (this.#credit < Math.min(write.rest.length, FRAGMENT_BYTES_MIN)) return undefined;
     const payload = write.rest.subarray(0, Math.min(this.#credit, DATA_FRAME_BYTES));
     this.#credit -= payload.length;
+    countGarbage(payload.length);
     if (payload.length === write.rest.length) this.#writes.shift()?.resolve();
     else write.rest = write.rest.subarray(payload.length);
     return { type: FrameType.data, channelId: this.id, value: payload.length, payload };
@@ -111,6 +116,7 @@ export class Channel implements ByteStream {
   onData(payload: Uint8Array): void {
     if (this.#endReceived) throw protocolError("data after the end of a channel");
     this.#window.receive(payload.length);
+    countGarbage(payload.length);
     this.detector.onReceive();
     const last = this.#unread.at(-1);
     if (last && last.length + payload.length <= MERGE_BYTES) {

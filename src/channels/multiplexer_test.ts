@@ -40,6 +40,15 @@ Deno.test("a stalled reader holds one window and blocks no other channel", async
   await writing;
 });
 
+Deno.test("a write waits for credit instead of sending a tiny part", async () => {
+  const [writer, reader] = await connect().open();
+  await writer.write(new Uint8Array(INITIAL_WINDOW_BYTES - 10));
+  const writing = Promise.all([writer.write(new Uint8Array(8192).fill(1)), writer.closeWrite()]);
+  const chunks = await Array.fromAsync(chunksOf(reader));
+  assert.deepEqual(chunks.filter((chunk) => chunk.includes(1)).map(({ length }) => length), [8192]);
+  await writing;
+});
+
 Deno.test("a small write overtakes another channel's backlog", async () => {
   const { open } = connect();
   const [[bulk], [keys]] = [await open(), await open()];
@@ -121,12 +130,20 @@ Deno.test("frames decode identically wherever the input is split", () => {
   }));
 });
 
-Deno.test("a window grows only with latency, and only within the shared pool", () => {
-  for (const [roundTripMs, expectedGrowth] of [[0, 0], [3_600_000, 1 << 20]]) {
+Deno.test("a window grows only while it limits the rate, and only within the shared pool", () => {
+  using stack = new DisposableStack();
+  let nowMs = 0;
+  performance.now = () => nowMs;
+  stack.defer(() => Reflect.deleteProperty(performance, "now"));
+  const cases = [[0, 100, 0], [0, 15, INITIAL_WINDOW_BYTES], [1_000, 100, 1 << 20]];
+  for (const [roundTripMs, msPerWindow, expectedGrowth] of cases) {
     const pool = { availableBytes: 1 << 20, roundTripMs };
     const window = new ReceiveWindow(pool);
     let growth = 0;
-    for (let round = 0; round < 100; round++) growth += window.consume(INITIAL_WINDOW_BYTES) - INITIAL_WINDOW_BYTES;
+    for (let round = 0; round < 100; round++) {
+      nowMs += msPerWindow;
+      growth += window.consume(INITIAL_WINDOW_BYTES) - INITIAL_WINDOW_BYTES;
+    }
     window.release();
     assert.deepEqual([growth, pool.availableBytes], [expectedGrowth, 1 << 20]);
   }

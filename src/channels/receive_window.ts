@@ -9,6 +9,8 @@ export const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
  * another multiplexer, as a link carries a session, reaches only half of it, because both wait for credit in turn.
  */
 const EAGER_GROWTH_BYTES = 2 * 1024 * 1024;
+/** On a short path, credit returns only as fast as busy processes take turns, which is much slower than a ping. */
+const ROUND_TRIP_MS_MIN = 5;
 
 /** The state that the windows of one multiplexer share. */
 export interface WindowPool {
@@ -59,7 +61,8 @@ export class ReceiveWindow {
   #grow(): number {
     if (this.#sampleBytes < this.#size) return 0;
     const nowMs = performance.now();
-    const bytesPerRoundTrip = this.#sampleBytes / (nowMs - this.#sampleStartMs) * (this.#pool.roundTripMs ?? 0);
+    const roundTripMs = Math.max(this.#pool.roundTripMs ?? 0, ROUND_TRIP_MS_MIN);
+    const bytesPerRoundTrip = this.#sampleBytes / (nowMs - this.#sampleStartMs) * roundTripMs;
     this.#sampleStartMs = nowMs;
     this.#sampleBytes = 0;
     const usedShareMin = this.#size < EAGER_GROWTH_BYTES ? 1 / 4 : 2 / 3;

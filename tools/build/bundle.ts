@@ -23,8 +23,7 @@ export const RUNTIME_FLAGS: readonly string[] = [
   "--no-remote",
   "--no-npm",
   ...settings.unstable.map((feature) => `--unstable-${feature}`),
-  ...settings.tasks.start.command.split(" ").filter((word) => word.startsWith("--"))
-    .map((flag) => flag.startsWith("--v8-flags=") ? `${flag},--expose-gc` : flag),
+  ...settings.tasks.start.command.split(" ").filter((word) => word.startsWith("--")),
 ];
 
 /** Optional native add-ons of ssh2 and ws, which both fall back to JavaScript. */
