@@ -6,12 +6,15 @@ import { createGzip } from "node:zlib";
 import { packTar } from "modern-tar/fs";
 import { ENTRY_FILE, RUNTIME_FLAGS } from "./bundle.ts";
 
+const ALL_CHUNKS_FILE = "all_chunks.js";
+
 /** Writes a shell launcher followed by an archive of the bundles and `runtime`, the path of a `deno` executable. */
 export async function writeSelfExtracting(
   bundleDir: string,
   options: { output: string; runtime: string },
 ): Promise<void> {
   const { output, runtime } = options;
+  await deferImports(bundleDir);
   await Deno.copyFile(runtime, join(bundleDir, "deno"));
   const template = await Deno.readTextFile(new URL("./launcher.sh", import.meta.url));
   const launcher = template
@@ -21,6 +24,24 @@ export async function writeSelfExtracting(
     .replaceAll("@ARCHIVE_LINE@", String(template.split("\n").length));
   await Deno.writeTextFile(output, launcher, { mode: 0o755 });
   await pipeline(packTar(bundleDir), createGzip(), createWriteStream(output, { flags: "a" }));
+}
+
+/**
+ * Hides the dynamic imports from Deno, which reads and hashes every module that it can find before it runs any. Only a
+ * server still reads them all at its start, because the cache directory may be cleaned while it runs.
+ */
+async function deferImports(directory: string): Promise<void> {
+  const imports = new Set<string>();
+  for (const name of globSync("*.js", { cwd: directory })) {
+    const path = join(directory, name);
+    const code = (await Deno.readTextFile(path)).replace(/\bimport\(("\.\/[^"]+")\)/g, (call, specifier) => {
+      imports.add(call);
+      return `import(String(${specifier}))`;
+    });
+    const preload = `if (Deno.args.includes("server")) await import(String("./${ALL_CHUNKS_FILE}"));\n`;
+    await Deno.writeTextFile(path, name === ENTRY_FILE ? preload + code : code);
+  }
+  await Deno.writeTextFile(join(directory, ALL_CHUNKS_FILE), `export default () => [${[...imports].join(", ")}];\n`);
 }
 
 /** Ignores timestamps, so that identical builds share one cache directory. */

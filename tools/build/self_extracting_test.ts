@@ -57,3 +57,22 @@ Deno.test("a truncated executable fails and caches nothing", async () => {
   assert.match(stderr, /Cannot extract/);
   assert.deepEqual([...Deno.readDirSync(join(knot.root, "knot"))], []);
 });
+
+Deno.test("only a server loads its code in advance, and so survives the removal of its cache", async () => {
+  const root = await Deno.makeTempDir();
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => Deno.remove(root, { recursive: true }));
+  const [bundleDir, runtime, output] = ["bundles", "runtime", "executable"].map((name) => join(root, name));
+  await Deno.mkdir(bundleDir);
+  await Deno.writeTextFile(join(bundleDir, "late.js"), 'console.log("loaded");');
+  await Deno.writeTextFile(
+    join(bundleDir, ENTRY_FILE),
+    'Deno.removeSync(import.meta.dirname, { recursive: true }); await import("./late.js");',
+  );
+  await Deno.writeTextFile(runtime, `#!/bin/sh\nexec '${Deno.execPath()}' "$@"\n`, { mode: 0o755 });
+  await writeSelfExtracting(bundleDir, { output, runtime });
+  const run = (command: string) =>
+    new Deno.Command("sh", { args: [output, command], env: { XDG_CACHE_HOME: root } }).output();
+  assert.equal(new TextDecoder().decode((await run("server")).stdout), "loaded\n");
+  assert.match(new TextDecoder().decode((await run("version")).stderr), /late\.js/);
+});
