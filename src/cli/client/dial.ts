@@ -3,7 +3,7 @@ import { systemClock } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import type { Connection } from "./connection.ts";
-import { type Failover, failoverOf } from "./failover.ts";
+import { type Failover, failoverOf, noServerAvailable } from "./failover.ts";
 import { type Remote, remoteOf } from "./remote.ts";
 import { bearer, RESPONSE_TIMEOUT_MS } from "./request.ts";
 
@@ -73,7 +73,7 @@ async function raceToSpace<T>(
     isUrgent,
   })
     .catch(({ errors }: AggregateError) => {
-      throw errors.find((error) => error instanceof HandshakeFailure) ?? errors[0];
+      throw errors.find((error) => error instanceof HandshakeFailure) ?? noServerAvailable(errors[0], ordered);
     });
   // Keeps the next connection direct after a move, without delaying this one.
   if (justVerified === undefined && members.version !== undefined) void members.refresh(winner.origin, { space });

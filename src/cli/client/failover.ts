@@ -115,10 +115,7 @@ export class Failover {
     if (!members.hasAlternatives) return previous;
     if (candidates.indexOf(members.connection.server) > 0) void this.#tryReturn();
     const { origin } = await members.race(candidates, (origin) => members.verify(origin)).catch(({ errors }) => {
-      const error: Error = errors[0];
-      if (candidates.length === 1) throw error;
-      const lines = [error.message, `No other server is available: tried ${candidates.slice(1).join(", ")}`];
-      throw new CommandFailure(lines, "failed", { cause: error.cause });
+      throw noServerAvailable(errors[0], candidates);
     });
     if (origin !== previous) {
       this.#io.stderr(`knot: ${previous} is unreachable; using ${origin}\n`);
@@ -143,4 +140,11 @@ export class Failover {
       cache.update({ fallback: undefined });
     }
   }
+}
+
+/** Extends the error of the first server that was tried with the names of the others. */
+export function noServerAvailable(error: Error, origins: readonly string[]): Error {
+  if (origins.length === 1) return error;
+  const lines = [error.message, `No other server is available: tried ${origins.slice(1).join(", ")}`];
+  return new CommandFailure(lines, "failed", { cause: error.cause });
 }

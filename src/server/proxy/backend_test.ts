@@ -159,6 +159,20 @@ Deno.test("events arrive as they are sent, and a client that leaves cancels the 
   await f.idle();
 });
 
+Deno.test("a client that leaves before the response begins cancels the request", async () => {
+  const app = createServer();
+  using stack = new DisposableStack();
+  stack.defer(() => void app.close());
+  await once(app.listen(0, "127.0.0.1"), "listening");
+  await using f = await publicPort({ port: (app.address() as AddressInfo).port });
+  const client = new AbortController();
+  const request = assert.rejects(f.fetch(f.origin(), { signal: client.signal }), { name: "AbortError" });
+  const [socket] = await once(app, "connection");
+  await once(socket, "data");
+  client.abort();
+  await Promise.all([request, once(socket, "close"), f.idle()]);
+});
+
 for (const port of [8080, TLS_PORT]) {
   Deno.test(`a stalled reader on port ${port} pauses the sender and blocks no other request`, async () => {
     let sentMib = 0;

@@ -142,7 +142,9 @@ export class WebProxy implements VirtualHosts {
     if (isPreflight && initiator === "trusted") return approvePreflight(request);
     const sentToken = /^Bearer /i.test(request.headers.get("authorization") ?? "");
     if (sentToken || !mayBeNavigation(request)) return errors.SIGN_IN_REQUIRED;
-    return this.signIn.begin(request, target, url.pathname + url.search);
+    const { status, headers } = this.signIn.begin(request, target, url.pathname + url.search);
+    // For clients that do not follow redirects, such as curl.
+    return new Response(`${errors.SIGN_IN_REQUIRED.title}. ${errors.SIGN_IN_REQUIRED.detail}\n`, { status, headers });
   }
 
   #notRunning({ url, target: { space }, principal }: Exchange): StatusPage {

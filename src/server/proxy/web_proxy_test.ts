@@ -49,7 +49,9 @@ Deno.test("one sign-in covers the space's ports but not its editor, and ends wit
   const renamed = cookie.replace(/^[^=]+/, "__KNOT_EDITOR");
   assert.equal((await send(f, f.origin(`code--${SPACE_ID}`), { cookie: `${cookie}; ${renamed}` })).status, 303);
   await f.accounts.sessions.delete(principal, principal.credential.id);
-  assert.equal((await send(f, f.origin(), { cookie })).status, 303);
+  const signedOut = await send(f, f.origin(), { cookie });
+  assert.equal(signedOut.status, 303);
+  assert.match(signedOut.text, /Sign-in required.*Authorization: Bearer/);
 });
 
 Deno.test("a port cookie gets 503 while a change of its user could not be stored", async () => {
