@@ -12,6 +12,9 @@ import { quantile, seconds } from "./membership/row.ts";
 const ROUNDS = 3;
 const BUILD_RATIO_MAX = 1.5;
 const RESTART_EXTRA_MS_MAX = 10_000;
+/** `--privileged` fails on a machine that itself lacks a capability. */
+const NESTED_DOCKER_FLAGS = "--cap-add SYS_ADMIN --cap-add NET_ADMIN --cap-add SYS_PTRACE --cgroupns host " +
+  "--security-opt seccomp=unconfined --security-opt systempaths=unconfined -v /sys/fs/cgroup:/sys/fs/cgroup";
 
 interface Sample {
   readonly buildMs: number;
@@ -60,10 +63,12 @@ async function measureSpace(lab: Lab, { name, repo }: { name: string; repo: stri
  */
 async function measureReference({ forge: { directory }, engines: [{ host }] }: Lab): Promise<Sample> {
   const run = (script: string) => runShell(`export DOCKER_HOST=$1\n${script}`, host, directory);
-  await run(`docker run -d --name cli --privileged --user 0 -v /var/lib/docker -v "$2:$2" -w "$2/work/shop" \\
-      -e NODE_EXTRA_CA_CERTS="$2/tls.pem" -e SSL_CERT_FILE="$2/tls.pem" --entrypoint dockerd ${RUNNER_IMAGE}
+  await run(`chown -R 1000 "$2"
+    docker run -d --name cli ${NESTED_DOCKER_FLAGS} --user 0 -v /var/lib/docker -v "$2:$2" -w "$2/work/shop" \\
+      -e NODE_EXTRA_CA_CERTS="$2/tls.pem" -e SSL_CERT_FILE="$2/tls.pem" --entrypoint dockerd \\
+      ${RUNNER_IMAGE} --group=dev --default-ulimit=nofile=1024:1024
     docker exec cli timeout 60 sh -c 'until docker info; do sleep 0.1; done' >/dev/null 2>&1 || { docker logs cli; exit 1; }`);
-  const up = "docker exec cli devcontainer up --workspace-folder . --no-lockfile --skip-post-attach";
+  const up = "docker exec --user dev cli devcontainer up --workspace-folder . --no-lockfile --skip-post-attach";
   const compose = "docker exec cli docker compose --project-name shop_devcontainer";
   const build = await timed(() => run(up));
   const restart = await timed(() => run(`${compose} stop; ${up}`));

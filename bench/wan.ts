@@ -1,5 +1,6 @@
 /** Measures access over a long link, beside sshd and nginx on the same link. Needs root, Docker, OpenSSH and nginx. */
 import { delayHost, type NamespaceCluster } from "../tests/support/netns/mod.ts";
+import { quantile } from "./membership/row.ts";
 import { type Route, startWanFixture } from "./wan/fixture.ts";
 import {
   echoBesideDownloadMs,
@@ -12,6 +13,7 @@ import {
 
 const ROUND_TRIP_MS = 150;
 const LOSS_PERCENTS = [0, 0.5];
+const LOSSY_ROUNDS = 5;
 /** The extra time allowed for the first command, and the measurement noise allowed for later ones. */
 const FAILOVER_MS_MAX = [2_000, 100];
 
@@ -19,6 +21,8 @@ interface Group {
   /** One title for each value that `measure` returns. */
   readonly titles: readonly string[];
   readonly target: string;
+  /** Set if the positions of a few lost packets decide the result, so that it takes several rounds. */
+  readonly dependsOnLuck?: boolean;
   measure(route: Route, lossPercent: number): Promise<number | number[]>;
   passes(value: number, baseline: number): boolean;
 }
@@ -43,12 +47,14 @@ const GROUPS: Readonly<Record<string, Group>> = {
   scp: {
     ...THROUGHPUT,
     titles: ["scp up (MB/s)", "scp down (MB/s)"],
+    dependsOnLuck: true,
     measure: (route, loss) => scpRates(route, loss ? 2 : 40),
   },
   downloads: { ...THROUGHPUT, titles: ["Six downloads in total (MB/s)"], measure: sixDownloadsRate },
   page: {
     titles: ["Page of 300 modules (ms)", "The page after 30 s idle (ms)"],
     target: "≤ 1.3 times nginx",
+    dependsOnLuck: true,
     measure: pageLoadMs,
     passes: (ms, nginx) => ms <= 1.3 * nginx,
   },
@@ -92,8 +98,15 @@ async function restartEntry(cluster: NamespaceCluster): Promise<void> {
 }
 
 async function runGroup(group: Group, routes: readonly Route[], lossPercent: number): Promise<boolean[]> {
-  const values: number[][] = [];
-  for (const route of routes) values.push([await group.measure(route, lossPercent)].flat());
+  const measure = async (route: Route) => [await group.measure(route, lossPercent)].flat();
+  const medians = async (route: Route) => {
+    const rounds = await Array.fromAsync({ length: LOSSY_ROUNDS }, () => measure(route));
+    return group.titles.map((_, row) => quantile(rounds.map((round) => round[row]), 0.5));
+  };
+  // Loss limits each connection far below what the link and the cores carry, so the routes can run concurrently.
+  const values = lossPercent > 0 && group.dependsOnLuck
+    ? await Promise.all(routes.map(medians))
+    : await Array.fromAsync(routes, measure);
   return group.titles.map((title, row) => {
     const [baseline, ...measured] = values.map((ofRoute) => ofRoute[row]);
     const cells = routes.map(({ name }, index) => `${name} ${Number(values[index][row].toPrecision(3))}`);

@@ -46,7 +46,7 @@ export async function startWanFixture(
     const machine = stack.use(await Workstation.create(api, cluster.servers[index].settings.certificates!.caFile));
     await machine.run("knot ssh-config update --yes; ssh knot.box true");
     const headers = { ":authority": authority, authorization: `Bearer ${api.token}` };
-    routes.push({ name, machine, sshHost: "knot.box", file: "/tmp/data", url: api.url, headers });
+    routes.push({ name, machine, sshHost: "knot.box", file: `/tmp/data${index}`, url: api.url, headers });
   }
   return { cluster, routes: [await startBaseline(stack, cluster, routes[0].machine), ...routes] };
 }

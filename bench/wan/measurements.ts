@@ -29,9 +29,10 @@ export function loginMs({ machine, sshHost }: Route): Promise<number> {
 /** Returns the MB/s of one upload and one download, including the logins. */
 export async function scpRates({ machine, sshHost, file }: Route, megabytes: number): Promise<number[]> {
   const rate = async (paths: string) => megabytes * 1_000 / (await timed(() => machine.run(`scp ${paths}`))).elapsedMs;
-  await machine.run(`head -c ${megabytes * 1e6} /dev/urandom >data`);
-  const rates = [await rate(`data ${sshHost}:${file}`), await rate(`${sshHost}:${file} copy`)];
-  await machine.run("cmp data copy");
+  const [original, copy] = [`${sshHost}.original`, `${sshHost}.copy`];
+  await machine.run(`head -c ${megabytes * 1e6} /dev/urandom >${original}`);
+  const rates = [await rate(`${original} ${sshHost}:${file}`), await rate(`${sshHost}:${file} ${copy}`)];
+  await machine.run(`cmp ${original} ${copy}`);
   return rates;
 }
 
