@@ -48,9 +48,33 @@ export async function failedLifecycleCommand(lab: Lab, name: string): Promise<vo
   const commands = { onCreateCommand: "echo first >>~/log", postCreateCommand: "echo second >>~/log; test -e ~/fixed" };
   await rebuildWith(lab, name, commands, "failed");
   await retrySetup(lab.api, name, "failed");
-  await shell(lab.api, name, "touch ~/fixed");
+  assert.doesNotMatch(await setupLog(lab.api, name), /^ +at |has changed/m);
+  await shell(lab.api, name, "touch ~/fixed; echo >>.devcontainer.json");
   await retrySetup(lab.api, name, "succeeded");
+  assert.match(await setupLog(lab.api, name), /\.devcontainer\.json has changed since the dev container was built/);
   assert.equal(await shell(lab.api, name, "xargs <~/log"), "first second second second\n");
+}
+
+export async function exitedContainer({ api, machine }: Lab, name: string): Promise<void> {
+  await machine.attempt(`knot spaces exec ${name} -- sh -c 'docker kill $(hostname)'`);
+  for (const command of [`knot spaces exec ${name} -- true`, `ssh knot.${name} true`]) {
+    await until(`${command} warns`, TIMEOUT_MS, async () => {
+      return /this command runs outside it/.test((await machine.attempt(command)).stderr);
+    });
+  }
+  await retrySetup(api, name, "succeeded");
+  const { stdout, stderr } = await machine.attempt(`ssh knot.${name} ls fixed`);
+  assert.deepEqual([stdout.trim(), stderr], ["fixed", ""]);
+}
+
+export async function retryAfterFailedRebuild({ api }: Lab, name: string): Promise<void> {
+  await shell(api, name, "mv .devcontainer.json saved; touch .devcontainer.json");
+  assert.equal((await api.request("POST", `/api/spaces/${name}/rebuild`)).status, 200);
+  await expectSetup(api, name, "failed");
+  assert.match(await setupLog(api, name), /\.devcontainer\.json must hold an object/);
+  await shell(api, name, "mv saved .devcontainer.json");
+  await retrySetup(api, name, "succeeded");
+  assert.equal(await shell(api, name, "ls ~/fixed"), "/home/dev/fixed\n");
 }
 
 export async function restartWithBrokenConfiguration({ api }: Lab, name: string): Promise<void> {

@@ -20,6 +20,8 @@ const CONFIGURATIONS = {
   "the health check runs in the dev container": configurations.healthCheck,
   "a directory of the host cannot be mounted, and the error names it": configurations.missingMount,
   "a retry repeats only the lifecycle command that failed": configurations.failedLifecycleCommand,
+  "commands warn while the dev container has exited, and a retry starts it": configurations.exitedContainer,
+  "a retry after a failed rebuild keeps the container": configurations.retryAfterFailedRebuild,
   "a restart with a broken configuration starts the existing container": configurations.restartWithBrokenConfiguration,
   "privileges, mounts, the Docker socket and initializeCommand stay inside the space": configurations.confinement,
   "a privileged container runs a further Docker": configurations.dockerInDocker,

@@ -11,7 +11,13 @@ const POLL_INTERVAL_MS = 250;
 interface SpaceWithSetup {
   readonly state: string;
   /** Absent from servers of version 0.2. */
-  readonly setup?: { readonly status: string; readonly error: string };
+  readonly setup?: {
+    readonly status: string;
+    readonly error: string;
+    readonly step?: string;
+    readonly devcontainer_step?: string;
+  };
+  readonly update_available?: boolean;
 }
 
 /** `knot spaces setup`. */
@@ -46,12 +52,17 @@ export function rebuildCommand(io: Io): Command {
     .addHelpText("after", "\nIf the build fails, the current container keeps running.")
     .action(async (name: string, { cache, wait }: { cache: boolean; wait: boolean }) => {
       const remote = remoteOf(io), after = await lastOutputTime(remote, name);
+      const errorPrefix = `Cannot rebuild space "${name}"`;
       await remote.call({
         method: "POST",
         path: `${addressOf(name)}/rebuild`,
         json: { no_cache: !cache },
-        errorPrefix: `Cannot rebuild space "${name}"`,
+        errorPrefix,
       });
+      const space = await remote.read<SpaceWithSetup>({ path: addressOf(name), errorPrefix });
+      if (space.update_available) {
+        io.stderr(`knot: warning: changes to the space's fields or template need knot spaces update ${name} first\n`);
+      }
       if (!wait) return;
       const status = await followSetup(remote, io, { name, after, print: io.stderr });
       if (status !== "succeeded") throw new CommandFailure(`Space "${name}" stopped before its rebuild finished`);
@@ -109,12 +120,25 @@ export async function followSetup(
     if (!(error instanceof CommandFailure)) throw error;
     io.stderr(`knot: warning: ${error.message}\n`);
   }
-  const { status, error } = await waitWhile("running");
+  const { status, error, step, devcontainer_step } = await waitWhile("running");
   if (status !== "failed") return status;
   throw new CommandFailure([
     printable(`Setup of space "${name}" failed: ${error}`),
-    `The space is usable. Retry with knot spaces setup ${name} --retry`,
+    ...remediesFor(name, devcontainer_step ?? step),
   ]);
+}
+
+function remediesFor(name: string, step: string | undefined): string[] {
+  const retry = `knot spaces setup ${name} --retry`;
+  switch (step) {
+    case "clone":
+      return [`The space is usable. Retry with ${retry}`, `Change the URL with knot spaces edit ${name} --repo URL`];
+    case "devcontainer":
+    case "rebuild":
+      return [`Fix the cause in knot spaces shell ${name}, then run knot spaces rebuild ${name}`];
+    default:
+      return [`The space is usable. Retry with ${retry}`];
+  }
 }
 
 /** Returns the timestamp of the last line of setup output, if there is one that the user can read. */

@@ -20,3 +20,17 @@ Deno.test("a retry prints only its own output, and succeeds without the permissi
   canViewLogs = false;
   assert.deepEqual([(await setup("--retry")).code, log.length], [0, 3]);
 });
+
+Deno.test("a failed setup names the remedy for its step", async () => {
+  await using ann = await cliFixture();
+  const cases = [
+    [{ step: "clone" }, /--retry\n.*knot spaces edit web --repo URL\n$/],
+    [{ step: "create" }, /knot spaces setup web --retry\n$/],
+    [{ step: "create", devcontainer_step: "rebuild" }, /then run knot spaces rebuild web\n$/],
+  ] as const;
+  for (const [step, remedy] of cases) {
+    const space = { state: "running", setup: { ...step, status: "failed", error: "It failed" } };
+    const fetch = (url: string) => Promise.resolve(url.includes("/logs") ? new Response("") : Response.json(space));
+    assert.match((await ann.run(["spaces", "setup", "web"], "", { fetch })).stderr, remedy);
+  }
+});

@@ -56,9 +56,9 @@ interface SetupRequestDeps {
   readonly accounts: Pick<Accounts, "audit">;
 }
 
-/** Requests that the host of a running space rerun its setup. This also repeats a failed rebuild. */
+/** Requests that the host of a running space rerun its setup. It never repeats a rebuild, which discards files. */
 export function retrySetup(deps: SetupRequestDeps, principal: Principal, space: Space): Promise<UpdateOutcome> {
-  return requestSetup(deps, principal, space, space.setup.step === "rebuild" ? space.rebuild : null);
+  return requestSetup(deps, principal, space, null);
 }
 
 /** Requests that the host of a running space rebuild its dev container, given a {@link RebuildRequest}. */
@@ -103,7 +103,7 @@ async function requestSetup(
   if (outcome.kind === "updated") {
     accounts.audit.record(
       auditEventOf(principal, {
-        event: "Space Setup",
+        event: rebuild ? "Space Rebuild" : "Space Setup",
         details: `${rebuild ? "Requested a rebuild" : "Retried the setup"} of space ${name}`,
         properties: { id },
       }),

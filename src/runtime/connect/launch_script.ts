@@ -59,6 +59,9 @@ const RUN_SSH_RC = `[ -z "$SSH_CONNECTION" ] || for knot_file in ~/.ssh/rc /etc/
   [ -f "$knot_file" ] && { (cd; sh "$knot_file" </dev/null); break; }
 done`;
 
+/** A runner sets this variable if it runs a command in place of its dev container. */
+const PRINT_WARNING = `[ -z "$KNOT_COMMAND_WARNING" ] || echo "knot: $KNOT_COMMAND_WARNING" >&2`;
+
 const RUN_COMMAND_LINE = 'exec "$SHELL" -c "$1"';
 
 /**
@@ -135,6 +138,7 @@ export const AGENT_LOGIN_SCRIPT: string = [
   `if [ $# = 1 ]; then set -- "" ""; ${PREFER_IMAGE_WORKDIR}; else set -- "" "~" "$2"; fi`,
   CHANGE_DIRECTORY,
   "unset OLDPWD",
+  `[ $# = 0 ] || ${PRINT_WARNING}`,
   `[ $# = 0 ] || ${RUN_COMMAND_LINE} "\${SHELL##*/}"`, // The shell's name in its error messages.
   LOGIN_SHELL,
 ].join("\n");
@@ -150,6 +154,6 @@ export function driverScript({ command, terminal, environment = [] }: ExecReques
     CHOOSE_SHELL,
     PRINT_BANNER,
     ...terminal ? [PREPARE_TERMINAL] : [],
-    ...isShell ? [PREFER_IMAGE_WORKDIR, CHANGE_DIRECTORY, LOGIN_SHELL] : [CHANGE_DIRECTORY, run],
+    ...isShell ? [PREFER_IMAGE_WORKDIR, CHANGE_DIRECTORY, LOGIN_SHELL] : [PRINT_WARNING, CHANGE_DIRECTORY, run],
   ].join("\n");
 }

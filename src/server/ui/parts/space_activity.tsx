@@ -21,6 +21,7 @@ const EVENTS: Readonly<Record<string, string>> = {
   "Space Update": "edited it",
   "Space Undelete": "restored it",
   "Space Setup": "retried its setup",
+  "Space Rebuild": "rebuilt its dev container",
   "Space Move Cancel": "cancelled its move",
 };
 

@@ -1,6 +1,6 @@
 import type { FC } from "hono/jsx";
 import { formatBytes } from "../../../base/mod.ts";
-import { detailsOf, lastUseOf, nextStopOf } from "../../../model/spaces/mod.ts";
+import { detailsOf, isDevContainerSpace, lastUseOf, nextStopOf } from "../../../model/spaces/mod.ts";
 import { isConnectable, type SpaceProps, type SpaceView } from "../space_view.ts";
 import { Card } from "./card.tsx";
 import { Moment } from "./moment.tsx";
@@ -15,7 +15,11 @@ export const DetailsCard: FC<SpaceProps> = (props) => {
       <dl class="facts body">
         <dt>Image</dt>
         <dd>
-          {image === undefined ? "Unknown" : <code>{image}</code>}
+          {isDevContainerSpace(space)
+            ? "From devcontainer.json"
+            : image === undefined
+            ? "Unknown"
+            : <code>{image}</code>}
           {isOutdated && <small>after the next update</small>}
         </dd>
         <dt>Persistent</dt>

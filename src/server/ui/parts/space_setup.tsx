@@ -23,10 +23,13 @@ export async function setupCard(props: SpaceProps): Promise<Child> {
   const { directory } = devContainerOf(space) ?? setup;
   const facts = space.repo === "" ? {} : { Repository: space.repo, Branch: space.branch, Directory: directory };
   const output = await readOutput(props);
+  const advice = isDevContainerSpace(space) && devContainerOf(space) === undefined
+    ? "No dev container is running, but a terminal still opens beside it, where you can fix the cause."
+    : "You can still use the space.";
   return (
     <Card id="setup" title="Setup" more={<SetupStatus setup={setup} />} live>
       <div class="body stack tight" data-said={`Setup ${setup.status}`}>
-        {setup.status === "failed" && <p class="notice bad">{`${setup.error}. You can still use the space.`}</p>}
+        {setup.status === "failed" && <p class="notice bad">{`${setup.error}. ${advice}`}</p>}
         <div class="row">
           <dl class="facts grow">
             {Object.entries(facts).filter(([, value]) => value !== "").map(([label, value]) => (

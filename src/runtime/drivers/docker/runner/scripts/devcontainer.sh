@@ -6,6 +6,7 @@
 workspace=${KNOT_REPO_DIR:-/workspaces/project}
 RESULT=$STATE/result.json
 MARKERS=$STATE/markers
+BUILT_COPY=$STATE/built.json
 
 fail() {
   echo "Error: $*"
@@ -16,12 +17,17 @@ cli() {
   devcontainer "$1" --workspace-folder "$workspace" --config "$config" "${@:2}"
 }
 
+# Drops the CLI's timestamps and stack traces.
+tidy_log() {
+  sed -uE 's/^\[[0-9T:.Z-]+\] //; /^ +at .*(SpecCLI\.js|node:internal|Promise\.all)/d'
+}
+
 # Runs "build" or "up". The CLI logs the cause of a failure to stderr, and prints its result to stdout.
 cli_with_result() {
   local options=()
   # By default, the CLI would add a lockfile to the clone.
   [ -e "${config%.json}-lock.json" ] || options=(--no-lockfile)
-  cli "$@" "${options[@]}" 2>&1 >$RESULT.new | sed -uE 's/^\[[0-9T:.Z-]+\] //; /^ +at .*(SpecCLI\.js|node:internal)/d'
+  cli "$@" "${options[@]}" 2>&1 >$RESULT.new | tidy_log
   return "${PIPESTATUS[0]}"
 }
 
@@ -55,6 +61,7 @@ query_config() {
 check_config() {
   local error
   error=$(query_config empty 2>&1) || fail "${config#"$workspace/"} is not valid JSON: ${error#*error: }"
+  [ "$(query_config type)" = object ] || fail "${config#"$workspace/"} must hold an object, such as {\"image\": \"debian\"}."
   query_config '(("hostRequirements", "shutdownAction", "secrets") as $key | select(has($key)) | $key),
     (.runArgs[]? | strings | select(test("^(-m$|--(ulimit|memory|cpu|pids-limit))"))),
     (.portsAttributes[]? | select(.visibility?) | "port visibility")
@@ -78,6 +85,7 @@ up() {
 # Makes the new container the target of terminals and commands.
 record_target() {
   mv $RESULT.new $RESULT
+  cp "$config" $BUILT_COPY
   rm -rf $MARKERS
   mkdir -m 777 $MARKERS
   cli exec --container-id "$(jq -r .containerId $RESULT)" cat /proc/self/environ |
@@ -124,7 +132,10 @@ rebuild() {
   if [ -n "$previous$1" ] && ! { cli_with_result build "$@" && pull_services; }; then
     fail "The build failed; the cause is above.${previous:+ The previous dev container is unchanged.}"
   fi
-  up --remove-existing-container || fail "The dev container could not be built or started; the cause is above."
+  if ! up --remove-existing-container; then
+    ! has_container || previous=
+    fail "The dev container could not be built or started; the cause is above.${previous:+ The previous one has been removed.}"
+  fi
   record_target
   provide_docker
   write_editor_settings
@@ -162,6 +173,8 @@ lifecycle() {
   local name options
   read_target
   config=$built_config
+  cmp -s "$config" $BUILT_COPY ||
+    echo "Warning: ${config#"$workspace/"} has changed since the dev container was built. Rebuild it to apply the change."
   options=(--container-id "$container" --container-data-folder "$MARKERS")
   export KNOT_REPO_DIR=$folder
   for name in $KNOT_ENV_NAMES; do
@@ -170,7 +183,8 @@ lifecycle() {
   # Only a marker that the unfinished run wrote is newer than this file.
   [ -z "$(find $MARKERS -type f -newer $MARKERS/unfinished 2>/dev/null)" ] || unmark_last_command
   touch $MARKERS/unfinished
-  cli run-user-commands "${options[@]}" --skip-post-attach >/dev/null || fail "A lifecycle command failed; its output is above."
+  cli run-user-commands "${options[@]}" --skip-post-attach 2>&1 >/dev/null | tidy_log
+  [ "${PIPESTATUS[0]}" = 0 ] || fail "A lifecycle command failed; its output is above. A changed command needs a rebuild."
   rm $MARKERS/unfinished
   # This command often starts a server and never exits.
   if jq -e '.mergedConfiguration.postAttachCommands | length > 0' $RESULT >/dev/null; then

@@ -64,7 +64,7 @@ prepare_volumes
 prepare_home
 [ -z "$KNOT_RUNNER_CA" ] || trust_certificates
 unwrap_environment # For proxy settings.
-exec env -- "${entries[@]}" HOME=$ROOTLESS PATH=$PATH dockerd --group=dev \
+exec env -- "${entries[@]}" HOME=$ROOTLESS PATH=$PATH dockerd --group=dev --log-level=error \
   --host=unix:///run/docker.sock --host=unix://$SHARED/run/docker.sock \
   --add-runtime=knot=/opt/knot/runc.sh --default-runtime=knot --log-driver=local \
   --data-root=/var/lib/engine/docker --exec-root=/run/docker --pidfile=/run/docker.pid \

@@ -32,6 +32,7 @@ unwrap_environment
 if [ "$target" = devcontainer ]; then
   await_resume
   is_target_running && exec_in_devcontainer "$@"
+  entries+=("KNOT_COMMAND_WARNING=The dev container is not running, so this command runs outside it. Start it with: knot spaces setup NAME --retry")
 fi
 cd /workspaces || exit
 exec env -- KNOT_WORKDIR=/workspaces "${entries[@]}" PATH=$PATH \

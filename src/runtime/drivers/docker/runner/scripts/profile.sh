@@ -1,5 +1,6 @@
 # Login shells read this only in the runner.
 [ ! -t 1 ] || cat <<'END'
 knot: The dev container is not running, so this shell is outside it. The repository, git and docker are available.
-      "knot spaces setup NAME" shows the build. After fixing the configuration, run "knot spaces rebuild NAME".
+      "knot spaces setup NAME" shows the build, and --retry starts a container that has exited.
+      After changing the configuration, run "knot spaces rebuild NAME".
 END
