@@ -21,10 +21,9 @@ export interface World {
   readonly files?: Readonly<Record<string, string>>;
 }
 
-/** Runs a command line in a fake environment. */
-export async function runIn(world: World, ...args: string[]): Promise<Ran> {
-  const out: string[] = [], err: string[] = [];
-  const io: Io = {
+/** Creates the I/O of a fake environment. It appends its output to `out` and `err`. */
+export function fakeIo(world: World, out: string[] = [], err: string[] = []): Io {
+  return {
     env: {},
     cwd: "/work",
     home: undefined,
@@ -71,6 +70,11 @@ export async function runIn(world: World, ...args: string[]): Promise<Ran> {
     },
     ...world.io,
   };
+}
+
+/** Runs a command line in a fake environment. */
+export async function runIn(world: World, ...args: string[]): Promise<Ran> {
+  const out: string[] = [], err: string[] = [], io = fakeIo(world, out, err);
   const backend: Backend = {
     startServer: world.startServer ?? (() => Promise.reject(new Error("no server"))),
     admin: {

@@ -1,3 +1,4 @@
+import { ACCESS_ENDED } from "../../runtime/agent/mod.ts";
 import { ApiFailure, remoteOf } from "../client/remote.ts";
 import type { Io } from "../io/io.ts";
 
@@ -7,8 +8,10 @@ import type { Io } from "../io/io.ts";
  */
 export async function rejectionOf(io: Io, path: string): Promise<string | undefined> {
   try {
-    await remoteOf(io).read({ path, errorPrefix: "Cannot resume the session" });
+    await remoteOf(io).read({ path, errorPrefix: ACCESS_ENDED });
   } catch (error) {
-    if (error instanceof ApiFailure && error.isJson && [401, 403, 404].includes(error.status)) return error.message;
+    if (!(error instanceof ApiFailure) || !error.isJson) return undefined;
+    if (error.status === 404) return ACCESS_ENDED; // The space is deleted, or no longer shared.
+    if ([401, 403].includes(error.status)) return error.message;
   }
 }

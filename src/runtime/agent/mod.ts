@@ -33,6 +33,7 @@ export type {
 } from "./terminal/attachment.ts";
 export { RemoteTerminal, serveTerminal } from "./terminal/remote.ts";
 export {
+  ACCESS_ENDED,
   RELAY_HEARTBEAT_MS,
   type RelayHello,
   type RelayMessage,

@@ -1,4 +1,4 @@
-import type { SessionOwner } from "../agent/mod.ts";
+import { ACCESS_ENDED, type SessionOwner } from "../agent/mod.ts";
 import {
   type Accounts,
   auditEventOf,
@@ -21,9 +21,6 @@ const AUDIT_PERIOD_MS = 10 * 60_000;
 const ALWAYS_AUDITED: readonly ConnectAction[] = ["terminal", "ssh", "exec", "files", "export"];
 /** Exceeding this bound only causes repeated audit entries. */
 const RECENT_AUDITS_MAX = 10_000;
-
-/** The reason that a revoked user sees. */
-export const ACCESS_ENDED = "Your access to this space has ended";
 
 /** Dependencies of {@link AccessGuard}. */
 export interface AccessGuardDeps {

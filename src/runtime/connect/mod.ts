@@ -7,7 +7,7 @@ export type { AgentRuntimeConfig } from "./agent/package.ts";
 export { runScript } from "./agent/script.ts";
 export { LOADER, readInterpreter } from "./agent/elf.ts";
 export { architectureOf, createTool, directoryTool, ensureTool, hostFile, type Tool } from "./agent/tools.ts";
-export { ACCESS_ENDED, AccessGuard } from "./access_guard.ts";
+export { AccessGuard } from "./access_guard.ts";
 export { type ConnectorDeps, SpaceConnector } from "./connector.ts";
 export { LocalSpaces } from "./local_spaces.ts";
 export { type CommandResult, feedInput, programOrShellLine, runCommand } from "./run_command.ts";

@@ -4,12 +4,13 @@ import { pause, withTimeout } from "../../base/mod.ts";
 import { type ByteStream, chunksOf, messagesOf, sendBytes, sendJson, StreamError } from "../../channels/mod.ts";
 import { findSpace, statusOf } from "../../model/spaces/mod.ts";
 import {
+  ACCESS_ENDED,
   DETACH_TIMEOUT_MS,
   RELAY_HEARTBEAT_MS,
   type RelayMessage,
   type RelayRequest,
 } from "../../runtime/agent/mod.ts";
-import { ACCESS_ENDED, ConnectError, type SpaceConnection } from "../../runtime/connect/mod.ts";
+import { ConnectError, type SpaceConnection } from "../../runtime/connect/mod.ts";
 import { auditLogin } from "./audit.ts";
 import { type ConnectionDeps, LOGIN_TIMEOUT_MS, watchSpace } from "./connection.ts";
 import type { Login } from "./login.ts";
@@ -99,7 +100,8 @@ export class SessionRelay {
     if (!isNew && statusOf(space) !== "running") throw this.#stopped();
     if (port !== undefined) return await connector.connect(principal, space, "forward");
     if (!accounts.sshKeys.authenticate(principal.userId, key)) {
-      throw new ConnectError("forbidden", "The SSH key of this session is not in your account");
+      const cause = "The SSH key of this session is not in your account";
+      throw new ConnectError("forbidden", isNew ? cause : `${ACCESS_ENDED}. ${cause}`);
     }
     return await connector.connect(principal, space, "ssh", { sshKey: key, isResume: !isNew });
   }

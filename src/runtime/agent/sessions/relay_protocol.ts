@@ -41,3 +41,6 @@ export type RelayMessage =
 
 /** Lets a client notice within about a second that its address has changed. */
 export const RELAY_HEARTBEAT_MS = 400;
+
+/** What a revoked user sees, whether the session was attached at the time or tries to resume. */
+export const ACCESS_ENDED = "Your access to this space has ended";

@@ -1,7 +1,7 @@
-import type { AgentStatus, SessionService } from "../../agent/mod.ts";
+import { ACCESS_ENDED, type AgentStatus, type SessionService } from "../../agent/mod.ts";
 import type { CancelTimer, Clock } from "../../../base/mod.ts";
 import type { Node } from "../../../cluster/node/mod.ts";
-import { ACCESS_ENDED, type AccessGuard } from "../access_guard.ts";
+import type { AccessGuard } from "../access_guard.ts";
 
 /** Changes of records within this time share one check. */
 const CHECK_DELAY_MS = 1_000;
