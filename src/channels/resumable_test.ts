@@ -11,11 +11,11 @@ const NOISE = randomBytes(2 * WINDOW_BYTES + 100_000);
 /** Small values cut the headers at the start of a carrier. */
 const byteCount = fc.oneof(fc.nat(60), fc.nat(5_000), fc.nat(WINDOW_BYTES));
 const writeSizes = fc.tuple(fc.array(fc.nat(3_000), { maxLength: 20 }), byteCount, byteCount).map((all) => all.flat());
-/** A carrier that stalls after `up` and `down` bytes. What happens then is its `fate`. */
+/** A carrier that stalls after `up` and `down` bytes. What happens then is its `outcome`. */
 const faultyCarrier = fc.record({
   up: byteCount,
   down: byteCount,
-  fate: fc.constantFrom("reset", "silent", "late", "duplicate"),
+  outcome: fc.constantFrom("reset", "silent", "late", "duplicate"),
 });
 
 /** Copies `limit` bytes, and the rest once `released` resolves. Resets do not travel. */
@@ -48,7 +48,7 @@ Deno.test("a resumable stream delivers every byte once despite cut, late and dup
     const transfers = Promise.all([assertTransfers(client, server, ups), assertTransfers(server, client, downs)]);
     const endings: Promise<{ code: string }>[] = [];
     let afterNextAttach = () => {};
-    for (const { up, down, fate } of [...faults, { up: Infinity, down: Infinity, fate: "silent" }]) {
+    for (const { up, down, outcome } of [...faults, { up: Infinity, down: Infinity, outcome: "silent" }]) {
       const [near, nearPeer] = streamPair(), [far, farPeer] = streamPair();
       const { promise: released, resolve: release } = Promise.withResolvers<void>();
       const log: Uint8Array[] = [];
@@ -57,10 +57,10 @@ Deno.test("a resumable stream delivers every byte once despite cut, late and dup
       if (up % 2 === 0) await setImmediate(); // Otherwise the two carriers race.
       afterNextAttach();
       await setImmediate();
-      if (fate === "reset") [near, far].forEach((end) => end.reset());
+      if (outcome === "reset") [near, far].forEach((end) => end.reset());
       afterNextAttach = () => {
-        if (fate === "late") release();
-        if (fate !== "duplicate") return;
+        if (outcome === "late") release();
+        if (outcome !== "duplicate") return;
         const [replay, end] = streamPair();
         endings.push(server.attach(end));
         replay.write(Buffer.concat(log)).catch(() => {});

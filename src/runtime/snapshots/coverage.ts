@@ -50,12 +50,14 @@ export function coverageOf({ node, resources, histories }: CoverageDeps, space: 
     disabled: whyDisabled(template, servers) ?? (awaitsHandover(space) ? TRANSFERRED : undefined),
     savedAtMs: isSaved ? Math.min(...newest.map(({ saved_at_ms }) => saved_at_ms)) : undefined,
     isComplete: newest.every(({ is_complete }) => is_complete),
-    isOnHost: newest.some(({ server_id, storage_id }) => sharesFate(space, { id: server_id, storageId: storage_id })),
+    isOnHost: newest.some(({ server_id, storage_id }) =>
+      sharesFailureDomain(space, { id: server_id, storageId: storage_id })
+    ),
   };
 }
 
 /** Checks whether a server's storage is on the machine that has a space's volumes. */
-export function sharesFate(
+export function sharesFailureDomain(
   { node_id, state }: Space,
   { id, storageId }: Pick<StorageServer, "id" | "storageId">,
 ): boolean {

@@ -7,14 +7,14 @@ import type { Driver, SpaceVolume } from "../drivers/mod.ts";
 import { parseBinding } from "./bindings.ts";
 import type { VolumeCopies } from "./copies.ts";
 import type { VolumeCopy } from "./copy_plan.ts";
-import { SpaceFates } from "./fates.ts";
+import { SpaceLocator } from "./space_locator.ts";
 import type { HostConfirmations } from "./host_confirmations.ts";
 import type { PeerClaims, VolumeLedger } from "./ledger.ts";
 import type { LedgerEntry } from "./ledger_entry.ts";
 import { type HolderFacts, type MoveFacts, planVolume, type Protection, type Verdict } from "./plan.ts";
 
-/** Dependencies of {@link surveyVolumes}. */
-export interface SurveyDeps {
+/** Dependencies of {@link assessVolumes}. */
+export interface AssessmentDeps {
   readonly node: Node;
   readonly nodeId: string;
   readonly ledger: VolumeLedger;
@@ -24,19 +24,19 @@ export interface SurveyDeps {
 }
 
 /** A volume with the records that refer to it, and the planner's decision. */
-export interface SurveyedVolume extends SpaceVolume {
+export interface AssessedVolume extends SpaceVolume {
   readonly holders: readonly LedgerEntry[];
   readonly copy: VolumeCopy | undefined;
   readonly verdict: Verdict;
 }
 
 /** Lists a runtime's volumes with their verdicts. @throws {DriverError} */
-export async function surveyVolumes(deps: SurveyDeps, driver: Driver): Promise<SurveyedVolume[]> {
+export async function assessVolumes(deps: AssessmentDeps, driver: Driver): Promise<AssessedVolume[]> {
   const { node, ledger, copies } = deps;
   // Listed first, so that the records are at least as recent.
   const [volumes, instances] = await Promise.all([driver.volumes.list(), driver.instances()]);
   await deps.claims.refresh(driver);
-  const fates = new SpaceFates(deps);
+  const locator = new SpaceLocator(deps);
   const mounted = new Set(instances.flatMap(({ volumes = [] }) => volumes.map(({ name }) => name)));
   const ofPeers = byVolume(ledger.peerEntries(driver.name));
   const entries = byVolume(ledger.list().filter(({ engine }) => engine === driver.name));
@@ -45,9 +45,9 @@ export async function surveyVolumes(deps: SurveyDeps, driver: Driver): Promise<S
   return volumes.map((volume) => {
     const { name } = volume, holders = entries.get(name) ?? [], copy = moves.get(name)?.at(-1);
     const verdict = planVolume({
-      isUnaccounted: ofPeers.has(name) || (!copy && isUnaccounted({ ledger, fates, driver }, volume, holders)),
-      holders: holders.map((entry) => holderFacts({ ledger, fates, driver }, entry, name)),
-      move: copy && moveFacts(deps, fates, copy, name),
+      isUnaccounted: ofPeers.has(name) || (!copy && isUnaccounted({ ledger, locator, driver }, volume, holders)),
+      holders: holders.map((entry) => holderFacts({ ledger, locator, driver }, entry, name)),
+      move: copy && moveFacts(deps, locator, copy, name),
       isMounted: mounted.has(name),
       mayBeOutdated,
     });
@@ -56,68 +56,68 @@ export async function surveyVolumes(deps: SurveyDeps, driver: Driver): Promise<S
 }
 
 /** Returns the reason for which one of an entry's volumes must never expire, if there is one. */
-export function protectionOf(fates: SpaceFates, entry: LedgerEntry, name: string): Protection | undefined {
+export function protectionOf(locator: SpaceLocator, entry: LedgerEntry, name: string): Protection | undefined {
   const { space_id, space, protections, has_departed } = entry;
   if (Object.hasOwn(protections, name)) return protections[name];
   if (isCacheVolume(name)) return undefined;
   const bindings = Object.keys(entry.bindings).filter((key) => entry.bindings[key] === name).map(parseBinding);
   const users = bindings.filter(({ owner }) => owner === "user").map(({ userId }) => userId);
-  const fate = fates.of(space_id);
+  const location = locator.locate(space_id);
   // A user's volume stays theirs when the space moves or is transferred.
-  const isLeftBehind = fate === "elsewhere" || (has_departed && fate !== "here");
+  const isLeftBehind = location === "elsewhere" || (has_departed && location !== "here");
   if (users.some((userId) => isLeftBehind || userId !== space.user_id)) return "user_volume";
-  return fate === "deleted" && fates.isRecovered(space_id) ? "recovered" : undefined;
+  return location === "deleted" && locator.isRecovered(space_id) ? "recovered" : undefined;
 }
 
 interface Context {
   readonly ledger: VolumeLedger;
-  readonly fates: SpaceFates;
+  readonly locator: SpaceLocator;
   readonly driver: Driver;
 }
 
 function isUnaccounted(
-  { ledger, fates, driver }: Context,
+  { ledger, locator, driver }: Context,
   { name, spaceId }: SpaceVolume,
   holders: readonly LedgerEntry[],
 ): boolean {
   if (spaceId === undefined) return !holders.some(({ adopted }) => adopted.includes(name));
-  const fate = fates.of(spaceId), space = fates.current(spaceId);
-  if (fate === "here" && ledger.get(space!.space_id) === undefined) return true;
+  const location = locator.locate(spaceId), space = locator.current(spaceId);
+  if (location === "here" && ledger.get(space!.space_id) === undefined) return true;
   if (holders.length > 0) return false;
   // A restore fills its volumes before the ledger has them.
-  return fate === "here" ? isRestoring(space!) : fate === "unknown" || driver.capabilities.shared;
+  return location === "here" ? isRestoring(space!) : location === "unknown" || driver.capabilities.shared;
 }
 
-function holderFacts({ ledger, fates, driver }: Context, entry: LedgerEntry, name: string): HolderFacts {
-  const { space_id: spaceId, has_departed } = entry, currentId = fates.current(spaceId)?.space_id;
-  let fate = fates.of(spaceId);
+function holderFacts({ ledger, locator, driver }: Context, entry: LedgerEntry, name: string): HolderFacts {
+  const { space_id: spaceId, has_departed } = entry, currentId = locator.current(spaceId)?.space_id;
+  let location = locator.locate(spaceId);
   // Any server of a scheduler can mount the volume. An undeleted space uses the volumes of its own entry.
-  if (fate === "elsewhere" && driver.capabilities.shared && !has_departed) fate = "here";
-  if (fate === "here" && currentId !== spaceId && (has_departed || ledger.get(currentId!))) fate = "elsewhere";
+  if (location === "elsewhere" && driver.capabilities.shared && !has_departed) location = "here";
+  if (location === "here" && currentId !== spaceId && (has_departed || ledger.get(currentId!))) location = "elsewhere";
   return {
     spaceId,
-    fate,
+    location,
     deletedMs: entry.deleted_ms,
     isDropped: entry.dropped.includes(name),
-    protection: protectionOf(fates, entry, name),
+    protection: protectionOf(locator, entry, name),
   };
 }
 
 function moveFacts(
-  { copies, confirmations }: SurveyDeps,
-  fates: SpaceFates,
+  { copies, confirmations }: AssessmentDeps,
+  locator: SpaceLocator,
   copy: VolumeCopy,
   name: string,
 ): MoveFacts {
-  const fate = fates.of(copy.space_id), isConfirmed = confirmations.isConfirmed(copy, name);
+  const location = locator.locate(copy.space_id), isConfirmed = confirmations.isConfirmed(copy, name);
   return {
     spaceId: copy.space_id,
-    fate,
+    location,
     deletedMs: copy.deleted_ms,
     stage: copies.stageOf(copy),
     usedMs: isConfirmed ? copy.used_ms[name] ?? 0 : undefined,
     hasOriginal: isConfirmed,
-    isRecovered: fate === "deleted" && fates.isRecovered(copy.space_id),
+    isRecovered: location === "deleted" && locator.isRecovered(copy.space_id),
   };
 }
 

@@ -2,12 +2,12 @@ import { type Clock, type Logger, Mutex, WorkQueue } from "../../base/mod.ts";
 import { findSpace, RETENTION_MS } from "../../model/spaces/mod.ts";
 import type { Driver, DriverRegistry } from "../drivers/mod.ts";
 import type { VolumeCopy } from "./copy_plan.ts";
-import { SpaceFates } from "./fates.ts";
+import { SpaceLocator } from "./space_locator.ts";
 import type { LedgerEntry } from "./ledger_entry.ts";
 import type { VolumeLosses } from "./losses.ts";
 import type { Protection, Verdict } from "./plan.ts";
 import { Stopwatches } from "./stopwatches.ts";
-import { protectionOf, type SurveyDeps, type SurveyedVolume, surveyVolumes } from "./survey.ts";
+import { type AssessedVolume, type AssessmentDeps, assessVolumes, protectionOf } from "./assessment.ts";
 
 /** Interval at which elapsed retention time is saved, and expired volumes are deleted. */
 const COUNT_INTERVAL_MS = 3_600_000;
@@ -25,7 +25,7 @@ const CLOSE_TIMEOUT_MS = 1_000;
 const COUNT = "count", ABORTED = "aborted", CHECK = "check", RECHECK = "recheck";
 
 /** Dependencies of {@link VolumeCollector}. */
-export interface VolumeCollectorDeps extends SurveyDeps {
+export interface VolumeCollectorDeps extends AssessmentDeps {
   readonly drivers: DriverRegistry;
   readonly losses: VolumeLosses;
   readonly clock: Clock;
@@ -52,18 +52,18 @@ export class VolumeCollector {
 
   start(): void {
     const { node, ledger, copies } = this.#deps;
-    const fates = new SpaceFates(this.#deps);
-    for (const record of [...ledger.list(), ...copies.list()]) this.#observeDeletion(fates, record);
+    const locator = new SpaceLocator(this.#deps);
+    for (const record of [...ledger.list(), ...copies.list()]) this.#observeDeletion(locator, record);
     for (const key of [ABORTED, CHECK, ...copies.list().map(({ id }) => id)]) {
       this.#queue.addAfter(key, START_DELAY_MS);
     }
     this.#queue.addAfter(COUNT, COUNT_INTERVAL_MS);
     this.#unsubscribe = node.onChange(({ kind, id }) => {
       if (kind !== "space" && kind !== "kept_volume") return;
-      const fates = new SpaceFates(this.#deps), ids = [id, ...findSpace(node, id)?.former_ids ?? []];
-      for (const entry of ids.flatMap((id) => ledger.get(id) ?? [])) this.#observeDeletion(fates, entry);
+      const locator = new SpaceLocator(this.#deps), ids = [id, ...findSpace(node, id)?.former_ids ?? []];
+      for (const entry of ids.flatMap((id) => ledger.get(id) ?? [])) this.#observeDeletion(locator, entry);
       for (const copy of copies.list().filter(({ space_id }) => ids.includes(space_id))) {
-        this.#observeDeletion(fates, copy);
+        this.#observeDeletion(locator, copy);
         // Delayed, so that a burst of changes costs one query.
         if (copy.stage === "retained") this.#queue.addAfter(copy.id, START_DELAY_MS);
       }
@@ -86,8 +86,8 @@ export class VolumeCollector {
   }
 
   /** Lists a runtime's volumes with their verdicts. @throws {DriverError} */
-  survey(driver: Driver): Promise<SurveyedVolume[]> {
-    return surveyVolumes(this.#deps, driver);
+  assess(driver: Driver): Promise<AssessedVolume[]> {
+    return assessVolumes(this.#deps, driver);
   }
 
   /**
@@ -95,9 +95,9 @@ export class VolumeCollector {
    *
    * @throws {DriverError}
    */
-  remove(driver: Driver, name: string, isAllowed: (volume: SurveyedVolume) => boolean): Promise<boolean> {
+  remove(driver: Driver, name: string, isAllowed: (volume: AssessedVolume) => boolean): Promise<boolean> {
     return this.#deletions.run(async () => {
-      const volume = (await this.survey(driver)).find((volume) => volume.name === name);
+      const volume = (await this.assess(driver)).find((volume) => volume.name === name);
       if (volume === undefined || volume.verdict.kind === "in_use" || !isAllowed(volume)) return false;
       await this.#delete(driver, volume);
       return true;
@@ -141,8 +141,8 @@ export class VolumeCollector {
   /** Saves the elapsed time first, because a space whose time is up can no longer be undeleted. */
   async #count(): Promise<void> {
     const { ledger, copies, drivers, log } = this.#deps;
-    const fates = new SpaceFates(this.#deps);
-    for (const entry of ledger.list()) await this.#countEntry(fates, entry);
+    const locator = new SpaceLocator(this.#deps);
+    for (const entry of ledger.list()) await this.#countEntry(locator, entry);
     for (const copy of copies.list()) await this.#countCopy(copy);
     for (const driver of drivers.available) {
       const isDue = copies.list().some((copy) => copy.driver === driver.name) ||
@@ -154,16 +154,16 @@ export class VolumeCollector {
     }
   }
 
-  async #countEntry(fates: SpaceFates, entry: LedgerEntry): Promise<void> {
-    const fate = fates.of(entry.space_id);
-    const elapsedMs = this.#stopwatches.lap(entry.space_id, fate === "deleted");
+  async #countEntry(locator: SpaceLocator, entry: LedgerEntry): Promise<void> {
+    const location = locator.locate(entry.space_id);
+    const elapsedMs = this.#stopwatches.lap(entry.space_id, location === "deleted");
     // Recorded, because a tombstone hides where the space went.
     const protections = Object.values(entry.volumes).flatMap((name): [string, Protection][] => {
-      const protection = fate === "here" ? undefined : protectionOf(fates, entry, name);
+      const protection = location === "here" ? undefined : protectionOf(locator, entry, name);
       return protection ? [[name, protection]] : [];
     });
     await this.#deps.ledger.update(entry.space_id, (entry) => {
-      if (fate !== "unknown") entry.deleted_ms = fate === "deleted" ? addTime(entry.deleted_ms, elapsedMs) : 0;
+      if (location !== "unknown") entry.deleted_ms = location === "deleted" ? addTime(entry.deleted_ms, elapsedMs) : 0;
       Object.assign(entry.protections, Object.fromEntries(protections));
     });
   }
@@ -172,7 +172,7 @@ export class VolumeCollector {
     const { copies, confirmations } = this.#deps;
     if (copy.stage === "retained") await this.#confirm(copy);
     else if (copies.stageOf(copy) === "aborted") await confirmations.refresh(copy);
-    const isDeleted = new SpaceFates(this.#deps).of(copy.space_id) === "deleted";
+    const isDeleted = new SpaceLocator(this.#deps).locate(copy.space_id) === "deleted";
     const elapsedMs = this.#stopwatches.lap(copy.id, isDeleted);
     const used = Object.values(copy.volumes).flatMap((name) => {
       const elapsedMs = this.#stopwatches.lap(`${copy.id} ${name}`, confirmations.isConfirmed(copy, name));
@@ -192,32 +192,32 @@ export class VolumeCollector {
     }
   }
 
-  #observeDeletion(fates: SpaceFates, record: LedgerEntry | VolumeCopy): void {
-    const fate = fates.of(record.space_id);
-    this.#stopwatches.observe("id" in record ? record.id : record.space_id, fate === "deleted");
+  #observeDeletion(locator: SpaceLocator, record: LedgerEntry | VolumeCopy): void {
+    const location = locator.locate(record.space_id);
+    this.#stopwatches.observe("id" in record ? record.id : record.space_id, location === "deleted");
     // Reset soon, because the tombstone of a second deletion would hide the undelete.
-    if (record.deleted_ms > 0 && fate !== "deleted" && fate !== "unknown") this.#queue.add(COUNT);
+    if (record.deleted_ms > 0 && location !== "deleted" && location !== "unknown") this.#queue.add(COUNT);
   }
 
   /** Deletes a runtime's due volumes, and then the records that have nothing left to keep. */
   async #collect(driver: Driver, isSelected: (verdict: Verdict & { kind: "delete" }) => boolean): Promise<void> {
     const { copies, log } = this.#deps;
-    const isDue = ({ verdict }: SurveyedVolume) => verdict.kind === "delete" && isSelected(verdict);
+    const isDue = ({ verdict }: AssessedVolume) => verdict.kind === "delete" && isSelected(verdict);
     const ended = copies.list().filter((copy) => copy.driver === driver.name && copies.stageOf(copy) !== "arriving");
     const errors: unknown[] = [];
-    for (const { name, verdict } of (await this.survey(driver)).filter(isDue)) {
+    for (const { name, verdict } of (await this.assess(driver)).filter(isDue)) {
       // Planned again, because deleting the previous volume may have taken minutes.
       await this.remove(driver, name, isDue).then(
         (isRemoved) => isRemoved && log.info("Deleted a volume", { volume: name, ...verdict }),
         (error) => errors.push(error),
       );
     }
-    await this.#forgetRecords(await this.survey(driver), { driver, ended });
+    await this.#forgetRecords(await this.assess(driver), { driver, ended });
     if (errors.length > 0) throw errors[0];
   }
 
   async #forgetRecords(
-    volumes: readonly SurveyedVolume[],
+    volumes: readonly AssessedVolume[],
     { driver, ended }: { driver: Driver; ended: readonly VolumeCopy[] },
   ): Promise<void> {
     const { ledger, copies, confirmations } = this.#deps;
@@ -227,14 +227,14 @@ export class VolumeCollector {
       this.#stopwatches.observe(copy.id, false);
       for (const name of Object.values(copy.volumes)) this.#stopwatches.observe(`${copy.id} ${name}`, false);
     }
-    const fates = new SpaceFates(this.#deps);
+    const locator = new SpaceLocator(this.#deps);
     for (const entry of ledger.list()) {
       const { space_id, engine, deleted_ms } = entry;
-      if (engine !== driver.name || deleted_ms < RETENTION_MS || fates.of(space_id) !== "deleted") continue;
+      if (engine !== driver.name || deleted_ms < RETENTION_MS || locator.locate(space_id) !== "deleted") continue;
       // Other spaces answer for the volumes that they share with it.
       const isNeeded = volumes.some(({ name, holders, verdict }) =>
         holders.some((holder) => holder.space_id === space_id) &&
-        (protectionOf(fates, entry, name) || (verdict.kind !== "in_use" && holders.length === 1))
+        (protectionOf(locator, entry, name) || (verdict.kind !== "in_use" && holders.length === 1))
       );
       if (isNeeded) continue;
       await ledger.forget(space_id);
@@ -242,7 +242,7 @@ export class VolumeCollector {
     }
   }
 
-  async #delete(driver: Driver, { name, holders }: SurveyedVolume): Promise<void> {
+  async #delete(driver: Driver, { name, holders }: AssessedVolume): Promise<void> {
     await driver.volumes.remove(name);
     for (const { space_id } of holders) await this.#deps.ledger.forgetVolume(space_id, name);
   }

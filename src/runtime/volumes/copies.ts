@@ -8,7 +8,7 @@ import type { VolumeLedger } from "./ledger.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId } from "../../cluster/records/mod.ts";
 import { findSpace, hostStateOf, isInProgress, type Space } from "../../model/spaces/mod.ts";
 import { CopyFields, type CopyStep, planCopy, type VolumeCopy } from "./copy_plan.ts";
-import { SpaceFates } from "./fates.ts";
+import { SpaceLocator } from "./space_locator.ts";
 import type { MoveFacts } from "./plan.ts";
 import { commit } from "./records.ts";
 import { recoverVolumes } from "./recovery.ts";
@@ -220,7 +220,7 @@ export class VolumeCopies {
     if (entry && !entry.has_departed && Object.keys(entry.volumes).length > 0) return true;
     // An undelete hands the entry over to a new space, and leaves a tombstone.
     if (!node.get("kept_volume", space_id) && node.isKnown("kept_volume", space_id)) return true;
-    if (!node.get("space", space_id) && new SpaceFates(this.#deps).current(space_id)) return true;
+    if (!node.get("space", space_id) && new SpaceLocator(this.#deps).current(space_id)) return true;
     return this.list().some((other) =>
       other.space_id === space_id && other.sequence > sequence && other.stage !== "receiving"
     );

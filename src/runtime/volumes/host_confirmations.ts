@@ -11,7 +11,7 @@ import { findSpace, hostStateOf } from "../../model/spaces/mod.ts";
 import type { DriverRegistry } from "../drivers/mod.ts";
 import type { VolumeCopies } from "./copies.ts";
 import type { VolumeCopy } from "./copy_plan.ts";
-import { SpaceFates } from "./fates.ts";
+import { SpaceLocator } from "./space_locator.ts";
 import type { VolumeLedger } from "./ledger.ts";
 import type { VolumeLosses } from "./losses.ts";
 
@@ -51,7 +51,7 @@ export class HostConfirmations {
    */
   async refresh(copy: VolumeCopy): Promise<"done" | "failed"> {
     const { node, nodeId, links, clock } = this.#deps;
-    const space = new SpaceFates(this.#deps).current(copy.space_id);
+    const space = new SpaceLocator(this.#deps).current(copy.space_id);
     const attempt = copy.stage === "retained" ? copy.verified_as : copy.transfer_id;
     const hostState = space && attempt !== undefined ? hostStateOf(node, space) : undefined;
     if (!space || attempt === undefined || hostState !== "reachable") {
@@ -69,7 +69,7 @@ export class HostConfirmations {
   /** Checks that the space's host is alive, and that its last response confirmed one of a copy's volumes. */
   isConfirmed(copy: VolumeCopy, name: string): boolean {
     const response = this.#responses.get(copy.id);
-    const space = response?.names.includes(name) && new SpaceFates(this.#deps).current(copy.space_id);
+    const space = response?.names.includes(name) && new SpaceLocator(this.#deps).current(copy.space_id);
     return !!space && space.node_id === response?.hostId && hostStateOf(this.#deps.node, space) === "reachable";
   }
 

@@ -6,7 +6,7 @@ import { RETENTION_MS } from "../../model/spaces/mod.ts";
  * What has become of a space, following undeletes. `here`: it can mount this server's volumes. `unknown`: there is
  * neither a record nor a tombstone, which proves nothing.
  */
-export type SpaceFate = "here" | "elsewhere" | "deleted" | "unknown";
+export type SpaceLocation = "here" | "elsewhere" | "deleted" | "unknown";
 
 /** Why a volume never expires, even after its space's deletion. */
 export const PROTECTIONS = ["restored", "recovered", "user_volume"] as const;
@@ -17,7 +17,7 @@ export type Protection = (typeof PROTECTIONS)[number];
 /** A space that has, or once had, a volume. */
 export interface HolderFacts {
   readonly spaceId: string;
-  readonly fate: SpaceFate;
+  readonly location: SpaceLocation;
   /** Running time of this server since the space's deletion. */
   readonly deletedMs: number;
   /** The space's template or a restore has taken the volume out of use. */
@@ -26,7 +26,7 @@ export interface HolderFacts {
 }
 
 /** The part that a volume plays in a move. */
-export interface MoveFacts extends Pick<HolderFacts, "spaceId" | "fate" | "deletedMs"> {
+export interface MoveFacts extends Pick<HolderFacts, "spaceId" | "location" | "deletedMs"> {
   /**
    * At the target, a copy is `arriving`, or `aborted` if a server saw the transfer fail, or else `unconfirmed`: its
    * move seems to have failed, but the database may be older than the volume. The source's copy is `retained`.
@@ -58,7 +58,7 @@ export type KeepReason = Protection | "awaiting_host" | "move_incomplete" | "mov
 /** Why a volume expires. */
 type ExpiryReason = "space_deleted" | "moved" | "move_incomplete";
 
-/** A volume's fate. Users see all but those `in_use`, and can delete them. */
+/** The planner's decision about a volume. Users see all but those `in_use`, and can delete them. */
 export type Verdict =
   | { readonly kind: "in_use" }
   | { readonly kind: "keep"; readonly reason: KeepReason }
@@ -68,17 +68,17 @@ export type Verdict =
 /** Decides what happens to a volume. It is only deleted on positive evidence; in doubt it is kept and listed. */
 export function planVolume(facts: VolumeFacts): Verdict {
   const { holders, move } = facts, spaces = move ? [...holders, move] : holders;
-  const isBound = holders.some(({ fate, isDropped }) => fate === "here" && !isDropped);
+  const isBound = holders.some(({ location, isDropped }) => location === "here" && !isDropped);
   if (facts.isUnaccounted || isBound || move?.stage === "arriving") return { kind: "in_use" };
   const isPartial = move?.stage === "aborted" && holders.length === 0;
   if (isPartial && move.hasOriginal) return { kind: "delete", reason: "move_aborted" };
-  if (spaces.some(({ fate }) => fate === "unknown")) return { kind: "in_use" };
+  if (spaces.some(({ location }) => location === "unknown")) return { kind: "in_use" };
 
   const protection = holders.find(({ protection }) => protection !== undefined)?.protection;
   if (protection !== undefined) return { kind: "keep", reason: protection };
   // What a target received from a lost host can be newer than the snapshot that the space was recovered from.
   const mayBeNewest = move?.isRecovered && move.stage !== "retained";
-  if (spaces.length > 0 && spaces.every(({ fate }) => fate === "deleted") && !mayBeNewest) {
+  if (spaces.length > 0 && spaces.every(({ location }) => location === "deleted") && !mayBeNewest) {
     const deletedMs = Math.min(...spaces.map(({ deletedMs }) => deletedMs));
     return countDown(facts, isPartial ? "move_incomplete" : "space_deleted", deletedMs);
   }

@@ -3,8 +3,8 @@ import fc from "fast-check";
 import { RETENTION_MS } from "../../model/spaces/mod.ts";
 import { type HolderFacts, type MoveFacts, planVolume, PROTECTIONS, type VolumeFacts } from "./plan.ts";
 
-const DELETED: HolderFacts = { spaceId: "a", fate: "deleted", deletedMs: RETENTION_MS, isDropped: false };
-const MOVED: HolderFacts = { ...DELETED, fate: "elsewhere", deletedMs: 0 };
+const DELETED: HolderFacts = { spaceId: "a", location: "deleted", deletedMs: RETENTION_MS, isDropped: false };
+const MOVED: HolderFacts = { ...DELETED, location: "elsewhere", deletedMs: 0 };
 const RETAINED: MoveFacts = { ...MOVED, stage: "retained", usedMs: RETENTION_MS };
 
 function plan(facts: Partial<VolumeFacts>): string {
@@ -47,14 +47,14 @@ Deno.test("no other fact makes a used, protected or unknown volume deletable", (
   const time = fc.constantFrom(0, RETENTION_MS - 1, RETENTION_MS);
   const space = {
     spaceId: fc.constantFrom("a", "b"),
-    fate: fc.constantFrom("here", "elsewhere", "deleted", "unknown"),
+    location: fc.constantFrom("here", "elsewhere", "deleted", "unknown"),
     deletedMs: time,
   };
   const stage = fc.constantFrom("arriving", "aborted", "unconfirmed", "retained");
   const move = fc.option(fc.record({ ...space, stage, usedMs: time }), { nil: undefined });
   const obstacle = fc.constantFrom<HolderFacts>(
-    { ...DELETED, fate: "here" },
-    { ...DELETED, fate: "unknown" },
+    { ...DELETED, location: "here" },
+    { ...DELETED, location: "unknown" },
     ...PROTECTIONS.flatMap((protection) => [{ ...DELETED, protection }, { ...MOVED, protection }]),
   );
   const others = fc.array(fc.record({ ...space, isDropped: fc.boolean() }), { maxLength: 2 });

@@ -1,9 +1,9 @@
 import type { Node } from "../../cluster/node/mod.ts";
 import { findSpace, type Space, spaceOf } from "../../model/spaces/mod.ts";
-import type { SpaceFate } from "./plan.ts";
+import type { SpaceLocation } from "./plan.ts";
 
 /** Looks up what has become of spaces. It caches its scan of the records, so create one for each decision. */
-export class SpaceFates {
+export class SpaceLocator {
   readonly #node: Node;
   readonly #nodeId: string;
   #spaces: readonly Space[] | undefined;
@@ -22,7 +22,7 @@ export class SpaceFates {
     )).get(spaceId);
   }
 
-  of(spaceId: string): SpaceFate {
+  locate(spaceId: string): SpaceLocation {
     const space = this.current(spaceId);
     if (space !== undefined) return space.node_id === this.#nodeId ? "here" : "elsewhere";
     return this.#node.isKnown("space", spaceId) ? "deleted" : "unknown";

@@ -13,11 +13,11 @@ import type { Node } from "../../cluster/node/mod.ts";
 import { canManageFor, RestorableFields } from "../../model/spaces/mod.ts";
 import { parseBinding } from "./bindings.ts";
 import type { VolumeCollector } from "./collector.ts";
-import { SpaceFates } from "./fates.ts";
+import { SpaceLocator } from "./space_locator.ts";
 import type { VolumeLedger } from "./ledger.ts";
 import type { LedgerEntry } from "./ledger_entry.ts";
 import type { Verdict } from "./plan.ts";
-import type { SurveyedVolume } from "./survey.ts";
+import type { AssessedVolume } from "./assessment.ts";
 
 /** Measuring can take minutes, and clients do not wait that long. */
 const SIZES_TIMEOUT_MS = 5_000;
@@ -112,7 +112,7 @@ export class UnusedVolumes {
     let isFound = false;
     for (const driver of drivers.available) {
       try {
-        const isAllowed = (volume: SurveyedVolume) => canManageFor(principal, this.#ownerOf(volume));
+        const isAllowed = (volume: AssessedVolume) => canManageFor(principal, this.#ownerOf(volume));
         if (await collector.remove(driver, name, isAllowed)) isFound = true;
       } catch (error) {
         return rejectionOf(error);
@@ -130,7 +130,7 @@ export class UnusedVolumes {
     const { drivers, collector, workloadFor, audit } = this.#deps;
     try {
       for (const driver of drivers.available) {
-        const volume = (await collector.survey(driver)).find((volume) => volume.name === name);
+        const volume = (await collector.assess(driver)).find((volume) => volume.name === name);
         if (!volume || !this.#isVisible(principal, volume)) continue;
         const rejection = this.#rejectDownload(principal, volume);
         if (rejection) return rejection;
@@ -150,7 +150,7 @@ export class UnusedVolumes {
     return { kind: "not_found" };
   }
 
-  #rejectDownload(principal: Principal, volume: SurveyedVolume): Rejection | undefined {
+  #rejectDownload(principal: Principal, volume: AssessedVolume): Rejection | undefined {
     const { node } = this.#deps, { name, holders } = volume;
     const forbidden = (why: string): Rejection => ({ kind: "forbidden", reason: `Downloading a volume ${why}` });
     if (isPrincipalStale(node, principal) || node.isStale("space")) {
@@ -167,11 +167,11 @@ export class UnusedVolumes {
 
   async #unusedIn(driver: Driver, principal: Principal): Promise<UnusedVolume[]> {
     const { ledger, collector } = this.#deps;
-    const volumes = await collector.survey(driver);
+    const volumes = await collector.assess(driver);
     const restorable = new Set(ledger.deleted().map(({ space_id }) => space_id));
-    const fates = new SpaceFates(this.#deps);
-    return volumes.filter((volume) => this.#isVisible(principal, volume, fates)).flatMap((volume): UnusedVolume[] => {
-      const { name, verdict } = volume, { space_id, name: space_name } = this.#spaceOf(volume, fates);
+    const locator = new SpaceLocator(this.#deps);
+    return volumes.filter((volume) => this.#isVisible(principal, volume, locator)).flatMap((volume): UnusedVolume[] => {
+      const { name, verdict } = volume, { space_id, name: space_name } = this.#spaceOf(volume, locator);
       if (verdict.kind === "in_use") return [];
       const leftMs = verdict.kind === "expire" ? verdict.leftMs : verdict.kind === "delete" ? 0 : undefined;
       return [{
@@ -180,7 +180,7 @@ export class UnusedVolumes {
         size_bytes: undefined,
         space_id,
         space_name,
-        user_id: this.#ownerOf(volume, fates),
+        user_id: this.#ownerOf(volume, locator),
         is_deleted: restorable.has(space_id),
         seconds_left: leftMs && Math.round(leftMs / 1_000),
         reason: verdict.reason,
@@ -188,24 +188,24 @@ export class UnusedVolumes {
     });
   }
 
-  #isVisible(principal: Principal, volume: SurveyedVolume, fates?: SpaceFates): boolean {
-    return volume.verdict.kind !== "in_use" && canManageFor(principal, this.#ownerOf(volume, fates));
+  #isVisible(principal: Principal, volume: AssessedVolume, locator?: SpaceLocator): boolean {
+    return volume.verdict.kind !== "in_use" && canManageFor(principal, this.#ownerOf(volume, locator));
   }
 
   /** A user's volume stays theirs when the space is transferred. */
-  #ownerOf(volume: SurveyedVolume, fates?: SpaceFates): string {
-    return userOf(volume) ?? this.#spaceOf(volume, fates).user_id;
+  #ownerOf(volume: AssessedVolume, locator?: SpaceLocator): string {
+    return userOf(volume) ?? this.#spaceOf(volume, locator).user_id;
   }
 
-  #spaceOf({ holders, copy, spaceId = "" }: SurveyedVolume, fates = new SpaceFates(this.#deps)): SpaceFacts {
+  #spaceOf({ holders, copy, spaceId = "" }: AssessedVolume, locator = new SpaceLocator(this.#deps)): SpaceFacts {
     const space_id = holders.at(0)?.space_id ?? copy?.space_id ?? spaceId;
     const known = holders.at(0)?.space ?? copy?.space ?? this.#deps.ledger.get(space_id)?.space;
-    return fates.current(space_id) ?? { ...known ?? RestorableFields.parse({}), space_id };
+    return locator.current(space_id) ?? { ...known ?? RestorableFields.parse({}), space_id };
   }
 }
 
 /** Returns the user that a volume belongs to, unless it belongs to a space or to everybody. */
-function userOf({ name, holders }: SurveyedVolume): string | undefined {
+function userOf({ name, holders }: AssessedVolume): string | undefined {
   const binding = holders.flatMap(({ bindings }) => Object.entries(bindings)).find(([, other]) => other === name);
   return (binding && parseBinding(binding[0]).userId) || undefined;
 }

@@ -1,11 +1,10 @@
 import { Buffer } from "node:buffer";
-import { createPrivateKey, createPublicKey } from "node:crypto";
+import { createPublicKey } from "node:crypto";
+import { ed25519Key } from "./ed25519_key.ts";
 import { sshEncode } from "./wire.ts";
 
 const KEY_TYPE = "ssh-ed25519";
 const BLOCK_BYTES = 8;
-/** What precedes the seed in a PKCS #8 key (RFC 8410, section 7). */
-const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 
 /** An SSH host key in OpenSSH's text formats. */
 export interface HostKey {
@@ -16,8 +15,7 @@ export interface HostKey {
 
 /** Derives an Ed25519 key from a 32-byte seed. OpenSSH's PROTOCOL.key defines the private key's format. */
 export function deriveHostKey(seed: Uint8Array): HostKey {
-  // Every `ssh` command runs this, and curve arithmetic in JavaScript takes 50 ms on its first use.
-  const key = createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: "der", type: "pkcs8" });
+  const key = ed25519Key(seed);
   const point = Buffer.from(createPublicKey(key).export({ format: "jwk" }).x!, "base64url");
   const publicBlob = sshEncode(KEY_TYPE, point);
   const check = 0, comment = "";

@@ -6,6 +6,7 @@
  */
 export { authenticate } from "./authentication.ts";
 export { SshConnection } from "./connection.ts";
+export { ed25519Key } from "./ed25519_key.ts";
 export type { SshTarget } from "./forwarding.ts";
 export { deriveHostKey, type HostKey } from "./host_key.ts";
 export { loadLibrary, type SshLibrary } from "./library.ts";

@@ -9,7 +9,7 @@ import {
   type Space,
   statusOf,
 } from "../../../model/spaces/mod.ts";
-import { type Coverage, sharesFate } from "../coverage.ts";
+import { type Coverage, sharesFailureDomain } from "../coverage.ts";
 import type { Repository, StorageServer } from "../repository.ts";
 
 /** The age at which a space that starts empty gets its first snapshot. */
@@ -64,7 +64,7 @@ function retryDelayMs(failures: number, intervalMs: number): number {
 
 function needsAnotherCopy(space: Space, { savedAtMs, isOnHost, servers }: Coverage): boolean {
   if (savedAtMs === undefined) return space.snapshot_state?.subjects?.length !== 0;
-  return isOnHost && servers.some((server) => server.isReachable && !sharesFate(space, server));
+  return isOnHost && servers.some((server) => server.isReachable && !sharesFailureDomain(space, server));
 }
 
 /**
@@ -79,7 +79,7 @@ export function rankServers(
   const savedAtMs = ({ id }: StorageServer) =>
     Math.max(-1, ...repositories.filter(({ server_id }) => server_id === id).map(({ saved_at_ms }) => saved_at_ms));
   return servers.filter(({ isReachable }) => isReachable).sort((a, b) =>
-    Number(sharesFate(space, a)) - Number(sharesFate(space, b)) || savedAtMs(b) - savedAtMs(a) ||
+    Number(sharesFailureDomain(space, a)) - Number(sharesFailureDomain(space, b)) || savedAtMs(b) - savedAtMs(a) ||
     Number(b.zone === space.zone) - Number(a.zone === space.zone)
   );
 }

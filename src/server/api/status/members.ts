@@ -1,19 +1,18 @@
 /** Lets clients discover the other members and verify them before sending a token. */
 import { Buffer } from "node:buffer";
-import { createPrivateKey, createPublicKey, type KeyObject, sign } from "node:crypto";
+import { createPublicKey, type KeyObject, sign } from "node:crypto";
 import { Hono, type MiddlewareHandler } from "hono";
 import { z } from "zod";
 import { memberProofMessage, systemEntropy } from "../../../base/mod.ts";
 import { hasCapability, isGone, type Node } from "../../../cluster/node/mod.ts";
 import { ClusterSecret } from "../../../model/accounts/mod.ts";
 import { shortHash } from "../../../model/spaces/mod.ts";
+import { ed25519Key } from "../../ssh_protocol/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
 import { ApiError } from "../response/api_error.ts";
 import { respond } from "../response/respond.ts";
 
-/** Precedes the seed in an Ed25519 private key (RFC 8410 §7). */
-const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 const VERSION_HEADER = "Knot-Members";
 
 const Identity = z.object({ cluster: z.string(), public_key: z.string() });
@@ -45,7 +44,7 @@ export function memberRoutes({ node, spaces, url, zone }: ApiDeps, auth: AuthMid
   const signingKey = (): KeyObject => {
     const seed = node.status().readiness.kind === "ready" ? seedOf(node) : undefined;
     if (seed === undefined) throw new ApiError(503, "This server is not ready", { retryAfterSeconds: 2 });
-    return createPrivateKey({ key: Buffer.concat([PKCS8_PREFIX, seed]), format: "der", type: "pkcs8" });
+    return ed25519Key(seed);
   };
   const identity = (key: KeyObject) => ({
     cluster: shortHash(node.status().clusterId ?? ""),

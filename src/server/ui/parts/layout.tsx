@@ -32,7 +32,7 @@ export function page(
 ): Response | Promise<Response> {
   const { principal } = c.var;
   const flash = takeFlash(c);
-  return answer(
+  return documentResponse(
     c,
     head,
     <Document site={site} head={{ ...head, scripts: ["search.js", "double_click.js", ...head.scripts ?? []] }}>
@@ -76,7 +76,7 @@ export function page(
 /** Renders a centered page for unauthenticated users. */
 export function publicPage(c: Context, site: Site, head: PageHead, content: Child): Response | Promise<Response> {
   const flash = takeFlash(c);
-  return answer(
+  return documentResponse(
     c,
     head,
     <Document site={site} head={head}>
@@ -94,7 +94,7 @@ export function publicPage(c: Context, site: Site, head: PageHead, content: Chil
 
 /** Renders a full-window page without navigation. */
 export function barePage(c: Context, site: Site, head: PageHead, content: Child): Response | Promise<Response> {
-  return answer(
+  return documentResponse(
     c,
     head,
     <Document site={site} head={head}>
@@ -104,7 +104,7 @@ export function barePage(c: Context, site: Site, head: PageHead, content: Child)
   );
 }
 
-function answer(c: Context, head: PageHead, document: Child): Response | Promise<Response> {
+function documentResponse(c: Context, head: PageHead, document: Child): Response | Promise<Response> {
   return c.html(`<!DOCTYPE html>${document}`, head.status ?? 200);
 }
 
