@@ -306,3 +306,20 @@ Deno.test("the client negotiates the API version, and again after a rejection", 
     await Deno.remove(directory, { recursive: true });
   }
 });
+
+Deno.test("repeated probes only ping the engine, and read its status again after a failure", async () => {
+  const requested: string[] = [];
+  let version: string | undefined = "4.3.1";
+  await withEngine((request) => {
+    requested.push(request.url.split("/").at(-1)!);
+    return Response.json({ ServerVersion: version, NCPU: 2, MemTotal: 1 }, { status: version ? 200 : 500 });
+  }, async (host) => {
+    using engine = openEngine({ name: "podman", host });
+    assert.deepEqual(await engine.info(), await engine.info());
+    version = undefined;
+    await assert.rejects(engine.info());
+    version = "5.4.2";
+    assert.equal((await engine.info()).version, "5.4.2");
+    assert.deepEqual(requested, ["info", "_ping", "_ping", "info"]);
+  });
+});

@@ -1,5 +1,3 @@
-import { hostname } from "node:os";
-import { z } from "zod";
 import { EngineClient } from "./client.ts";
 import { type EngineSettings, findEndpoints, systemEnvironment } from "./discovery.ts";
 import { networkCalls } from "./networks.ts";
@@ -9,6 +7,7 @@ import type { Engine } from "./engine.ts";
 import { eventCalls } from "./events.ts";
 import { fileCalls } from "./files.ts";
 import { imageCalls } from "./images.ts";
+import { infoCalls } from "./info.ts";
 import { logCalls } from "./logs.ts";
 import { toolInstaller } from "./tools.ts";
 import { usageCalls } from "./usage.ts";
@@ -16,37 +15,13 @@ import { volumeArchiveCalls } from "./volume_archives.ts";
 import { volumeCalls } from "./volumes.ts";
 import { withRunners } from "./runner/engine.ts";
 
-/** `/info` serves as the availability probe. */
-const INFO_MS_MAX = 10_000;
-
-const INFO = z.object({
-  ServerVersion: z.string(),
-  NCPU: z.number(),
-  MemTotal: z.number(),
-  Name: z.string().optional(),
-  DockerRootDir: z.string().optional(),
-});
-
 /** Creates a client for an engine, which need not be running yet. Discovery happens on first use. */
 export function openEngine(settings: EngineSettings): Engine & Disposable {
   const { name } = settings;
   const client = new EngineClient(name, () => findEndpoints(settings, systemEnvironment()));
   return withRunners(client, {
     name,
-    async info() {
-      const { ServerVersion, NCPU, MemTotal, Name = "", DockerRootDir = "" } = await client.json(INFO, {
-        operation: "report its status",
-        path: "/info",
-        timeoutMs: INFO_MS_MAX,
-      });
-      return {
-        version: ServerVersion,
-        cpus: NCPU,
-        memoryBytes: MemTotal,
-        identity: DockerRootDir && `${Name}:${DockerRootDir}`,
-        ...DockerRootDir && { storage: { directory: DockerRootDir, isLocal: Name === hostname() } },
-      };
-    },
+    ...infoCalls(client),
     ...containerCalls(client),
     ...imageCalls(client),
     ...volumeCalls(client),
