@@ -1,5 +1,6 @@
-/** Short compared with the durations that polling measures. */
-const POLL_INTERVAL_MS = 10;
+const POLL_INTERVAL_MS_MIN = 10, POLL_INTERVAL_MS_MAX = 250;
+/** The interval is this share of the time waited, which bounds both the error of a measurement and the load. */
+const POLL_INTERVAL_SHARE = 0.05;
 
 /** Thrown by a check to abort the wait, because its condition can no longer be met. */
 export class FatalCheckError extends Error {
@@ -30,6 +31,7 @@ export async function until<T>(what: string, withinMs: number, check: Check<T>):
  * @throws {FatalCheckError} immediately if `check` does
  */
 export async function poll<T>(check: Check<T>, beforeRetry: (last: unknown) => void): Promise<T> {
+  const startedMs = performance.now();
   for (;;) {
     let last: unknown;
     try {
@@ -39,7 +41,8 @@ export async function poll<T>(check: Check<T>, beforeRetry: (last: unknown) => v
       if (error instanceof FatalCheckError) throw error;
       last = error;
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+    const intervalMs = Math.min(POLL_INTERVAL_MS_MAX, (performance.now() - startedMs) * POLL_INTERVAL_SHARE);
+    await new Promise((resolve) => setTimeout(resolve, Math.max(POLL_INTERVAL_MS_MIN, intervalMs)));
     beforeRetry(last);
   }
 }
