@@ -22,7 +22,7 @@ interface Group {
   readonly titles: readonly string[];
   readonly target: string;
   /** Set if the positions of a few lost packets decide the result, so that it takes several rounds. */
-  readonly dependsOnLuck?: boolean;
+  readonly isNoisy?: boolean;
   measure(route: Route, lossPercent: number): Promise<number | number[]>;
   passes(value: number, baseline: number): boolean;
 }
@@ -47,14 +47,14 @@ const GROUPS: Readonly<Record<string, Group>> = {
   scp: {
     ...THROUGHPUT,
     titles: ["scp up (MB/s)", "scp down (MB/s)"],
-    dependsOnLuck: true,
+    isNoisy: true,
     measure: (route, loss) => scpRates(route, loss ? 2 : 40),
   },
   downloads: { ...THROUGHPUT, titles: ["Six downloads in total (MB/s)"], measure: sixDownloadsRate },
   page: {
     titles: ["Page of 300 modules (ms)", "The page after 30 s idle (ms)"],
     target: "≤ 1.3 times nginx",
-    dependsOnLuck: true,
+    isNoisy: true,
     measure: pageLoadMs,
     passes: (ms, nginx) => ms <= 1.3 * nginx,
   },
@@ -104,7 +104,7 @@ async function runGroup(group: Group, routes: readonly Route[], lossPercent: num
     return group.titles.map((_, row) => quantile(rounds.map((round) => round[row]), 0.5));
   };
   // Loss limits each connection far below what the link and the cores carry, so the routes can run concurrently.
-  const values = lossPercent > 0 && group.dependsOnLuck
+  const values = lossPercent > 0 && group.isNoisy
     ? await Promise.all(routes.map(medians))
     : await Array.fromAsync(routes, measure);
   return group.titles.map((title, row) => {

@@ -9,7 +9,7 @@ const text = z.string(), number = z.number(), yesNo = z.boolean(), texts = z.arr
 const fields = z.record(text, text);
 const nothing = z.undefined();
 
-function resultSchema<const Kind extends string, Told extends z.ZodRawShape>(kind: Kind, logged: Told) {
+function resultSchema<const Kind extends string, Logged extends z.ZodRawShape>(kind: Kind, logged: Logged) {
   return z.object({ kind: z.literal(kind), ...logged });
 }
 

@@ -1,4 +1,4 @@
-/** This server's side of drains: it runs its own, and answers other servers that look for a target. */
+/** This server's side of drains: it runs its own, and responds to other servers that look for a target. */
 
 import { withTimeout } from "../../base/mod.ts";
 import { cordonWrite, isCordoned } from "../../model/spaces/mod.ts";

@@ -54,10 +54,10 @@ export class Drain {
     const { log, audit, nodeId } = this.#deps;
     try {
       // A server that had not received the cordon may have placed another space here in the meantime.
-      for (let spaces = this.#enlistSpaces(); spaces.length > 0; spaces = this.#enlistSpaces()) {
+      for (let spaces = this.#addNewSpaces(); spaces.length > 0; spaces = this.#addNewSpaces()) {
         await this.#move(spaces);
       }
-      await this.#enlistLeftVolumes();
+      await this.#addLeftVolumes();
       this.#phase = this.#shouldStop() ? "cancelled" : "done";
     } catch (error) {
       this.#phase = "failed";
@@ -96,7 +96,7 @@ export class Drain {
   }
 
   /** Adds the hosted spaces that the drain has not seen yet, and returns them. */
-  #enlistSpaces(): Space[] {
+  #addNewSpaces(): Space[] {
     const { node, nodeId } = this.#deps;
     const spaces = node.list("space").filter(({ id, fields }) => fields.node_id === nodeId && !this.#items.has(id))
       .map((record) => spaceOf(node, record));
@@ -127,7 +127,7 @@ export class Drain {
     for (const result of results) if (result.status === "rejected") throw result.reason;
   }
 
-  async #enlistLeftVolumes(): Promise<void> {
+  async #addLeftVolumes(): Promise<void> {
     for (const { name, userId, users } of await listUserVolumes(this.#deps)) {
       if (this.#items.get(name)?.status === "left") continue;
       const message = users.length > 0

@@ -46,7 +46,7 @@ export interface EvacuationContext {
 }
 
 /** A user's volume that a space could take along. */
-interface Cargo extends UserVolume {
+interface MovableVolume extends UserVolume {
   /** The space mounts it, or would at its next start. */
   readonly isMounted: boolean;
 }
@@ -137,7 +137,7 @@ export class Evacuation {
   }
 
   /** Moves a space with those of its owner's volumes that the target lacks. Returns the reason of a failure. */
-  async #move(id: string, target: Target, offered: readonly Cargo[]): Promise<string | undefined> {
+  async #move(id: string, target: Target, offered: readonly MovableVolume[]): Promise<string | undefined> {
     const { moves, nodeId } = this.#deps, { reportSpace, reportVolume } = this.#context;
     const volumes = offered.filter(({ isMounted }) => isMounted || target.takesUnmounted);
     const carried = volumes.filter(({ binding }) => !target.existing.includes(binding));
@@ -176,7 +176,7 @@ export class Evacuation {
   }
 
   /** Lists the owner's volumes that a space mounts, and those that no space mounts and that have no outcome yet. */
-  async #userVolumesOf(space: Space): Promise<Cargo[]> {
+  async #userVolumesOf(space: Space): Promise<MovableVolume[]> {
     const engine = this.#deps.ledger.get(space.space_id)?.engine;
     const owned = (await listUserVolumes(this.#deps)).filter((volume) =>
       volume.userId === space.user_id && volume.engine === engine

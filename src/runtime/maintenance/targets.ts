@@ -61,7 +61,7 @@ export async function findTargets(deps: TargetDeps, space: Space, wishes: Target
   const candidates = rank(hosts, [isPreferred, isInZone]).slice(0, CANDIDATES_MAX);
   const query: TargetQuery = { spaceId: space.space_id, platform: template.platform, bindings: [...bindings] };
   const problems: string[] = [];
-  const answered = await Promise.all(candidates.map(async (host) => {
+  const responses = await Promise.all(candidates.map(async (host) => {
     try {
       const response = await withTimeout(clock, QUERY_TIMEOUT_MS, links.call(host.node_id, TARGET_SERVICE, query));
       if (response !== undefined) return [{ ...host, ...TargetFacts.parse(response) }];
@@ -71,7 +71,7 @@ export async function findTargets(deps: TargetDeps, space: Space, wishes: Target
     }
     return [];
   }));
-  const targets = answered.flat();
+  const targets = responses.flat();
   if (targets.length === 0) throw new Error(`No target is available. ${problems.join("; ")}`);
   return rank(targets, [(host) => host.sharesScheduler, isPreferred, isInZone, (host) => host.existing.length === 0]);
 }

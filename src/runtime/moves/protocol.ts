@@ -66,8 +66,8 @@ export interface MoveProgress {
 /** A message from the target to the source. */
 export type TargetMessage =
   | { readonly kind: "progress"; readonly progress: MoveProgress }
-  /** `roomBytes`: what the target's disk can take, if it knows. */
-  | { readonly kind: "ready"; readonly roomBytes?: number }
+  /** `capacityBytes`: what the target's disk can take, if it knows. */
+  | { readonly kind: "ready"; readonly capacityBytes?: number }
   /** `isByPath`: the copy has the source's listing. */
   | { readonly kind: "verified"; readonly isByPath?: boolean }
   | { readonly kind: "differs"; readonly bucket: number; readonly records: BucketRecords }

@@ -27,7 +27,7 @@ import {
   type TargetMessage,
   type VolumeSummary,
 } from "./protocol.ts";
-import { IncomingRoom, type Room } from "./room.ts";
+import { type Capacity, IncomingCapacity } from "./capacity.ts";
 
 /** An offer can overtake the replication of the space's record. */
 const RECORD_TIMEOUT_MS = 30_000;
@@ -45,12 +45,12 @@ export interface ReceiverDeps extends Pick<UserVolumeDeps, "ledger" | "claims"> 
 
 /** Lets other servers move their spaces to this one. */
 export function serveIncomingMoves(links: MoveLinks, deps: ReceiverDeps): void {
-  const room = new IncomingRoom();
+  const capacity = new IncomingCapacity();
   links.serve(
     RECEIVE_SERVICE,
     moveOffer,
     (incoming, sourceId) =>
-      new IncomingMove({ ...deps, room }, incoming).run(sourceId).catch((error) => {
+      new IncomingMove({ ...deps, capacity }, incoming).run(sourceId).catch((error) => {
         throw new StreamError("failed", `The target server cannot take the space: ${StreamError.from(error).message}`);
       }),
   );
@@ -67,14 +67,14 @@ interface Arrival {
 }
 
 class IncomingMove {
-  readonly #deps: ReceiverDeps & { readonly room: IncomingRoom };
+  readonly #deps: ReceiverDeps & { readonly capacity: IncomingCapacity };
   readonly #offer: MoveOffer;
   readonly #stream: ByteStream;
   readonly #messages: ReturnType<typeof messagesOf<VolumeSummary>>;
   readonly #abort = new AbortController();
   #reportedMs = -Infinity;
 
-  constructor(deps: ReceiverDeps & { readonly room: IncomingRoom }, incoming: LinkChannel<MoveOffer>) {
+  constructor(deps: ReceiverDeps & { readonly capacity: IncomingCapacity }, incoming: LinkChannel<MoveOffer>) {
     this.#deps = deps;
     this.#offer = incoming.request;
     this.#stream = incoming.accept();
@@ -96,7 +96,7 @@ class IncomingMove {
       onProgress: ({ doneBytes, totalBytes }) =>
         this.#report({ step: "pulling", done_bytes: doneBytes, total_bytes: totalBytes }),
     });
-    const room = await this.#deps.room.measure(driver, { workload, signal });
+    const capacity = await this.#deps.capacity.measure(driver, { workload, signal });
     await this.#deps.copies.receive(
       {
         space_id: spaceId,
@@ -114,10 +114,10 @@ class IncomingMove {
         },
       },
       async () => {
-        await this.#send({ kind: "ready", roomBytes: room.bytes });
+        await this.#send({ kind: "ready", capacityBytes: capacity.bytes });
         for (const binding of bindings) {
           const volume = { name: volumes[binding], workload, signal };
-          const summary = await this.#extract(driver, volume, room);
+          const summary = await this.#extract(driver, volume, capacity);
           await (summary.buckets
             ? this.#verifyByPath(driver, volume, summary)
             : this.#verifyTotals(driver, volume, summary));
@@ -214,7 +214,7 @@ class IncomingMove {
   }
 
   /** Writes the next archive to a volume, and returns the source's summary of it. */
-  async #extract(driver: Driver, volume: VolumeAccess, room: Room): Promise<VolumeSummary> {
+  async #extract(driver: Driver, volume: VolumeAccess, capacity: Capacity): Promise<VolumeSummary> {
     const messages = this.#messages;
     let summary: VolumeSummary | undefined;
     const chunks = (async function* () {
@@ -223,7 +223,7 @@ class IncomingMove {
         if (done) throw new Error("the transfer ended early");
         if (message.kind === "json") summary = message.value;
         else {
-          room.take(message.bytes.length);
+          capacity.take(message.bytes.length);
           yield message.bytes;
         }
       }

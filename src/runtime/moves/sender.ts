@@ -27,7 +27,7 @@ import {
   type TargetMessage,
   type VolumeSummary,
 } from "./protocol.ts";
-import { assertVolumesFit } from "./room.ts";
+import { assertVolumesFit } from "./capacity.ts";
 import { freeze, handOver, obstacleTo } from "./transitions.ts";
 
 /** Covers a start that was already in progress, and a long grace period. */
@@ -108,9 +108,9 @@ export class OutgoingMove {
 
   async #transfer(stream: ByteStream, volumes: Volumes): Promise<void> {
     const responses = receiveValues<TargetMessage>(stream);
-    const { roomBytes } = await this.#expect(responses, "ready");
+    const { capacityBytes } = await this.#expect(responses, "ready");
     const source = { driver: driverHolding(this.#deps, this.#space()), clock: this.#deps.clock };
-    await assertVolumesFit(source, Object.values(volumes), roomBytes);
+    await assertVolumesFit(source, Object.values(volumes), capacityBytes);
     await this.#update(freeze);
     await this.#awaitPhase(["stopped", "failed"]);
     await this.#update((_, move) => ({ move_state: { ...move, phase: "copying" } }));

@@ -231,7 +231,7 @@ export class VolumeCollector {
     for (const entry of ledger.list()) {
       const { space_id, engine, deleted_ms } = entry;
       if (engine !== driver.name || deleted_ms < RETENTION_MS || locator.locate(space_id) !== "deleted") continue;
-      // Other spaces answer for the volumes that they share with it.
+      // Other spaces are responsible for the volumes that they share with it.
       const isNeeded = volumes.some(({ name, holders, verdict }) =>
         holders.some((holder) => holder.space_id === space_id) &&
         (protectionOf(locator, entry, name) || (verdict.kind !== "in_use" && holders.length === 1))

@@ -19,7 +19,7 @@ import type { SnapshotProgress } from "../protocol.ts";
 import { storageServers } from "../repository.ts";
 import { restore } from "./restore.ts";
 import { begin, finish, hasSwitched } from "./restore_transitions.ts";
-import { assertRestoreFits } from "./room.ts";
+import { assertRestoreFits } from "./capacity.ts";
 import { dueTrigger, type Trigger } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";
 import type { HostDeps, Task } from "./task.ts";

@@ -205,10 +205,10 @@ export class SnapshotServer {
   #owned(): Repository[] {
     const { node, nodeId } = this.#deps, servers = storageServers(node), { members } = node.status();
     // Those of a removed member pass to the server with the lowest ID among the ones that share their storage.
-    const isHeir = servers.every(({ id, storageId }) => storageId !== this.#storageId || id >= nodeId);
+    const isSuccessor = servers.every(({ id, storageId }) => storageId !== this.#storageId || id >= nodeId);
     return listRepositories(node).filter(({ storage_id, server_id }) =>
       storage_id === this.#storageId &&
-      (server_id === nodeId || (isHeir && !members.some(({ id }) => id === server_id)))
+      (server_id === nodeId || (isSuccessor && !members.some(({ id }) => id === server_id)))
     );
   }
 

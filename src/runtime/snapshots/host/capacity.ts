@@ -9,7 +9,7 @@ import { findWholeSnapshot, type Snapshot } from "../history.ts";
 import type { HostDeps, Task } from "./task.ts";
 import { runtimeOf, type SpaceRuntime } from "./volumes.ts";
 
-/** Throws if the new volumes of an action exceed the room on their disk. Schedulers cannot tell, so they pass. */
+/** Throws if the new volumes of an action exceed the free space on their disk. Schedulers cannot tell, so they pass. */
 export async function assertRestoreFits(deps: HostDeps, { space, signal }: Task, action: RestoreAction): Promise<void> {
   const snapshotId = snapshotToCheck(deps, space, action);
   if (!snapshotId) return;
@@ -19,13 +19,13 @@ export async function assertRestoreFits(deps: HostDeps, { space, signal }: Task,
     await driver.volumes.diskUsage?.({ workload: runtime.workload(), signal }).catch(() => undefined);
   if (usage === undefined) return;
   const snapshot = findWholeSnapshot(await deps.histories.of(space), snapshotId);
-  const neededBytes = await restoredBytes(deps, space, { snapshot, runtime }), roomBytes = usableBytes(usage);
-  if (neededBytes <= roomBytes) return;
+  const neededBytes = await restoredBytes(deps, space, { snapshot, runtime }), capacityBytes = usableBytes(usage);
+  if (neededBytes <= capacityBytes) return;
   const hostname = deps.node.status().members.find(({ self }) => self)?.metadata?.hostname || deps.nodeId;
   throw new Error(
     `Snapshot ${snapshot[0].id} needs ${formatBytes(neededBytes)}, counting sparse files in full, but the disk that ` +
       `holds ${directory ?? `${DRIVER_TITLES[driver.name]}'s volumes`} on ${hostname} only has room for ` +
-      `${formatBytes(roomBytes)}. Delete files or unused volumes there. If the files are sparse, run ` +
+      `${formatBytes(capacityBytes)}. Delete files or unused volumes there. If the files are sparse, run ` +
       `knot spaces restore ${space.name} --snapshot ${snapshot[0].id} --force`,
   );
 }
