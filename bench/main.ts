@@ -10,7 +10,7 @@ const USAGE = `Usage: deno task bench [cluster]
        deno task bench http [--seconds N]
        deno task bench flood [--seconds N] [--connections N] [--templates N] [--only PATTERN]
        deno task bench access [ssh|web|links|agent|release …]
-       deno task bench wan [login|echo|scp|downloads|page|failover …]
+       deno task bench wan [login|echo|scp|downloads|page|failover …] [--loss PERCENT]
        deno task bench backup
        deno task bench cli
        deno task bench devcontainer

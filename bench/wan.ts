@@ -1,4 +1,5 @@
 /** Measures access over a long link, beside sshd and nginx on the same link. Needs root, Docker, OpenSSH and nginx. */
+import { parseArgs } from "node:util";
 import { delayHost, type NamespaceCluster } from "../tests/support/netns/mod.ts";
 import { quantile } from "./membership/row.ts";
 import { type Route, startWanFixture } from "./wan/fixture.ts";
@@ -63,7 +64,12 @@ const GROUPS: Readonly<Record<string, Group>> = {
 /** Runs the named groups, or all. Returns 0 if every target is met, 1 if one is not, and 2 for an unknown name. */
 export async function benchWan(args: readonly string[]): Promise<number> {
   const known = [...Object.keys(GROUPS), "failover"];
-  const names = args.length === 0 ? known : args;
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    options: { loss: { type: "string" } },
+    allowPositionals: true,
+  });
+  const names = positionals.length === 0 ? known : positionals;
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) {
     console.error(`Unknown benchmark "${unknown}". Choose from: ${known.join(", ")}`);
@@ -72,7 +78,7 @@ export async function benchWan(args: readonly string[]): Promise<number> {
   await using stack = new AsyncDisposableStack();
   const { cluster, routes } = await startWanFixture(stack);
   const results: boolean[] = [];
-  for (const lossPercent of LOSS_PERCENTS) {
+  for (const lossPercent of values.loss === undefined ? LOSS_PERCENTS : [Number(values.loss)]) {
     await using _link = await delayHost(cluster.lab, cluster.lab.hosts[1].address, {
       roundTripMs: ROUND_TRIP_MS,
       lossPercent,

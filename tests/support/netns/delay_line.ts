@@ -28,8 +28,24 @@ function createDevice(name: string): number {
   return fd;
 }
 
+/**
+ * Spaces the losses of each direction of a connection evenly, from a random start. With independent losses, the rates
+ * of two equal transfers of a few megabytes differ by a factor of three.
+ */
+function lossModel(lossPercent: number): (packet: Uint8Array) => boolean {
+  const debts = new Map<number, number>();
+  return (packet) => {
+    if (lossPercent === 0) return false;
+    const ports = new DataView(packet.buffer).getUint32((packet[0] & 0x0f) * 4); // They follow the IPv4 header.
+    const debt = (debts.get(ports) ?? Math.random()) + lossPercent / 100;
+    debts.set(ports, debt % 1);
+    return debt >= 1;
+  };
+}
+
 function forward(fd: number, { delayMs, lossPercent }: { delayMs: number; lossPercent: number }): void {
   const queue: { dueMs: number; buffer: Uint8Array<ArrayBuffer>; length: number }[] = [];
+  const isLost = lossModel(lossPercent);
   const freeBuffers: Uint8Array<ArrayBuffer>[] = [];
   // Two `struct pollfd`. The kernel sets the upper half of the last word when stdin closes.
   const polled = Int32Array.of(fd, POLLIN, 0, POLLIN);
@@ -39,7 +55,7 @@ function forward(fd: number, { delayMs, lossPercent }: { delayMs: number; lossPe
     for (let count = 0; count < BATCH_PACKETS; count++) {
       const buffer = freeBuffers.pop() ?? new Uint8Array(MTU_BYTES);
       const length = libc.read(fd, buffer, MTU_BYTES);
-      if (length > 0 && Math.random() * 100 >= lossPercent) queue.push({ dueMs: nowMs + delayMs, buffer, length });
+      if (length > 0 && !isLost(buffer)) queue.push({ dueMs: nowMs + delayMs, buffer, length });
       else freeBuffers.push(buffer);
       if (length <= 0) break;
     }
