@@ -46,7 +46,7 @@ jobs:
       - name: Build the compiled form, without the fallback
         run: deno task compile --form compiled
       - name: Test real servers of the compiled form
-        run: deno task test:e2e
+        run: deno task test:e2e && deno task test:operations
         env:
           KNOT_BINARY: dist/knot
       - name: Run a space and its agent through a second server

@@ -10,18 +10,24 @@ export class FatalCheckError extends Error {
 /** A polled condition. `undefined`, `false` and exceptions all mean "not yet". */
 export type Check<T> = () => Promise<T | undefined | false> | T | undefined | false;
 
+/** Options of {@link until} and {@link poll}. */
+export interface PollOptions {
+  /** False for a check that drives the wait, such as one that advances a virtual clock. */
+  readonly backoff?: boolean;
+}
+
 /**
  * Polls `check` until it returns a value other than `undefined` or `false`, and returns that value.
  *
  * @throws {Error} after `withinMs`, with `what` and the check's last error
  * @throws {FatalCheckError} immediately if `check` does
  */
-export async function until<T>(what: string, withinMs: number, check: Check<T>): Promise<T> {
+export async function until<T>(what: string, withinMs: number, check: Check<T>, options?: PollOptions): Promise<T> {
   const end = performance.now() + withinMs;
   return await poll(check, (last) => {
     if (performance.now() < end) return;
     throw new Error(`${what}: not within ${withinMs} ms${last instanceof Error ? ` (${last.message})` : ""}`);
-  });
+  }, options);
 }
 
 /**
@@ -30,7 +36,11 @@ export async function until<T>(what: string, withinMs: number, check: Check<T>):
  * @throws any error from `beforeRetry`
  * @throws {FatalCheckError} immediately if `check` does
  */
-export async function poll<T>(check: Check<T>, beforeRetry: (last: unknown) => void): Promise<T> {
+export async function poll<T>(
+  check: Check<T>,
+  beforeRetry: (last: unknown) => void,
+  { backoff = true }: PollOptions = {},
+): Promise<T> {
   const startedMs = performance.now();
   for (;;) {
     let last: unknown;
@@ -41,7 +51,9 @@ export async function poll<T>(check: Check<T>, beforeRetry: (last: unknown) => v
       if (error instanceof FatalCheckError) throw error;
       last = error;
     }
-    const intervalMs = Math.min(POLL_INTERVAL_MS_MAX, (performance.now() - startedMs) * POLL_INTERVAL_SHARE);
+    const intervalMs = backoff
+      ? Math.min(POLL_INTERVAL_MS_MAX, (performance.now() - startedMs) * POLL_INTERVAL_SHARE)
+      : 0;
     await new Promise((resolve) => setTimeout(resolve, Math.max(POLL_INTERVAL_MS_MIN, intervalMs)));
     beforeRetry(last);
   }

@@ -27,7 +27,8 @@ Deno.test("an update is offered exactly while the rendered job differs, and a tr
     },
   ]);
   const space = () => findSpace(node, "s")!;
-  const eventually = (what: string, check: () => boolean) => until(what, 60_000, () => (clock.advance(500), check()));
+  const eventually = (what: string, check: () => boolean) =>
+    until(what, 60_000, () => (clock.advance(500), check()), { backoff: false });
   const change = async (kind: string, id: string, fields: Record<string, Value>, isOffered: boolean) => {
     await node.write([{ op: "update", kind, id, fields }]);
     await eventually(JSON.stringify(fields), () => service.isOutdated(space()) === isOffered);

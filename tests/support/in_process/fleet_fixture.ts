@@ -48,7 +48,7 @@ export async function fleetFixture(template: Record<string, unknown> = {}) {
 
   /** Advances the clock until a condition holds. */
   const eventually = (what: string, check: () => boolean) =>
-    until(what, DEADLINE_MS, () => check() || (clock.advance(STEP_MS), false));
+    until(what, DEADLINE_MS, () => check() || (clock.advance(STEP_MS), false), { backoff: false });
   /** Advances the clock until a task has ended. */
   const during = async <T>(task: Promise<T>): Promise<T> => {
     let isDone = false;

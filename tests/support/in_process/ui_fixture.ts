@@ -106,6 +106,19 @@ export async function uiFixture(
   };
 }
 
+/** Encodes fields as a browser does. Deno's `FormData` takes seconds for a field with a million lines. */
+function multipart(fields: NonNullable<Parameters<Visitor["post"]>[1]>): { type: string; body: string } {
+  const boundary = crypto.randomUUID();
+  const parts = Object.entries(fields).flatMap(([name, values]) =>
+    [values].flat().map((value) =>
+      `--${boundary}\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${
+        String(value).split(/\r\n?|\n/).join("\r\n")
+      }\r\n`
+    )
+  );
+  return { type: `multipart/form-data; boundary=${boundary}`, body: `${parts.join("")}--${boundary}--` };
+}
+
 function visitorWith(app: Hono, cookies: Map<string, string>): Visitor {
   const send = async (path: string, init: RequestInit & { headers?: Record<string, string> }) => {
     const cookie = [...cookies].map(([name, value]) => `${name}=${value}`).join("; ");
@@ -123,11 +136,9 @@ function visitorWith(app: Hono, cookies: Map<string, string>): Visitor {
   const visitor: Visitor = {
     get: (path, headers) => send(path, { headers }),
     post(path, fields = {}, headers) {
-      const body = new FormData();
-      for (const [name, value] of Object.entries(fields)) {
-        for (const one of typeof value === "string" ? [value] : value) body.append(name, one);
-      }
-      return send(path, { method: "POST", body, headers: { "Sec-Fetch-Site": "same-origin", ...headers } });
+      const { type, body } = multipart(fields);
+      const defaults = { "Content-Type": type, "Sec-Fetch-Site": "same-origin" };
+      return send(path, { method: "POST", body, headers: { ...defaults, ...headers } });
     },
     postRaw: (path, body, type = "application/x-www-form-urlencoded") =>
       send(path, { method: "POST", body, headers: { "Sec-Fetch-Site": "same-origin", "Content-Type": type } }),

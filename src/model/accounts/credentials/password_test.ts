@@ -63,12 +63,15 @@ Deno.test("hashing has limited concurrency and a bounded queue, and rejects over
 });
 
 Deno.test("a full queue of unknown clients does not delay known ones", async () => {
-  const hasher = new PasswordHasher(systemEntropy);
-  const cheap = "$scrypt$ln=1,r=1,p=1$AAAA$" + "A".repeat(43);
-  const unknownClients = Array.from({ length: 50 }, () => hasher.verify("x", undefined, { isUnknownClient: true }));
-  const known = Array.from({ length: 10 }, () => hasher.verify("x", cheap));
-  const first = await Promise.race([Promise.all(known), Promise.all(unknownClients.slice(0, 17))]);
-  assert.deepEqual(first, Array(10).fill(false), "known clients are served first");
+  const unblocked = Promise.withResolvers<void>();
+  const hasher = new PasswordHasher(systemEntropy, async (password) => {
+    if (password === "guess") await unblocked.promise;
+    return new Uint8Array(32);
+  });
+  const unknownClients = Array.from({ length: 50 }, () => hasher.verify("guess", undefined, { isUnknownClient: true }));
+  const known = Array.from({ length: 10 }, () => hasher.verify("x", undefined));
+  assert.deepEqual(await Promise.all(known), Array(10).fill(false));
+  unblocked.resolve();
   const responses = await Promise.all(unknownClients);
   assert.equal(responses.filter((response) => response === "busy").length, 50 - 17);
 });
