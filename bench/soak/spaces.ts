@@ -1,6 +1,6 @@
 /** Spaces on real container engines, whose server, engine and containers are killed at any moment. */
 import { parseArgs } from "node:util";
-import { runSpaceFaults } from "../../tests/engines/space_faults.ts";
+import { runSpaceFaults } from "../../tests/spaces/space_faults.ts";
 import { stopRequest } from "../stop_request.ts";
 
 const ROUNDS_MAX = 100_000;

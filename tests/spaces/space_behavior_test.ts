@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { packTar, unpackTar } from "modern-tar";
 import { ADMIN, until } from "../support/mod.ts";
-import { outputOf } from "./engine_suite.ts";
+import { outputOf } from "../engines/engine_suite.ts";
 import { TEST_IMAGE } from "../support/engines/real_engine.ts";
 import {
   DEADLINE_MS,
