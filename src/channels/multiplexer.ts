@@ -40,6 +40,11 @@ export interface MultiplexerOptions {
   readonly maxChannels?: number;
   /** The total by which the channels' windows may grow beyond their initial size. */
   readonly windowPoolBytes?: number;
+  /**
+   * Lets windows grow even on a short path, for one client's stream that other multiplexers carry. Not for a connection
+   * that clients share, where one client's transfer would queue up in front of another's keystrokes.
+   */
+  readonly isRelayed?: boolean;
   /** Pings at this interval, and closes the multiplexer after four intervals of silence. Off by default. */
   readonly keepaliveMs?: number;
   /** Saves an allocation per write. Only safe if the stream no longer refers to a chunk once its `write` resolves. */
@@ -77,7 +82,7 @@ export class Multiplexer {
   #reason: StreamError | undefined;
 
   constructor(stream: ByteStream, options: MultiplexerOptions) {
-    const { lanes = [] } = options;
+    const { lanes = [], windowPoolBytes = DEFAULT_WINDOW_POOL_BYTES, isRelayed } = options;
     this.#streams = [stream, ...lanes];
     this.#balancer = new LaneBalancer(lanes);
     this.#options = options;
@@ -85,7 +90,7 @@ export class Multiplexer {
     const writerOptions = { ...options, channelCount: () => this.#channels.size };
     this.#writers = this.#streams.map((lane) => new FrameWriter(lane, (error) => this.close(error), writerOptions));
     this.#host = {
-      windows: { availableBytes: options.windowPoolBytes ?? DEFAULT_WINDOW_POOL_BYTES, roundTripMs: undefined },
+      windows: { availableBytes: windowPoolBytes, roundTripMs: undefined, isRelayed },
       send: (frame, lane) => this.#send(frame, lane),
       schedule: (channel) => this.#schedule(channel),
       release: ({ id }, reason) => {

@@ -135,9 +135,15 @@ Deno.test("a window grows only while it limits the rate, and only within the sha
   let nowMs = 0;
   performance.now = () => nowMs;
   stack.defer(() => Reflect.deleteProperty(performance, "now"));
-  const cases = [[0, 100, 0], [0, 15, INITIAL_WINDOW_BYTES], [1_000, 100, 1 << 20]];
-  for (const [roundTripMs, msPerWindow, expectedGrowth] of cases) {
-    const pool = { availableBytes: 1 << 20, roundTripMs };
+  const cases = [
+    { roundTripMs: 1, msPerWindow: 100, isRelayed: true, expectedGrowth: 0 },
+    { roundTripMs: 1, msPerWindow: 15, isRelayed: true, expectedGrowth: INITIAL_WINDOW_BYTES },
+    // On a short path that clients share, a larger window would only delay keystrokes.
+    { roundTripMs: 1, msPerWindow: 5, isRelayed: false, expectedGrowth: 0 },
+    { roundTripMs: 1_000, msPerWindow: 100, isRelayed: false, expectedGrowth: 1 << 20 },
+  ];
+  for (const { roundTripMs, msPerWindow, isRelayed, expectedGrowth } of cases) {
+    const pool = { availableBytes: 1 << 20, roundTripMs, isRelayed };
     const window = new ReceiveWindow(pool);
     let growth = 0;
     for (let round = 0; round < 100; round++) {

@@ -9,8 +9,11 @@ export const WINDOW_BYTES_MAX = 8 * 1024 * 1024;
  * another multiplexer, as a link carries a session, reaches only half of it, because both wait for credit in turn.
  */
 const EAGER_GROWTH_BYTES = 2 * 1024 * 1024;
-/** On a short path, credit returns only as fast as busy processes take turns, which is much slower than a ping. */
-const ROUND_TRIP_MS_MIN = 5;
+/**
+ * A shorter path is limited by CPU, so eager growth would only build a queue. A relayed one always counts as this long,
+ * because credit passes through several busy processes much more slowly than a ping.
+ */
+const LONG_ROUND_TRIP_MS = 5;
 
 /** The state that the windows of one multiplexer share. */
 export interface WindowPool {
@@ -18,6 +21,8 @@ export interface WindowPool {
   availableBytes: number;
   /** The lowest round-trip time measured, which excludes queueing delay. */
   roundTripMs: number | undefined;
+  /** Whether other multiplexers carry this one. */
+  readonly isRelayed?: boolean;
 }
 
 /**
@@ -61,11 +66,11 @@ export class ReceiveWindow {
   #grow(): number {
     if (this.#sampleBytes < this.#size) return 0;
     const nowMs = performance.now();
-    const roundTripMs = Math.max(this.#pool.roundTripMs ?? 0, ROUND_TRIP_MS_MIN);
+    const roundTripMs = Math.max(this.#pool.roundTripMs ?? 0, this.#pool.isRelayed ? LONG_ROUND_TRIP_MS : 0);
     const bytesPerRoundTrip = this.#sampleBytes / (nowMs - this.#sampleStartMs) * roundTripMs;
     this.#sampleStartMs = nowMs;
     this.#sampleBytes = 0;
-    const usedShareMin = this.#size < EAGER_GROWTH_BYTES ? 1 / 4 : 2 / 3;
+    const usedShareMin = roundTripMs >= LONG_ROUND_TRIP_MS && this.#size < EAGER_GROWTH_BYTES ? 1 / 4 : 2 / 3;
     if (!(bytesPerRoundTrip > this.#size * usedShareMin)) return 0;
     const growth = Math.min(this.#size, WINDOW_BYTES_MAX - this.#size, this.#pool.availableBytes);
     this.#pool.availableBytes -= growth;

@@ -41,7 +41,11 @@ export class SessionClient extends SocketClient {
     const stream = new ResumableStream("client");
     this.#probe = options.probe;
     this.started = new Reconnector(stream, carrier, options).started;
-    this.#channels = new Multiplexer(stream, { role: "client", onChannel: (incoming) => this.#answerProbe(incoming) });
+    this.#channels = new Multiplexer(stream, {
+      role: "client",
+      isRelayed: true,
+      onChannel: (incoming) => this.#answerProbe(incoming),
+    });
     this.closed = this.#channels.closed;
   }
 

@@ -50,6 +50,7 @@ export class Session {
     this.owner = { userId: options.userId, action: options.port === undefined ? "ssh" : "forward" };
     this.#channels = new Multiplexer(this.#stream, {
       role: "server",
+      isRelayed: true,
       onChannel: async (incoming) => void await this.#handle(incoming),
     });
     this.closed = this.#channels.closed.then(() => {
