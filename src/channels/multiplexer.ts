@@ -135,6 +135,12 @@ export class Multiplexer {
     }
   }
 
+  /** Measures the round-trip time again, because the stream may now take another path. */
+  remeasure(): void {
+    this.#pongs = 0;
+    this.#ping();
+  }
+
   /** Waits until queued frames have been written to the underlying stream. Call it before an orderly `close`. */
   async flushed(): Promise<void> {
     await Promise.all(this.#writers.map((writer) => writer.flushed()));
@@ -251,7 +257,8 @@ export class Multiplexer {
   #onPong(): void {
     if (this.#pingSentMs === undefined) return;
     const { windows } = this.#host;
-    windows.roundTripMs = Math.min(windows.roundTripMs ?? Infinity, performance.now() - this.#pingSentMs);
+    const lowestMs = this.#pongs === 0 ? Infinity : windows.roundTripMs!;
+    windows.roundTripMs = Math.min(lowestMs, performance.now() - this.#pingSentMs);
     this.#pingSentMs = undefined;
     if (++this.#pongs < INITIAL_PINGS) this.#ping();
   }

@@ -2,7 +2,16 @@ import assert from "node:assert/strict";
 import { buffer, text } from "node:stream/consumers";
 import fc from "fast-check";
 import { encodeFrames, type Frame, FrameDecoder, FrameType, INITIAL_WINDOW_BYTES, jsonFrame } from "./frame.ts";
-import { type ByteStream, chunksOf, closeStream, Multiplexer, StreamError, streamPair } from "./mod.ts";
+import {
+  type ByteStream,
+  chunksOf,
+  closeStream,
+  ExactReader,
+  Multiplexer,
+  StreamError,
+  streamPair,
+  wrapStream,
+} from "./mod.ts";
 import { ReceiveWindow } from "./receive_window.ts";
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -166,4 +175,36 @@ Deno.test("a window that carries another multiplexer, and so fills every other r
     size = window.consume(size);
   }
   assert.equal(size, 2 << 20);
+});
+
+Deno.test("after remeasure, windows grow on a path that has become longer", async () => {
+  using stack = new DisposableStack();
+  let nowMs = 0, delayMs = 0;
+  performance.now = () => nowMs;
+  stack.defer(() => Reflect.deleteProperty(performance, "now"));
+  const [a, b] = streamPair();
+  let grantedBytes = 0;
+  const decoder = new FrameDecoder(({ type, value }) => {
+    if (type === FrameType.ping) nowMs += delayMs;
+    if (type === FrameType.credit) grantedBytes += value;
+  });
+  const observed = wrapStream(a, { write: (chunk) => (decoder.push(chunk), a.write(chunk)) });
+  const receiver = new Multiplexer(observed, { role: "client" });
+  new Multiplexer(b, {
+    role: "server",
+    onChannel: ({ accept }) => accept().write(new Uint8Array(INITIAL_WINDOW_BYTES)),
+  });
+  const measureGrowth = async () => {
+    for (let round = 0; round < 8; round++) (await receiver.open({})).stream.reset(); // The pings pass.
+    const { stream } = await receiver.open({});
+    grantedBytes = 0;
+    nowMs += 150;
+    await new ExactReader(stream).read(INITIAL_WINDOW_BYTES);
+    await receiver.flushed();
+    return grantedBytes - INITIAL_WINDOW_BYTES;
+  };
+  assert.equal(await measureGrowth(), 0);
+  delayMs = 150;
+  receiver.remeasure();
+  assert.equal(await measureGrowth(), INITIAL_WINDOW_BYTES);
 });

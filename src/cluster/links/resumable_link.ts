@@ -184,6 +184,7 @@ export class ResumableLink implements Link {
     const { log, supervisor } = this.#options;
     if (this.#isInOutage) log.info("Link resumed", { member: this.peer.nodeId, path: this.#path });
     this.#isInOutage = false;
+    this.multiplexer.remeasure();
     supervisor.onResume(this);
     this.#dialMissingLanes();
   }

@@ -40,7 +40,11 @@ export class SessionClient extends SocketClient {
     super();
     const stream = new ResumableStream("client");
     this.#probe = options.probe;
-    this.started = new Reconnector(stream, carrier, options).started;
+    const onResume = () => {
+      this.#channels.remeasure();
+      options.onResume?.();
+    };
+    this.started = new Reconnector(stream, carrier, { ...options, onResume }).started;
     this.#channels = new Multiplexer(stream, {
       role: "client",
       isRelayed: true,

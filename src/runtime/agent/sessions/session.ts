@@ -67,7 +67,10 @@ export class Session {
   /** Serves a carrier until it ends or is replaced. Never rejects. */
   async attach(carrier: ByteStream): Promise<void> {
     const { platform: { clock }, detachTimeoutMs, buffers } = this.#options;
-    await this.#stream.attach(carrier, () => this.#cancelExpiry());
+    await this.#stream.attach(carrier, () => {
+      this.#cancelExpiry();
+      this.#channels.remeasure();
+    });
     if (this.#stream.isAttached || this.#isClosed) return;
     buffers.recheck();
     this.#expiry ??= {
