@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { HardwareKey } from "../support/engines/hardware_key.ts";
 import { createSshSpace, importImage, type SshFixture, startSshFixture } from "../support/engines/ssh_fixture.ts";
-import { freePorts } from "../support/mod.ts";
+import { DEADLINE_MS } from "../support/engines/ssh_client.ts";
+import { freePorts, until } from "../support/mod.ts";
 import { compareWithSshd, signalCommand } from "./ssh/parity.ts";
 
 /** SSH ends in the CLI for the first, and on a server for the second. */
 const HOSTS = ["knot.dev", "listener"];
-/** Like most development images, it extends the PATH. */
-const JOB = `environment: ["PATH=/opt/tools:/usr/sbin:/bin"]
+/** Like most development images, it names a user and extends the PATH. */
+const JOB = `user: root
+environment: ["PATH=/opt/tools:/usr/sbin:/bin"]
 ulimits: { nofile: { soft: 1000, hard: 5000 } }`;
 
 Deno.test("SSH behaves like sshd", async (t) => {
@@ -33,6 +35,16 @@ Deno.test("SSH behaves like sshd", async (t) => {
       await machine.run("knot spaces setup dev --retry");
     },
   );
+
+  await t.step("a login after the last logout gets the account's new groups", async () => {
+    for (const [index, host] of HOSTS.entries()) {
+      await machine.run(`ssh ${host} 'echo new${index}:x:70${index}:root >>/etc/group'`);
+      // The end of the previous session may still be on its way.
+      await until("the group applies", DEADLINE_MS, async () => {
+        return (await machine.run(`ssh ${host} id -G`)).split(" ").includes(`70${index}`);
+      });
+    }
+  });
 
   await addSshd(fixture);
   await compareWithSshd(t, machine, HOSTS, freePorts(HOSTS.length + 1));

@@ -2,6 +2,7 @@
  * The agent's entry point inside a space. It starts in the home directory, detaches, and exits once it is unused. Its
  * last argument is the ID of a process that has the image's environment.
  */
+import { describeAccount } from "./linux/account.ts";
 import { acceptBridges } from "./linux/bridges.ts";
 import { becomeDaemon, hasChildren } from "./linux/children.ts";
 import { releaseMemory } from "./linux/memory.ts";
@@ -16,6 +17,7 @@ const SAMPLE_INTERVAL_MS = 10_000;
 const ACTIVE_CPU_SHARE = 0.03;
 
 const imageEnvironment = environmentOf(Number(Deno.args.at(-1)));
+const account = describeAccount();
 becomeDaemon();
 const agent: Agent = new Agent({
   ...localSockets(Deno.cwd()),
@@ -30,6 +32,11 @@ const agent: Agent = new Agent({
       const timer = setTimeout(callback, delayMs);
       return () => clearTimeout(timer);
     },
+  },
+}, {
+  // Only a new agent gets new groups, as after `usermod -aG docker`. The server starts one and repeats the login.
+  onFirstLogin() {
+    if (describeAccount() !== account && !hasChildren()) Deno.exit(0);
   },
 });
 acceptBridges((bridge) => void agent.serve(bridge, { reuseWriteBuffer: true }));

@@ -16,16 +16,24 @@ import { serveTerminal } from "./terminal/remote.ts";
 /** Changes within this time share a status. */
 const STATUS_INTERVAL_MS = 1_000;
 
+/** The callbacks of an {@link Agent}. */
+export interface AgentEvents {
+  /** A terminal or session is about to start, and none exists. */
+  readonly onFirstLogin?: () => void;
+}
+
 /** The agent's end of the bridge, and the sessions that outlive it. */
 export class Agent {
   readonly #platform: Platform;
+  readonly #events: AgentEvents;
   readonly #sessions: SessionRegistry;
   readonly #changed = new Condition();
   #bridge: Multiplexer | undefined;
   #hasProcesses = false;
   #wasActive = false;
 
-  constructor(platform: Platform) {
+  constructor(platform: Platform, events: AgentEvents = {}) {
+    this.#events = events;
     this.#platform = platform;
     this.#sessions = new SessionRegistry(platform, {
       onChange: () => this.#changed.notify(),
@@ -66,6 +74,8 @@ export class Agent {
   async #handle(incoming: IncomingChannel): Promise<unknown> {
     const request = incoming.request as BridgeRequest; // The server is trusted.
     const { accept } = incoming, sessions = this.#sessions;
+    const isLogin = request.kind === "terminal" || (request.kind === "session" && request.create?.login !== undefined);
+    if (isLogin && sessions.owners.length === 0) this.#events.onFirstLogin?.();
     switch (request.kind) {
       case "ports":
         return await closeStream(accept(await listeningPorts()));

@@ -1,5 +1,6 @@
 import { sessionEnded, SessionRegistry, type SessionService } from "../../agent/mod.ts";
 import { withTimeout } from "../../../base/mod.ts";
+import { StreamError } from "../../../channels/mod.ts";
 import type { ActivitySink } from "../activity.ts";
 import { agentError, type Agents, AgentStartError } from "../agent/agents.ts";
 import { containerKey } from "../agent/container_key.ts";
@@ -71,9 +72,9 @@ export class HostedSessions {
   attachTerminal(access: ConnectRequest, request: TerminalRequest, signal: AbortSignal): Promise<TerminalAttachment> {
     return this.#inSpace(access, signal, async (local, userId) => {
       const login = await this.#deps.localSpaces.login(local, request.shell);
-      const { service, warning } = await this.#backendFor(local);
-      signal.throwIfAborted();
-      return await service.attachTerminal({ userId, request, login, warning });
+      return await this.#logIn(local, signal, ({ service, warning }) => {
+        return service.attachTerminal({ userId, request, login, warning });
+      });
     });
   }
 
@@ -99,9 +100,9 @@ export class HostedSessions {
         return { stream: await service.attachSession({ userId, id, port }) };
       }
       const login = port === undefined ? await this.#deps.localSpaces.login(local) : undefined;
-      const { service, warning } = await this.#backendFor(local);
-      signal.throwIfAborted();
-      return { stream: await service.attachSession({ userId, id, port, create: { ...create, login } }), warning };
+      return await this.#logIn(local, signal, async ({ service, warning }) => {
+        return { stream: await service.attachSession({ userId, id, port, create: { ...create, login } }), warning };
+      });
     });
   }
 
@@ -133,6 +134,19 @@ export class HostedSessions {
       return this.#fallbacks.get(containerKey(local))?.service ?? await this.#deps.agents?.find(local);
     } catch (cause) {
       throw new ConnectError("unavailable", agentError(local, cause).message, { cause });
+    }
+  }
+
+  /** Starts a terminal or session. Tries again if the agent exits, which it does to pick up a changed account. */
+  async #logIn<T>(local: LocalSpace, signal: AbortSignal, start: (backend: Backend) => Promise<T>): Promise<T> {
+    for (let isRetry = false;; isRetry = true) {
+      const backend = await this.#backendFor(local);
+      signal.throwIfAborted();
+      try {
+        return await start(backend);
+      } catch (error) {
+        if (isRetry || StreamError.from(error).code !== "disconnected") throw error;
+      }
     }
   }
 
