@@ -218,7 +218,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
         snapshots.close(),
       ]);
       guard.close();
-      await closing;
+      await Promise.all([closing, connector.close()]);
       ssh.close();
       idle.close();
       health.close();

@@ -38,6 +38,24 @@ Deno.test("OpenSSH reaches Docker through a second server's listener", async (t)
     () => idle.assertOnlyQuietStops(),
   );
   assert.match(await entry.get("/metrics"), /^knot_ssh_channels_total\{type="sftp"\} [1-9]/m);
+  await t.step("a shutdown of the host hangs up exec commands, and their clients are told", async () => {
+    const host = fixture.cluster.servers[1];
+    const script = `'trap "touch hung_up$0; exit" HUP; echo started; sleep 600 & wait'`;
+    await using plain = machine.start(`knot spaces exec dev sh -c ${script} 1`);
+    await using interactive = machine.start(`knot spaces exec -t dev sh -c ${script} 2`);
+    for (const client of [plain, interactive]) await client.waitForOutput(/started/);
+    await host.stop();
+    for (const client of [plain, interactive]) {
+      await client.waitForOutput(/"sh" in space "dev"[^]*may still be running/);
+    }
+    await host.spawn([]);
+    await host.ready();
+    await until(
+      "both commands were hung up",
+      DEADLINE_MS,
+      () => machine.run("knot spaces exec dev ls hung_up1 hung_up2"),
+    );
+  });
   await t.step("a connection to the listener survives a crash of the space's host", async () => {
     await using session = await LiveSession.open(machine, "box", { echoPort: ECHO_PORT });
     await session.survive(() => restartServer(fixture.cluster.servers[1]));

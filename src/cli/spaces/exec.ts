@@ -1,11 +1,11 @@
 import { Buffer } from "node:buffer";
 import { Command, Option, type ParseOptionsResult } from "commander";
 import { collect } from "../collect.ts";
-import { CommandFailure, RemoteExit } from "../failure.ts";
+import { CommandFailure, readable, RemoteExit } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { remoteNear } from "../client/dial.ts";
 import type { Call } from "../client/remote.ts";
-import { execOverSocket, type Invocation } from "./exec_socket.ts";
+import { execOverSocket, interruptionOf, type Invocation } from "./exec_socket.ts";
 import { BROKEN_PIPE, jsonLines } from "./output.ts";
 import { addressOf } from "./space.ts";
 import { checkServiceSupport } from "./services.ts";
@@ -86,7 +86,7 @@ function invocationOf(io: Io, options: ExecOptions & { space: string; program: s
     ...detach ? ["sh", "-c", DETACH, "knot"] : [],
     ...program,
   ];
-  return { space, service, command, workdir, interactive, tty, errorPrefix };
+  return { space, service, program: program[0], command, workdir, interactive, tty, errorPrefix };
 }
 
 /** Runs a command without a terminal, and returns its exit code. */
@@ -94,13 +94,17 @@ async function execOverHttp(io: Io, invocation: Invocation): Promise<number> {
   const { errorPrefix } = invocation;
   const remote = await remoteNear(io, invocation.space);
   const response = await remote.call({ ...execRequest(io, invocation), errorPrefix, isStream: true });
-  for await (const { stdout, stderr, exit_code } of jsonLines(response, errorPrefix)) {
-    if (typeof stdout === "string") io.writeBytes("stdout", Buffer.from(stdout, "base64"));
-    if (typeof stderr === "string") io.writeBytes("stderr", Buffer.from(stderr, "base64"));
-    if (io.hasNoReader()) return BROKEN_PIPE;
-    if (typeof exit_code === "number") return exit_code < 0 ? 1 : exit_code;
+  try {
+    for await (const { stdout, stderr, exit_code } of jsonLines(response, "The server reported")) {
+      if (typeof stdout === "string") io.writeBytes("stdout", Buffer.from(stdout, "base64"));
+      if (typeof stderr === "string") io.writeBytes("stderr", Buffer.from(stderr, "base64"));
+      if (io.hasNoReader()) return BROKEN_PIPE;
+      if (typeof exit_code === "number") return exit_code < 0 ? 1 : exit_code;
+    }
+  } catch (error) {
+    throw interruptionOf(invocation, readable(error));
   }
-  throw new CommandFailure(`${errorPrefix}: the server closed the connection`);
+  throw interruptionOf(invocation);
 }
 
 function execRequest(io: Io, { space, service, command, workdir, interactive }: Invocation): Omit<Call, "errorPrefix"> {

@@ -2,6 +2,7 @@ import { printable } from "../../base/mod.ts";
 import { type ByteStream, type Process, remoteProcess } from "../../channels/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
+import { ScreenModes } from "../io/screen_modes.ts";
 import { Tunnel } from "../ssh/tunnel.ts";
 import { BROKEN_PIPE } from "./output.ts";
 
@@ -10,6 +11,8 @@ const DEFAULT_SIZE = { columns: 80, rows: 24 };
 /** A command to run in a space. */
 export interface Invocation {
   readonly space: string;
+  /** The user's program, which `command` may wrap. */
+  readonly program: string;
   readonly command: readonly string[];
   readonly service?: string;
   readonly workdir: string;
@@ -26,7 +29,7 @@ export interface Invocation {
  * @throws {CommandFailure}
  */
 export async function execOverSocket(io: Io, invocation: Invocation): Promise<number | undefined> {
-  const { space, service, command, workdir, interactive, tty, errorPrefix } = invocation;
+  const { space, service, command, workdir, interactive, tty } = invocation;
   using tunnel = new Tunnel(io, { space, target: "exec" });
   const size = { ...DEFAULT_SIZE, ...io.columns && { columns: io.columns } };
   using terminal = tty && interactive ? io.openTerminal() : undefined;
@@ -47,13 +50,24 @@ export async function execOverSocket(io: Io, invocation: Invocation): Promise<nu
     cleanup.defer(io.onStopSignal(() => stream.reset("interrupted by a signal"))); // Restores the terminal.
   }
   if (interactive) forwardInput(io, process).catch((error) => stream.reset(error));
+  const modes = terminal && new ScreenModes();
   for await (const chunk of process.output) {
+    modes?.observe(chunk.bytes);
     io.writeBytes(chunk.stream, chunk.bytes);
     if (io.hasNoReader()) return BROKEN_PIPE;
   }
   const exitCode = await process.exitCode();
   if (exitCode !== undefined) return exitCode;
-  throw new CommandFailure(printable(`${errorPrefix}: ${(await stream.closed)?.message ?? "the connection was lost"}`));
+  if (modes) io.stdout(modes.reset());
+  throw interruptionOf(invocation, (await stream.closed)?.message);
+}
+
+/** Creates the error for a command that has started, but whose exit code has not arrived. */
+export function interruptionOf({ space, program }: Invocation, cause = "The connection was closed"): CommandFailure {
+  return new CommandFailure([
+    printable(`Lost the connection to "${program}" in space "${space}": ${cause}`),
+    "The command has started and may still be running. Unlike ssh and knot spaces shell, exec does not resume",
+  ]);
 }
 
 async function forwardInput(io: Io, process: Process): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Principal } from "../../model/accounts/mod.ts";
-import type { Clock } from "../../base/mod.ts";
+import { type Clock, withTimeout } from "../../base/mod.ts";
 import type { LogLine, LogOptions, PullProgress } from "../drivers/mod.ts";
 import { type ConnectAction, rejectWhileMoving, type Space } from "../../model/spaces/mod.ts";
 import type { AccessGuard } from "./access_guard.ts";
@@ -18,9 +18,13 @@ import {
   type SpaceOperations,
 } from "./connection.ts";
 import { GuardedConnection } from "./guarded_connection.ts";
+import type { LaunchedProcess } from "./launch.ts";
 import type { LocalSpaces } from "./local_spaces.ts";
 import { containerOf, execInService, requireService } from "./services.ts";
 import type { HostedSessions } from "./sessions/hosted_sessions.ts";
+
+/** How long shutdown waits for commands to be hung up. */
+const CLOSE_TIMEOUT_MS = 3_000;
 
 /** Dependencies of {@link SpaceConnector}. */
 export interface ConnectorDeps {
@@ -43,6 +47,7 @@ export interface ConnectorDeps {
 /** Connects to spaces on this server directly, and to others through their host. */
 export class SpaceConnector implements Connector {
   readonly #deps: ConnectorDeps;
+  readonly #commands = new Set<LaunchedProcess>();
 
   constructor(deps: ConnectorDeps) {
     this.#deps = deps;
@@ -78,6 +83,12 @@ export class SpaceConnector implements Connector {
     });
   }
 
+  /** Hangs up the commands that run in this server's spaces, because their connections cannot resume. */
+  async close(): Promise<void> {
+    const hangingUp = Promise.all(this.#commands.values().map((command) => command.hangUp()));
+    await withTimeout(this.#deps.clock, CLOSE_TIMEOUT_MS, hangingUp);
+  }
+
   #connectLocally(request: ConnectRequest): SpaceConnection {
     const lifetime = this.#watch(request);
     const { clock, idle } = this.#deps;
@@ -100,12 +111,18 @@ export class SpaceConnector implements Connector {
     const { spaceId } = request;
     const inside = <T>(use: (local: LocalSpace) => T) => use(localSpaces.get(spaceId));
     const running = () => localSpaces.running(spaceId);
+    const track = (command: LaunchedProcess) => {
+      this.#commands.add(command);
+      void command.ended.then(() => this.#commands.delete(command));
+      return command;
+    };
     return {
       exec(command) {
-        if (command.service !== undefined) return execInService(running(), command.service, command);
+        if (command.service !== undefined) return execInService(running(), command.service, command).then(track);
         // scp, rsync and git resolve remote paths against the home directory.
         const isSshCommand = request.action === "ssh" && command.command.length > 0;
-        return inside((local) => local.exec(isSshCommand ? { workdir: "~", ...command } : command));
+        const launched = isSshCommand ? { workdir: "~", ...command } : command;
+        return inside((local) => localSpaces.launch(local, launched).then(track));
       },
       terminal: (terminal) => sessions.attachTerminal(request, terminal, signal),
       terminals: () => sessions.listTerminals(request, signal),

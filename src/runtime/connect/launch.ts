@@ -132,6 +132,9 @@ export class LaunchedProcess implements SessionProcess {
   readonly #chunks: AsyncIterator<OutputChunk>;
   readonly #options: LaunchedProcessOptions;
   readonly #banner = Promise.withResolvers<Banner | undefined>();
+  readonly #ended = Promise.withResolvers<void>();
+  /** Resolves once the process has exited, or has been sent its signal. */
+  readonly ended: Promise<void> = this.#ended.promise;
   #searchBytesLeft = BANNER_OFFSET_MAX;
   #hasExited = false;
   #nextSize: TerminalSize | undefined;
@@ -180,7 +183,7 @@ export class LaunchedProcess implements SessionProcess {
 
   /** Closes the process and resolves once the signal has been sent. Idempotent; never rejects. */
   hangUp(): Promise<void> {
-    return this.#hungUp ??= this.#hangUp();
+    return this.#hungUp ??= this.#hangUp().then(this.#ended.resolve);
   }
 
   async #hangUp(): Promise<void> {
@@ -213,6 +216,7 @@ export class LaunchedProcess implements SessionProcess {
     const { done, value: chunk } = await this.#chunks.next();
     if (done) {
       this.#hasExited = true;
+      this.#ended.resolve();
       this.#banner.resolve(undefined);
       return undefined;
     }

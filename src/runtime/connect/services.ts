@@ -1,8 +1,8 @@
 /** Reaches the containers of a space's services. They get neither knot's tools nor the space's environment. */
 import { detailsOf, servicesOf, type ServiceStatus, type Space } from "../../model/spaces/mod.ts";
-import type { InstanceRef, Process } from "../drivers/mod.ts";
+import type { InstanceRef } from "../drivers/mod.ts";
 import { ConnectError, type ExecRequest, type LocalSpace } from "./connection.ts";
-import { launch } from "./launch.ts";
+import { launch, type LaunchedProcess } from "./launch.ts";
 
 /** Looks a service up by name. @throws {ConnectError} `rejected` if the space's instance has no such service */
 export function requireService(space: Space, name: string): ServiceStatus {
@@ -26,7 +26,7 @@ export async function execInService(
   { space, driver, instance }: LocalSpace,
   service: string,
   request: ExecRequest,
-): Promise<Process> {
+): Promise<LaunchedProcess> {
   const { state, reason } = requireService(space, service);
   if (state === "failed") throw new ConnectError("not_running", `Service "${service}" is not running: ${reason}`);
   const defaults = { spaceId: space.space_id, shell: undefined, environment: [] };
