@@ -28,7 +28,7 @@ Deno.test("knot spaces shell works in a real terminal on a real container", asyn
     await terminal.waitForOutput(/Connection lost/);
     await terminal.type("echo still $mark\r");
     proxy.restore();
-    await terminal.waitForOutput(/still here/);
+    await terminal.waitForOutput(/Reconnected[^]*still here/);
     proxy.blackholeWebSockets();
     await terminal.type("echo typed-$mark-$((n += 1))\r");
     await terminal.waitForOutput(/typed-here-1/);
@@ -38,5 +38,15 @@ Deno.test("knot spaces shell works in a real terminal on a real container", asyn
     const [, code, after] = await terminal.waitForOutput(/code (\d+), after (\S+)/);
     assert.equal(code, "7");
     assert.equal(after, /before (\S+)/.exec(terminal.text)?.[1], "the terminal is as it was");
+
+    const env = { KNOT_SERVER: server.url, KNOT_TOKEN: api.token ?? "" };
+    await using second = new SystemTerminal(`${command} --shell fish; ${command}; echo "code $?"`, env);
+    await second.waitForOutput(/The space has no fish/);
+    await second.type("printf '\\033[?1049h=%s=' full\r");
+    await second.waitForOutput(/=full=/);
+    await second.type("~.");
+    await second.waitForOutput(/\[\?1049l[^]*Detached[^]*=full=/);
+    assert.equal((await api.request("POST", "/api/spaces/web-shop/stop")).status, 200);
+    await second.waitForOutput(/Detached[^]*\[\?1049l[^]*Space "web-shop" was stopped\s+code 1/);
   }, { args: ["--podman-host", engine.host, "--docker-host", ""] });
 });

@@ -81,10 +81,13 @@ Deno.test("invalid fields exit with code 2 before any request is sent", async ()
   const edit = ["groups", "edit", "dev"];
   await assertRejected(edit, /specify changes with --set, --file or --secret/);
   await assertRejected([...edit, "--set", "max_space=1"], /unknown field "max_space": did you mean max_spaces\?/);
-  await assertRejected([...edit, "--set", "max_spaces=many"], /max_spaces must be a number, such as 1000, not "many"/);
+  await assertRejected(
+    [...edit, "--set", "max_spaces=many"],
+    /max_spaces must be an integer, such as 1000, not "many"/,
+  );
   await assertRejected(
     [...edit, "--set", "max_spaces=1.000"],
-    /max_spaces must be a number, such as 1000, not "1\.000"/,
+    /max_spaces must be an integer, such as 1000, not "1\.000"/,
   );
   await assertRejected([...edit, "--set", "max_spaces"], /--set expects field=value/);
   await assertRejected([...edit, "--file", "none.yaml"], /cannot read "none.yaml"/);
@@ -132,7 +135,7 @@ Deno.test("an invalid name is rejected, and a pasted name is normalized", async 
 Deno.test("numbers and booleans in a file are parsed like those of --set", async () => {
   await using ann = await cliFixture();
   const edit = (yaml: string) => ann.run(["users", "edit", "ann", "--file", "-"], yaml);
-  assert.match((await edit("max_spaces: 1.000")).stderr, /max_spaces must be a number, such as 1000, not "1\.000"/);
+  assert.match((await edit("max_spaces: 1.000")).stderr, /max_spaces must be an integer, such as 1000, not "1\.000"/);
   assert.equal((await edit("max_spaces: '12'\nactive: on\n")).stdout, 'Updated user "ann": max_spaces\n');
 });
 

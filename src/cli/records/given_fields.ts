@@ -142,7 +142,7 @@ function valueOf(text: string, field: Field, subject: string): unknown {
   switch (field) {
     case "number":
       if (/^-?\d+$/.test(text)) return Number(text);
-      throw new CommandFailure(`${subject} must be a number, such as 1000, not "${text}"`, "usage");
+      throw new CommandFailure(`${subject} must be an integer, such as 1000, not "${text}"`, "usage");
     case "yes_no":
       if (Object.hasOwn(YES_NO, text.toLowerCase())) return YES_NO[text.toLowerCase()];
       throw new CommandFailure(`${subject} must be yes or no, not "${text}"`, "usage");

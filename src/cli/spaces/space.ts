@@ -1,7 +1,7 @@
 import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import type { Fields, Remote } from "../client/remote.ts";
+import { type Fields, type Remote, remoteOf } from "../client/remote.ts";
 
 /** Status polling interval. */
 const POLL_MS = 500;
@@ -16,6 +16,17 @@ const QUIET_MS = 30_000;
 /** Returns a space's API path. */
 export function addressOf(name: string): string {
   return `/api/spaces/${encodeURIComponent(name)}`;
+}
+
+/** Checks whether a space is running, in order to explain a result. Returns undefined if that is unknown. */
+export function isRunning(io: Io, name: string): Promise<boolean | undefined> {
+  return remoteOf(io).read({ path: addressOf(name), errorPrefix: "" })
+    .then(({ state }) => state === undefined || state === "waiting" ? undefined : state === "running", () => undefined);
+}
+
+/** Returns the remedy for a space that is not running. */
+export function startHint(name: string): string {
+  return `Start it with: knot spaces start ${name}`;
 }
 
 /** Polls until the space reaches `state` and returns it. Throws a `CommandFailure` if it fails. */

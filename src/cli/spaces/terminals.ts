@@ -4,6 +4,7 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf, timeCell } from "../io/table.ts";
+import { isRunning, startHint } from "./space.ts";
 
 interface TerminalList {
   readonly terminals: ReadonlyArray<
@@ -21,7 +22,13 @@ export function terminalsCommand(io: Io): Command {
     .action(async (space: string, { json }: { json?: true }) => {
       const list = await listTerminals(io, space);
       if (json) return printJson(io, list);
-      if (list.terminals.length === 0) return io.stdout(`No terminals. Open one with: knot spaces shell ${space}\n`);
+      if (list.terminals.length === 0) {
+        return io.stdout(
+          await isRunning(io, space) === false
+            ? `No terminals: space "${space}" is not running. ${startHint(space)}\n`
+            : `No terminals. Open one with: knot spaces shell ${space}\n`,
+        );
+      }
       const rows = list.terminals.map((
         { name, shell, job, created_at, detached_at },
       ) => [name, shell, job, timeCell(created_at), detached_at ? `detached ${timeCell(detached_at)}` : "attached"]);

@@ -5,6 +5,7 @@ import { CommandFailure, readable } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { forwardPortsCommand } from "../ports/forward_ports.ts";
 import { relay } from "../ports/relay.ts";
+import { isRunning, startHint } from "../spaces/space.ts";
 import { HOST_PREFIX } from "./config_block.ts";
 import { PortSession } from "./port_session.ts";
 import { SessionDialer } from "./session_dialer.ts";
@@ -71,6 +72,9 @@ async function forwardPort(
   using listener = listenOn(listen);
   await using tunnel = new PortSession(io, { space, port: Number(port) });
   await tunnel.check();
+  if (await isRunning(io, space) === false) {
+    io.stderr(`knot: warning: space "${space}" is not running. ${startHint(space)}\n`);
+  }
   const { hostname, port: localPort } = listener.addr;
   const address = `${hostname.includes(":") ? `[${hostname}]` : hostname}:${localPort}`;
   io.stdout(`Forwarding ${address} to port ${port} of space "${space}". Press Ctrl-C to stop.\n`);
@@ -85,7 +89,10 @@ async function forwardPort(
 function listenOn(address: string): Deno.TcpListener {
   const [, ipv6, host, port] = /^(?:\[(.+)\]:|([^:]*):)?(\d+)$/.exec(address) ?? [];
   if (!(Number(port) <= MAX_PORT)) {
-    throw new CommandFailure(`LISTEN must be PORT or HOST:PORT, but is "${address}"`, "usage");
+    throw new CommandFailure(
+      `LISTEN must be PORT or HOST:PORT with a port up to ${MAX_PORT}, but is "${address}"`,
+      "usage",
+    );
   }
   try {
     return Deno.listen({ hostname: ipv6 || host || "127.0.0.1", port: Number(port) });

@@ -135,7 +135,7 @@ function planRunning(snapshot: Snapshot, state: ObservedState, instance: Instanc
   }
   if (snapshot.expiredIdleTimeoutMs !== undefined) {
     return stop(
-      `Stopped after ${formatDuration(snapshot.expiredIdleTimeoutMs)} without terminal, SSH or port traffic.`,
+      `Stopped after ${formatDuration(snapshot.expiredIdleTimeoutMs)} without activity.`,
     );
   }
   if (health.kind === "unhealthy" && restartsUnhealthy) {

@@ -124,7 +124,7 @@ export const template = defineKind({
     max_uptime: numberField("Maximum uptime", { hint: "The unit “disabled” sets no limit." }),
     max_uptime_unit: choiceField("Uptime unit", ["disabled", "minute", "hour", "day"]),
     idle_timeout_minutes: numberField("Idle timeout (minutes)", {
-      hint: "Stops a space after this long without terminal, SSH or port traffic. 0 disables it.",
+      hint: "Stops a space after this long without input, output, port traffic or busy jobs. 0 disables it.",
     }),
     schedule_enabled: flagField("Only run spaces during scheduled hours"),
     schedule: {
