@@ -75,6 +75,10 @@ export async function benchWan(args: readonly string[]): Promise<number> {
     console.error(`Unknown benchmark "${unknown}". Choose from: ${known.join(", ")}`);
     return 2;
   }
+  if (values.loss !== undefined && !/^\d{1,2}(\.\d+)?$/.test(values.loss)) {
+    console.error(`--loss must be a percentage below 100, such as 0.5, but is "${values.loss}"`);
+    return 2;
+  }
   await using stack = new AsyncDisposableStack();
   const { cluster, routes } = await startWanFixture(stack);
   const results: boolean[] = [];
