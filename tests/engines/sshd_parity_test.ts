@@ -46,6 +46,14 @@ Deno.test("SSH behaves like sshd", async (t) => {
     }
   });
 
+  await t.step("commands get the container's soft limit on open files, although the agent raises its own", async () => {
+    // A race in runc gives about one exec in 150 the hard limit (opencontainers/runc#4195). Another agent is then tried.
+    const script = `ssh knot.dev '[ $(ulimit -n) = 1000 ] && echo soft || kill -KILL $PPID'`;
+    let output = "";
+    for (let tries = 0; tries < 4 && output === ""; tries++) output = (await machine.attempt(script)).stdout;
+    assert.equal(output, "soft\n");
+  });
+
   await addSshd(fixture);
   await compareWithSshd(t, machine, HOSTS, freePorts(HOSTS.length + 1));
 

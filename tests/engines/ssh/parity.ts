@@ -61,8 +61,8 @@ const CASES: Readonly<Record<string, readonly [script: string, output: RegExp]>>
   ],
   "the shell reports an unknown command": [`on nope 2>&1; echo $?`, /^bash: .*nope: command not found\n127$/],
   "commands get the container's limits and an empty signal mask": [
-    `on 'ulimit -n; ulimit -s; ulimit -c; nice; grep SigBlk /proc/self/status'`,
-    /^1000\n[^]*\s0{16}$/,
+    `on 'ulimit -Hn; ulimit -s; ulimit -c; grep SigBlk /proc/self/status'`,
+    /^5000\n[^]*\s0{16}$/,
   ],
   "a disconnect hangs up a terminal's shell, and a job that ignores that continues": [
     `mkfifo started
