@@ -7,7 +7,7 @@ import { printJson } from "../io/print_json.ts";
 import { Names } from "../records/names.ts";
 import { type Fields, type Remote, remoteOf } from "../client/remote.ts";
 import { followSetup } from "./setup.ts";
-import { addressOf } from "./space.ts";
+import { addressOf, startHint } from "./space.ts";
 import { chooseZone } from "./zones.ts";
 import { act } from "./lifecycle.ts";
 
@@ -61,7 +61,7 @@ export function createCommand(io: Io): Command {
       if (start) await followSetup(remote, io, { name, print: io.stderr });
       if (!json) {
         io.stdout(
-          start ? `Space "${name}" is running\n` : `Created space "${name}". Start it with knot spaces start ${name}\n`,
+          start ? `Space "${name}" is running\n` : `Created space "${name}". ${startHint(name)}\n`,
         );
       }
     });

@@ -7,6 +7,7 @@ import { failoverOf } from "../client/failover.ts";
 import { type Fields, type Remote, remoteAt, rowsOf } from "../client/remote.ts";
 import { tableOf } from "../io/table.ts";
 import { saveDownload } from "./volume_files.ts";
+import { startHint } from "./space.ts";
 
 /** A result from one server. */
 interface Found {
@@ -42,7 +43,7 @@ export function undeleteCommand(io: Io): Command {
       const { row, remote } = only(found, { name, server, keys, errorPrefix, list: "knot spaces undelete" });
       const id = encodeURIComponent(String(row.space_id));
       await remote.call({ method: "POST", path: `/api/spaces/${id}/undelete`, errorPrefix });
-      io.stdout(`Restored space "${row.name}". Start it with knot spaces start ${row.name}\n`);
+      io.stdout(`Restored space "${row.name}". ${startHint(String(row.name))}\n`);
     });
 }
 

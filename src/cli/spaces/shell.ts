@@ -9,7 +9,7 @@ import { ScreenModes } from "../io/screen_modes.ts";
 import { dialSpace, HandshakeFailure } from "../client/dial.ts";
 import { rejectionOf } from "../ssh/rejection.ts";
 import { DetachKeys } from "./detach_keys.ts";
-import { isRunning, startHint } from "./space.ts";
+import { isNotRunning, startHint } from "./space.ts";
 import { findTerminal } from "./terminals.ts";
 import { ApiFailure, remoteOf } from "../client/remote.ts";
 
@@ -43,7 +43,7 @@ export function shellCommand(io: Io): Command {
       const checkPath = `${path}/${encodeURIComponent(shell)}?name=`;
       await remoteOf(io).read({ path: checkPath, errorPrefix }).catch(async (error) => {
         const isNotFound = error instanceof ApiFailure && error.status === 404;
-        if (!isNotFound || await isRunning(io, name) !== false) throw error;
+        if (!isNotFound || !await isNotRunning(io, name)) throw error;
         throw new CommandFailure(`${errorPrefix}: the space is not running. ${startHint(name)}`);
       });
       const session = attach === undefined ? (isNew ? NEW_SESSION : "") : await findTerminal(io, name, attach);
@@ -81,7 +81,7 @@ async function reportEnd(io: Io, space: string, end: TerminalEnd | undefined): P
   }
   if (end.type === "taken") throw new CommandFailure("Another client has attached to this session");
   if (end.type === "exited" && !wasKilled(end)) return end.exit_code!;
-  const stopped = await isRunning(io, space) === false ? `Space "${space}" was stopped` : undefined;
+  const stopped = await isNotRunning(io, space) ? `Space "${space}" was stopped` : undefined;
   if (end.type === "refused") {
     throw new CommandFailure(printable(stopped ?? `The terminal in space "${space}" was closed: ${end.reason}`));
   }

@@ -18,15 +18,15 @@ export function addressOf(name: string): string {
   return `/api/spaces/${encodeURIComponent(name)}`;
 }
 
-/** Checks whether a space is running, in order to explain a result. Returns undefined if that is unknown. */
-export function isRunning(io: Io, name: string): Promise<boolean | undefined> {
+/** Checks whether a space is known not to be running, in order to explain a result. Never rejects. */
+export function isNotRunning(io: Io, name: string): Promise<boolean> {
   return remoteOf(io).read({ path: addressOf(name), errorPrefix: "" })
-    .then(({ state }) => state === undefined || state === "waiting" ? undefined : state === "running", () => undefined);
+    .then(({ state }) => state !== undefined && state !== "waiting" && state !== "running", () => false);
 }
 
 /** Returns the remedy for a space that is not running. */
 export function startHint(name: string): string {
-  return `Start it with: knot spaces start ${name}`;
+  return `Start it with knot spaces start ${name}`;
 }
 
 /** Polls until the space reaches `state` and returns it. Throws a `CommandFailure` if it fails. */

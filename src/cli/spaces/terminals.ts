@@ -4,7 +4,7 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf, timeCell } from "../io/table.ts";
-import { isRunning, startHint } from "./space.ts";
+import { isNotRunning, startHint } from "./space.ts";
 
 interface TerminalList {
   readonly terminals: ReadonlyArray<
@@ -24,7 +24,7 @@ export function terminalsCommand(io: Io): Command {
       if (json) return printJson(io, list);
       if (list.terminals.length === 0) {
         return io.stdout(
-          await isRunning(io, space) === false
+          await isNotRunning(io, space)
             ? `No terminals: space "${space}" is not running. ${startHint(space)}\n`
             : `No terminals. Open one with: knot spaces shell ${space}\n`,
         );

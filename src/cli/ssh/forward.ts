@@ -5,7 +5,7 @@ import { CommandFailure, readable } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { forwardPortsCommand } from "../ports/forward_ports.ts";
 import { relay } from "../ports/relay.ts";
-import { isRunning, startHint } from "../spaces/space.ts";
+import { isNotRunning, startHint } from "../spaces/space.ts";
 import { HOST_PREFIX } from "./config_block.ts";
 import { PortSession } from "./port_session.ts";
 import { SessionDialer } from "./session_dialer.ts";
@@ -72,7 +72,7 @@ async function forwardPort(
   using listener = listenOn(listen);
   await using tunnel = new PortSession(io, { space, port: Number(port) });
   await tunnel.check();
-  if (await isRunning(io, space) === false) {
+  if (await isNotRunning(io, space)) {
     io.stderr(`knot: warning: space "${space}" is not running. ${startHint(space)}\n`);
   }
   const { hostname, port: localPort } = listener.addr;

@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { remoteOf } from "../../client/remote.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
-import { addressOf } from "../space.ts";
+import { addressOf, startHint } from "../space.ts";
 import { awaitSeed } from "./restore.ts";
 
 interface ForkOptions {
@@ -34,6 +34,6 @@ export function forkCommand(io: Io): Command {
       });
       if (wait) await awaitSeed(io, { id: space_id, name });
       if (json) return printJson(io, { space_id });
-      io.stdout(`Forked space "${source}" as "${name}"${start ? "" : `. Start it with knot spaces start ${name}`}\n`);
+      io.stdout(`Forked space "${source}" as "${name}"${start ? "" : `. ${startHint(name)}`}\n`);
     });
 }
