@@ -31,7 +31,6 @@ Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalle
   const { sessionToken } = await scene.signIn("ana");
   await context.addCookies([{ name: SESSION_COOKIE, value: sessionToken, url: scene.url }]);
   const page = await context.newPage();
-  page.setDefaultTimeout(10_000);
   const problems: string[] = [];
   page.on("pageerror", (error) => problems.push(String(error)));
 

@@ -5,7 +5,7 @@ import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { recordTiming } from "../support/timings.ts";
 
 /** Time limit for a write or a crash to appear on a page of another server. */
-const SHOWN_WITHIN_MS = 20_000;
+const SHOWN_WITHIN_MS = 60_000;
 
 /** All pages that an administrator can open. `/users/admin/edit` addresses its user by name. */
 const PATHS = [

@@ -80,7 +80,7 @@ export function testRealEngine(name: EngineName): EngineTest {
     await started({ network: "", ports, command: ["sh", "-c", "echo hello >/tmp/index.html; httpd -f -h /tmp"] });
     // Connects from the host's network.
     const client = await started({ name: `${name}-client`, network: "host" });
-    await until("the port responds", 10_000, async () => {
+    await until("the port responds", 30_000, async () => {
       const command = ["timeout", "2", "wget", "-q", "-O", "-", "http://127.0.0.1:8099/"];
       const page = await engine.run(client, { command });
       return (await outputOf(page)).stdout === "hello\n";

@@ -15,7 +15,7 @@ const LETTERS = 30;
 const WATCHED_LINE = `globalThis.WebSocket = class extends WebSocket {
   constructor(...options) {
     super(...options);
-    globalThis.receivedBytes = 0;
+    globalThis.receivedBytes ??= 0;
     this.addEventListener("message", ({ data }) => receivedBytes += data.byteLength ?? 0);
   }
 }`;
@@ -40,6 +40,15 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
     const run = async (text: string) => {
       await page.keyboard.type(text);
       await page.keyboard.press("Enter");
+    };
+    /** Each megabyte has its own deadline, so that a stall fails the test but a busy machine does not. */
+    const runWithOutput = async (megabytes: number, command: string) => {
+      const received = () => page.evaluate<number>("receivedBytes");
+      const before = await received();
+      await run(command);
+      for (let count = 1; count <= megabytes; count++) {
+        await until(`${count} MB of output arrive`, SHOWN_MS_MAX, async () => await received() >= before + count * 1e6);
+      }
     };
 
     await test.step("the page of a stopped space offers to start it, and then has a shell", async () => {
@@ -92,8 +101,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
     });
 
     await test.step("Ctrl-C interrupts a program with endless output", async () => {
-      await run("yes endless");
-      await until("the output arrives", SHOWN_MS_MAX, () => page.evaluate<boolean>("receivedBytes > 2_000_000"));
+      await runWithOutput(2, "yes endless");
       const pressedAt = performance.now();
       await page.keyboard.press("Control+c");
       await shows("^C");
@@ -111,7 +119,7 @@ Deno.test("a terminal in a real browser, on a real container", async (test) => {
         };
         requestAnimationFrame(frame);
       })()`);
-      await run("yes 0123456789012345678901234567890123456789 | head -c 20000000; echo; echo all-$mark");
+      await runWithOutput(20, "yes 0123456789012345678901234567890123456789 | head -c 20000000; echo; echo all-$mark");
       await shows("all-here");
       recordTiming("longest terminal frame", await page.evaluate<number>("longestFrameMs"));
     });

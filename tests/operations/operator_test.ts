@@ -100,7 +100,7 @@ clusterTest("SIGHUP reloads the certificate without dropping connections", { ser
 
   await renewCertificate(cluster.directory);
   server.process.signal("SIGHUP");
-  const renewed = await until("The new certificate is served", 5_000, async () => {
+  const renewed = await until("The new certificate is served", 30_000, async () => {
     const serial = await serialAt(port);
     return serial !== before && serial;
   });

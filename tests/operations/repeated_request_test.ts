@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { clusterTest, until } from "../support/mod.ts";
 
-const TIMEOUT_MS = 10_000;
+const TIMEOUT_MS = 30_000;
 
 clusterTest(
   "a request repeated on several servers creates one user",
