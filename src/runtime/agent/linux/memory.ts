@@ -1,6 +1,6 @@
 /** Keeps the agent alive in a space with little memory. Its death would end every session. */
 import { libc } from "./libc.ts";
-import { readProcFile } from "./process_table.ts";
+import { readSystemFile } from "./process_table.ts";
 
 /** V8 lets about 100 MB of dead buffers pile up, so a collection is forced after this much I/O. */
 const COLLECTION_STEP_BYTES = 4 * 1024 * 1024;
@@ -36,9 +36,9 @@ export function releaseMemory(): void {
 
 /** Returns the lowest `oom_score_adj` with which the OOM killer prefers a child to the agent. */
 export function childOomScore(): number {
-  const limitBytes = LIMIT_FILES.map((path) => Number(readProcFile(path))).find((bytes) => bytes > 0) ?? Infinity;
+  const limitBytes = LIMIT_FILES.map((path) => Number(readSystemFile(path))).find((bytes) => bytes > 0) ?? Infinity;
   const margin = Math.round(OOM_SCORE_MAX * RESIDENT_BYTES / limitBytes);
-  return Math.min(OOM_SCORE_MAX, Number(readProcFile("/proc/self/oom_score_adj")) + margin);
+  return Math.min(OOM_SCORE_MAX, Number(readSystemFile("/proc/self/oom_score_adj")) + margin);
 }
 
 function collectAll(): void {

@@ -16,8 +16,8 @@ interface ProcessEntry {
   readonly childTicks: number;
 }
 
-/** Reads a file of the kernel. Returns an empty string if it is missing, as after its process has exited. */
-export function readProcFile(path: string): string {
+/** Reads a file of the kernel or the image. Returns an empty string if it is missing, as after a process has exited. */
+export function readSystemFile(path: string): string {
   try {
     return decodeByteString(Deno.readFileSync(path));
   } catch {
@@ -27,7 +27,7 @@ export function readProcFile(path: string): string {
 
 /** Returns the `KEY=value` entries that a process started with. */
 export function environmentOf(processId: number): string[] {
-  return readProcFile(`/proc/${processId}/environ`).split("\0").filter((entry) => entry.includes("="));
+  return readSystemFile(`/proc/${processId}/environ`).split("\0").filter((entry) => entry.includes("="));
 }
 
 /** Sums the CPU time of all past and present descendants of this process. */
@@ -52,7 +52,7 @@ export function jobOf(shellId: number, shellNames: readonly string[]): string | 
 
 function listProcesses(): ProcessEntry[] {
   return [...Deno.readDirSync("/proc")].filter(({ name }) => /^\d+$/.test(name)).flatMap(({ name: id }) => {
-    const [, name, state, rest] = /\((.*)\) (\S) (.*)/s.exec(readProcFile(`/proc/${id}/stat`)) ?? [];
+    const [, name, state, rest] = /\((.*)\) (\S) (.*)/s.exec(readSystemFile(`/proc/${id}/stat`)) ?? [];
     if (rest === undefined) return [];
     const fields = rest.split(" ", 14).map(Number);
     const [parentId, groupId, sessionId, , foregroundGroupId] = fields;
