@@ -63,7 +63,8 @@ dialog.addEventListener("keydown", (event) => {
 
 // A click on the backdrop.
 dialog.addEventListener("click", (event) => event.target === dialog && dialog.close());
-dialog.addEventListener("close", () => dialog.remove());
+// The event is queued, so Ctrl-K may have reopened the dialog by now.
+dialog.addEventListener("close", () => dialog.open || dialog.remove());
 
 addEventListener("keydown", (event) => {
   if (event.key.toLowerCase() !== "k" || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return;

@@ -99,6 +99,7 @@ Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIs
       await page.keyboard.press("Control+k");
       await page.keyboard.type("admin@example");
       await page.keyboard.press("Enter");
+      await page.waitForURL("**/users/*/edit"); // Also waits for the page's scripts.
       await page.getByRole("heading", { name: "admin" }).waitFor();
       await page.keyboard.press("Control+k");
       await dialog.getByRole("link", { name: "Variables" }).waitFor();
@@ -108,6 +109,17 @@ Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIs
       for (let step = 0; step < 4; step++) await page.keyboard.press("ArrowDown");
       await page.keyboard.press("Enter");
       await page.waitForURL("**/variables");
+    });
+
+    await test.step("the palette stays open when it is reopened before its close event arrives", async () => {
+      await page.keyboard.press("Control+k");
+      await page.evaluate(`new Promise((resolve) => {
+        const dialog = document.querySelector("dialog");
+        dialog.addEventListener("close", () => resolve());
+        dialog.close();
+        dispatchEvent(new KeyboardEvent("keydown", { key: "k", ctrlKey: true }));
+      })`);
+      assert.equal(await page.locator("dialog[open] input:focus").count(), 1);
     });
 
     await test.step("an invalid collapsed field is revealed, and validation keeps the input", async () => {
