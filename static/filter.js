@@ -1,11 +1,13 @@
 // Filters a list while the user types, by fetching the form's target page and copying its results.
 
+const queryOf = (form) => new URLSearchParams(new FormData(form)).toString();
+
 for (const form of document.querySelectorAll("form[data-filter]")) {
   let isSearching = false;
   let isChanged = false;
   const search = async () => {
     const url = new URL(form.action);
-    url.search = new URLSearchParams(new FormData(form)).toString();
+    url.search = queryOf(form);
     let response, page;
     try {
       response = await fetch(url, { headers: { Accept: "text/html" } });
@@ -23,7 +25,7 @@ for (const form of document.querySelectorAll("form[data-filter]")) {
     history.replaceState(null, "", url);
   };
   // Serialize searches. Input that arrives during one triggers the next.
-  form.addEventListener("input", async () => {
+  const onInput = async () => {
     isChanged = true;
     if (isSearching) return;
     isSearching = true;
@@ -32,5 +34,10 @@ for (const form of document.querySelectorAll("form[data-filter]")) {
       await search();
     }
     isSearching = false;
-  });
+  };
+  form.addEventListener("input", onInput);
+  // On a slow link, the user may type before this script has loaded.
+  const initial = form.cloneNode(true);
+  initial.reset();
+  if (queryOf(form) !== queryOf(initial)) void onInput();
 }

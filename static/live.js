@@ -94,13 +94,17 @@ addEventListener("submit", async (event) => {
   isSending = false;
 });
 
-// Refresh a form whose fields depend on a selection.
-addEventListener("change", ({ target }) => {
-  if (target.type !== "radio" || !target.form.hasAttribute("data-choose")) return;
-  const body = new FormData(target.form);
+/** Refreshes a form whose fields depend on a selection. */
+function choose(control) {
+  if (control.type !== "radio" || !control.form.hasAttribute("data-choose")) return;
+  const body = new FormData(control.form);
   body.set("intent", "choose");
   void send(location.href, body);
-});
+}
+addEventListener("change", ({ target }) => choose(target));
+// On a slow link, the user may choose before this script has loaded.
+const chosenEarly = document.querySelector("[type=radio]:checked:not([checked])");
+if (chosenEarly !== null) choose(chosenEarly);
 
 function closeMenus(except) {
   for (const menu of document.querySelectorAll(".more[open]")) if (menu !== except) menu.open = false;

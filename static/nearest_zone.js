@@ -18,7 +18,8 @@ const zoneNames = () => JSON.stringify(choices().map(({ value }) => value));
 
 /** By list of zones, which depends on the selected template. */
 const measurements = new Map();
-let hasChosen = document.querySelector("[data-zone-chosen]") !== null;
+/** The user may have chosen in a rejected form, or before this script has loaded. */
+let hasChosen = document.querySelector("[data-zone-chosen], [name=zone]:checked:not([checked])") !== null;
 
 async function suggest() {
   if (choices().length === 0) return;

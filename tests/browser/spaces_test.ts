@@ -103,7 +103,24 @@ Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalle
     await page.getByRole("radio", { name: /^us/ }).check();
     await page.locator("#chosen-zone", { hasText: "us" }).waitFor();
     await page.getByRole("radio", { name: /^gb nearest/, checked: false }).waitFor();
+    await openBeforeScripts(page, `${scene.url}/spaces/create`, async () => {
+      await page.getByRole("radio", { name: /^us/ }).check();
+    });
+    await page.getByRole("radio", { name: /^gb nearest \d+ ms/, checked: false }).waitFor();
+    await page.locator("#chosen-zone", { hasText: "us" }).waitFor();
     scene.node.setStatus({ members });
+  });
+
+  await test.step("a template, search or filter chosen before the scripts have loaded takes effect", async () => {
+    await openBeforeScripts(page, `${scene.url}/spaces/create`, async () => {
+      await page.getByRole("radio", { name: /Node\.js/ }).check();
+    });
+    await page.locator("#field_branch").waitFor();
+    const list = `${scene.url}/spaces?q=o`; // A short list shows its filters only while one is active.
+    await openBeforeScripts(page, list, () => page.getByPlaceholder("Search spaces").fill("notebook"));
+    await page.locator("#count", { hasText: /^1 of/ }).waitFor();
+    await openBeforeScripts(page, list, () => page.getByLabel("Version").selectOption("Outdated"));
+    await page.waitForURL(/outdated=true/);
   });
 
   await test.step("menus open inside a phone's screen", async () => {
@@ -129,6 +146,17 @@ Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalle
   });
   assert.deepEqual(problems, []);
 });
+
+/** Opens a page and uses it while its scripts are still loading, as on a slow link. */
+async function openBeforeScripts(page: Page, url: string, use: () => Promise<unknown>): Promise<void> {
+  const scripts = /\/static\/\w+\.js/;
+  const used = Promise.withResolvers<void>();
+  await page.route(scripts, (route) => used.promise.then(() => route.continue()));
+  await page.goto(url, { waitUntil: "commit" });
+  await use().finally(used.resolve);
+  await page.waitForLoadState();
+  await page.unroute(scripts);
+}
 
 function rowOf(page: Page, name: string) {
   return page.getByRole("listitem").filter({ has: page.getByRole("heading", { name, exact: true }) });
