@@ -37,7 +37,8 @@ Deno.test("form input in a real browser is applied once and never lost", {
     });
 
     await test.step("template input survives session expiry", async () => {
-      const job = `image: "go"\n${"# text\n".repeat(900)}`;
+      // Few, long lines, because Chromium lays out the page again for each line that the driver inserts.
+      const job = `image: "go"\n${`# ${"text ".repeat(42)}end\n`.repeat(30)}`;
       await page.goto(`${server.url}/templates/create`);
       await page.getByLabel("Name", { exact: true }).first().fill("Go");
       await page.getByLabel("Job").fill(job);
