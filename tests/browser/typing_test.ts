@@ -61,11 +61,11 @@ Deno.test("form input in a real browser is applied once and never lost", {
     await test.step("an oversized form keeps its input after Back", async () => {
       await page.goto(`${server.url}/variables/create`);
       await page.getByLabel("Name", { exact: true }).first().fill("long");
-      await page.evaluate('document.querySelector("#value").value = "a long text\\n".repeat(110_000)');
+      await page.evaluate('document.querySelector("#value").value = `${"a long text ".repeat(100)}\\n`.repeat(1_100)');
       await page.getByRole("button", { name: "Create variable" }).click();
       await page.getByRole("heading", { name: "Form too large" }).waitFor();
       await page.goBack();
-      await page.waitForFunction('document.querySelector("#value")?.value.length === 1_320_000');
+      await page.waitForFunction('document.querySelector("#value")?.value.length === 1_321_100');
       assert.equal(await page.getByLabel("Name", { exact: true }).first().inputValue(), "long");
     });
   });
