@@ -3,7 +3,7 @@ import { join } from "node:path";
 
 const ROOT = join(import.meta.dirname!, "..", "..");
 
-const RELEASE_COMMITS = { "0.1": "ea6e402", "0.2": "fc17d51", "0.3": "a70337bc" } as const;
+const RELEASE_COMMITS = { "0.1": "ea6e402", "0.2": "fc17d51", "0.3": "a70337bc", "0.4": "05999acc" } as const;
 
 /** From 0.3 on, a release brings its own bundler. */
 const BUNDLER = "tools/build/bundle.ts";
@@ -62,7 +62,8 @@ function launcherScript(directory: string): string {
   return `#!/bin/sh
 export DENO_NO_UPDATE_CHECK=1 _KNOT_EXECUTABLE="$0"
 exec ${quote(Deno.execPath())} run --quiet --no-config --no-lock --no-prompt --no-code-cache \\
-  --unstable-kv --unstable-net --unstable-no-legacy-abort --v8-flags=--max-semi-space-size=16,--heap-growing-percent=100 \\
+  --unstable-kv --unstable-net --unstable-no-legacy-abort \\
+  --v8-flags=--max-semi-space-size=16,--heap-growing-percent=100,--expose-gc \\
   --allow-all ${quote(join(directory, "entry.js"))} "$@"
 `;
 }

@@ -2,6 +2,7 @@
 
 const SINCE_0_3 = { release: "0.3", protocol: 3 } as const;
 const SINCE_0_4 = { release: "0.4", protocol: 4 } as const;
+const SINCE_0_5 = { release: "0.5", protocol: 5 } as const;
 
 /** The first protocol whose members announce their capabilities. */
 export const CAPABILITIES_PROTOCOL = 4;
@@ -34,6 +35,14 @@ const CAPABILITIES = {
   sign_in_age: SINCE_0_4,
   /** Places no space on a cordoned server, and takes part in drains. */
   cordon: SINCE_0_4,
+  /** Records removed grants beside their lists, so that a merge cannot restore them. */
+  revocations: SINCE_0_5,
+  /** Announces digests of its cluster-wide settings, and of its `server.encrypt` keys. */
+  compared_settings: SINCE_0_5,
+  /** Keeps earlier versions of templates, variables, roles and groups, and answers queries for them. */
+  history: SINCE_0_5,
+  /** Cancels the restores, snapshots and setups of its spaces on request. */
+  cancellation: SINCE_0_5,
 } as const;
 
 /** The name of a feature that older members lack. */

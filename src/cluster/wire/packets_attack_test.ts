@@ -167,7 +167,7 @@ Deno.test("foreign packets are rejected with a specific reason", () => {
   newer[4] = 9;
   const otherProtocol = b.sessions.open("a:1", newer);
   assert.ok(otherProtocol.kind === "rejected" && otherProtocol.reason === "other_protocol");
-  assert.match(otherProtocol.detail!, /protocol 7 to 9, this server 2 to 4/);
+  assert.match(otherProtocol.detail!, /protocol 7 to 9, this server 2 to 5/);
   assert.equal(
     rejectionOf(b.sessions.open("a:1", changed(4, 5))),
     "forged",

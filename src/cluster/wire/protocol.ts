@@ -1,7 +1,7 @@
 /** Oldest cluster protocol that this build supports. Protocol 1 (knot 0.1) expired tombstones. */
 export const PROTOCOL_MIN = 2;
 /** Newest cluster protocol that this build supports, announced in member metadata. */
-export const PROTOCOL_MAX = 4;
+export const PROTOCOL_MAX = 5;
 /**
  * Version in packet and handshake headers. Later protocols keep the framing of protocol 2, and the header must not change:
  * knot 0.2 compares the header of a handshake response byte for byte.

@@ -237,7 +237,7 @@ Deno.test("a protocol mismatch is reported on both sides", () => {
   newer[4] = 9;
   const response = responder.receive(newer);
   assert.equal(response.failure?.reason, "other_protocol");
-  assert.match(response.failure!.text, /protocol 7 to 9, this server 2 to 4/);
+  assert.match(response.failure!.text, /protocol 7 to 9, this server 2 to 5/);
   const older = response.write[0].slice();
   older[3] = older[4] = 9;
   assert.equal(initiator.receive(older).failure?.reason, "other_protocol");
