@@ -44,7 +44,10 @@ async function bundleRelease(release: Release, directory: string): Promise<void>
     await run("git", "-C", ROOT, "archive", `--output=${join(source, "source.tar")}`, RELEASE_COMMITS[release]);
     await run("tar", "-xf", "source.tar");
     if (existsSync(join(source, BUNDLER))) {
-      const script = `import { writeBundles } from "./${BUNDLER}"; await writeBundles(Deno.args[0], "self-extracting")`;
+      // From 0.4 on, a separate function writes the entry point.
+      const script = `import * as bundler from "./${BUNDLER}";
+        await bundler.writeBundles(Deno.args[0], "self-extracting");
+        await bundler.writeEntryPoint?.(Deno.args[0], "self-extracting");`;
       return await run(Deno.execPath(), "eval", script, directory);
     }
     await run("tar", "-xf", "source.tar", "-C", directory, "static");
