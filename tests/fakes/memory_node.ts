@@ -105,7 +105,7 @@ export class MemoryNode implements Node {
       const result = applyWrite(pending ?? this.states.get(`${write.kind}\0${write.id}`), write, author);
       if (result.kind === "refused") return { kind: "unavailable", reason: result.reason };
       if (result.kind !== "applied") return { kind: result.kind, id: write.id };
-      const isStale = write.op === "update" && write.version !== undefined &&
+      const isStale = "version" in write && write.version !== undefined &&
         write.version !== this.get(write.kind, write.id)?.version;
       if (isStale) return { kind: "changed", id: write.id };
       const taken = uniqueNames(result.state).find(({ field, name, within }) => {

@@ -27,6 +27,7 @@ export type * from "./record.ts";
 export {
   type Author,
   formatTimestamp,
+  isRepairTimestamp,
   newestTimestamp,
   parseTimestamp,
   timestampMs,

@@ -13,6 +13,9 @@ const WALL_MS_MAX = Date.UTC(2100, 0);
 /** The timestamp that loses to all others. */
 export const LOWEST_TIMESTAMP: Timestamp = "0".repeat(2 * TIMESTAMP_BYTES);
 
+/** The node ID in the timestamp of a repair. It sorts before the ID of every server. */
+const REPAIR_NODE = "0".repeat(32);
+
 const TIMESTAMP_PATTERN = /^[0-9a-f]{48}$/;
 const NODE_PATTERN = /^[0-9a-f]{32}$/;
 
@@ -44,7 +47,27 @@ export function timestampAfter(newest: Timestamp | undefined, { nodeId, wallMs }
   const node = nodeId.replaceAll("-", "");
   const now = formatTimestamp({ ms: Math.min(Math.max(0, Math.floor(wallMs)), WALL_MS_MAX), counter: 0, node });
   if (newest === undefined || now > newest) return now;
-  const { ms, counter } = parseTimestamp(newest);
+  return successor(newest, node);
+}
+
+/**
+ * Returns the timestamp of a repair. A repair rewrites a register without being anyone's edit, for example to encrypt
+ * its value with another key. It takes the register's own timestamp with the counter raised by one and node ID zero, so
+ * every server computes the same one, and it loses to any edit that would have replaced the repaired value.
+ *
+ * @returns undefined if `repaired` has no successor, which only a malicious peer can cause
+ */
+export function repairTimestamp(repaired: Timestamp): Timestamp | undefined {
+  return successor(repaired, REPAIR_NODE);
+}
+
+/** Checks whether a register was last written by a repair; see {@link repairTimestamp}. */
+export function isRepairTimestamp(timestamp: Timestamp): boolean {
+  return timestamp.endsWith(REPAIR_NODE) && timestamp !== LOWEST_TIMESTAMP;
+}
+
+function successor(timestamp: Timestamp, node: string): Timestamp | undefined {
+  const { ms, counter } = parseTimestamp(timestamp);
   if (counter < TIMESTAMP_COUNTER_MAX) return formatTimestamp({ ms, counter: counter + 1, node });
   return ms < TIMESTAMP_MS_MAX ? formatTimestamp({ ms: ms + 1, counter: 0, node }) : undefined;
 }

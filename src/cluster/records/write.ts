@@ -3,7 +3,7 @@ import { FormatError } from "../../codec/mod.ts";
 import { edit, type WriteBase } from "./edit.ts";
 import type { RecordKind, RecordState, Value, Version } from "./record.ts";
 import { bytesOf, checkNames, sizeProblem } from "./record_check.ts";
-import { type Author, LOWEST_TIMESTAMP, newestTimestamp, timestampAfter } from "./timestamp.ts";
+import { type Author, LOWEST_TIMESTAMP, newestTimestamp, repairTimestamp, timestampAfter } from "./timestamp.ts";
 
 /** A requested change. The server that commits it assigns the timestamps. */
 export type Write =
@@ -27,6 +27,16 @@ export type Write =
     readonly base?: WriteBase;
     /** Makes the update conditional on the record's current version. */
     readonly version?: Version;
+  }
+  | {
+    /** Rewrites registers without superseding concurrent edits or changing `updatedAtMs`; see `repairTimestamp()`. */
+    readonly op: "repair";
+    readonly kind: RecordKind;
+    readonly id: string;
+    readonly fields: Readonly<Record<string, Value>>;
+    readonly sets?: never;
+    /** The version that the values were derived from. Any other version may hold an edit that they would replace. */
+    readonly version: Version;
   }
   | { readonly op: "delete"; readonly kind: RecordKind; readonly id: string };
 
@@ -55,6 +65,7 @@ export function applyWrite(current: RecordState | undefined, write: Write, autho
     return applyEdit({ kind: write.kind, id: write.id, fields: new Map(), sets: new Map() }, write, author);
   }
   if (current === undefined || current.deletedAt !== undefined) return { kind: "not_found" };
+  if (write.op === "repair") return applyRepair(current, write.fields);
   return write.op === "update" ? applyEdit(current, write, author) : applyDelete(current, author);
 }
 
@@ -70,13 +81,30 @@ function applyEdit(current: RecordState, write: Write & { op: "create" | "update
     checkNames(state);
     const reason = sizeProblem(state);
     // A record that a merge pushed over the limits stays editable as long as it does not grow.
-    const isRepair = !isNew && sizeProblem(current) !== undefined && bytesOf(state) <= bytesOf(current);
-    if (reason !== undefined && !isRepair) return { kind: "refused", reason };
+    const isShrinking = !isNew && sizeProblem(current) !== undefined && bytesOf(state) <= bytesOf(current);
+    if (reason !== undefined && !isShrinking) return { kind: "refused", reason };
     return { kind: "applied", state, changed: true };
   } catch (error) {
     if (error instanceof FormatError) return { kind: "refused", reason: error.message };
     throw error;
   }
+}
+
+/** Applies a repair. It ignores the limits of a record, because it only replaces what edits have written. */
+function applyRepair(current: RecordState, fields: Readonly<Record<string, Value>>): WriteResult {
+  let state = current;
+  for (const [name, value] of Object.entries(fields)) {
+    const timestamp = repairTimestamp(current.fields.get(name)?.timestamp ?? LOWEST_TIMESTAMP);
+    if (timestamp === undefined) return TIMESTAMP_EXHAUSTED;
+    try {
+      state = edit(state, { fields: { [name]: value } }, timestamp);
+      checkNames(state);
+    } catch (error) {
+      if (error instanceof FormatError) return { kind: "refused", reason: error.message };
+      throw error;
+    }
+  }
+  return { kind: "applied", state, changed: state !== current };
 }
 
 function applyDelete(current: RecordState, author: Author): WriteResult {

@@ -4,7 +4,7 @@ import { AssertionError } from "../../base/mod.ts";
 import { WRITTEN_LIMITS } from "./limits.ts";
 import { mergeRecords } from "./merge.ts";
 import type { RecordState } from "./record.ts";
-import { formatTimestamp, timestampMs } from "./timestamp.ts";
+import { formatTimestamp, isRepairTimestamp, LOWEST_TIMESTAMP, timestampMs } from "./timestamp.ts";
 import { decodeValue, encodeValue } from "./value.ts";
 import { applyWrite, type Write, type WriteBase } from "./mod.ts";
 
@@ -224,4 +224,21 @@ Deno.test("applyWrite() allows shrinking a record that merges made too large", (
 
 Deno.test("applyWrite() rejects a write meant for another record", () => {
   assert.throws(() => applyWrite({ ...ann, id: "u2" }, remove, author(2)), AssertionError);
+});
+
+Deno.test("a repair is the same on every server, and loses to a concurrent edit even from a slow clock", () => {
+  const repair: Write = { op: "repair", kind: "user", id: "u1", fields: { email: "repaired@x" }, version: "" };
+  const repaired = applied(ann, repair, 500);
+  assert.deepEqual(applyWrite(ann, repair, { nodeId: "b".repeat(32), wallMs: 900 }), {
+    kind: "applied",
+    state: repaired,
+    changed: true,
+  });
+  assert.deepEqual(contents(mergeRecords(ann, repaired)).email, ["repaired@x", 1]);
+  assert.ok(isRepairTimestamp(repaired.fields.get("email")!.timestamp));
+  assert.ok(!isRepairTimestamp(at(1)) && !isRepairTimestamp(LOWEST_TIMESTAMP));
+  assert.equal(applied(repaired, repair, 600), repaired);
+
+  const edited = applied(ann, update({ fields: { email: "edited@x" } }), 0);
+  assert.deepEqual(contents(mergeRecords(repaired, edited)).email, ["edited@x", 1]);
 });

@@ -71,7 +71,7 @@ export class LocalWrite implements Job {
     const result = applyWrite(current, write, { nodeId: this.nodeId, wallMs: this.env.now.wallMs });
     if (result.kind === "refused") return { kind: "unavailable", reason: result.reason };
     if (result.kind !== "applied") return { kind: result.kind, id };
-    if (write.op === "update" && write.version !== undefined) {
+    if ("version" in write && write.version !== undefined) {
       const packed = before.packed(kind, id);
       if (packed !== undefined && recordVersion(packed) !== write.version) return { kind: "changed", id };
     }
