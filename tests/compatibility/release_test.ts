@@ -22,7 +22,7 @@ function assertPreserved(actual: unknown, expected: unknown, path: string): void
   }
 }
 
-for (const release of ["0.2", "0.3"]) {
+for (const release of ["0.2", "0.3", "0.4"]) {
   Deno.test(`a server on a data directory of release ${release}`, (test) => testRelease(test, release));
 }
 
