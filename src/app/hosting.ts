@@ -13,6 +13,7 @@ import {
   type DefaultLimits,
   dockerDrivers,
   type Driver,
+  type DriverInstance,
   type DriverName,
   DriverRegistry,
   type Engine,
@@ -20,13 +21,7 @@ import {
 } from "../runtime/drivers/mod.ts";
 import { createMaintenance } from "../runtime/maintenance/mod.ts";
 import { createMoves, type MoveLinks } from "../runtime/moves/mod.ts";
-import {
-  createVolumes,
-  UnusedVolumes,
-  type VolumeCopies,
-  VolumeLedger,
-  type VolumeLosses,
-} from "../runtime/volumes/mod.ts";
+import { createVolumes, UnusedVolumes, VolumeLedger } from "../runtime/volumes/mod.ts";
 import type { Node } from "../cluster/node/mod.ts";
 import {
   Adoption,
@@ -93,94 +88,195 @@ export interface HostedSpaces extends Spaces {
 
 /** Creates the subsystem without starting it. */
 export function createSpaces(deps: SpacesDeps): HostedSpaces {
-  const { node, nodeId, accounts, server: { zone, timezone } } = deps;
+  const { node, nodeId, resources, accounts, links, agents, clock, entropy, log, server, requiresServerSsh } = deps;
+  const { audit, sealer } = accounts, { gitKeys, gitCredentials } = resources, { zone, timezone } = server;
+  // The components below report changes to the reconciler, which is created from them later.
+  const enqueue = (spaceId: string) => reconciler.enqueue(spaceId);
+
+  // Records, and the runtimes that hold containers and volumes.
+  const owned = new OwnerIndex(node, "space");
+  const shareIndex = new ShareIndex(node);
+  const ledger = new VolumeLedger(node);
+  const policies = new RunPolicies({ node, resources, owned, clock, timezone });
+  const service = new SpaceService({
+    node,
+    resources,
+    owned,
+    shareIndex,
+    policies,
+    deletedSpaces: ledger,
+    audit,
+    clock,
+    entropy,
+    zone,
+  });
   const isMember = (serverId: string) => node.status().members.some(({ id }) => id === serverId);
   const drivers: DriverRegistry = new DriverRegistry({
-    ...deps,
     drivers: [
       ...dockerDrivers(deps.engines, { serverId: nodeId, isMember, network: deps.network }),
       ...deps.schedulers ?? [],
     ],
+    clock,
+    log,
     onAvailabilityChange: deps.announce,
     onConnect: () => reconciler.resync(),
     onInstanceChange(spaceId) {
-      reconciler.enqueue(spaceId);
+      enqueue(spaceId);
       volumes.collector.recheck();
     },
   });
-  const owned = new OwnerIndex(node, "space");
-  const shareIndex = new ShareIndex(node);
-  const ledger = new VolumeLedger(node);
-  const policies = new RunPolicies({ ...deps, owned, timezone });
-  const { gitKeys, gitCredentials } = deps.resources;
-  const environments: Environments = new Environments({
+  const claims = new Claims({ node, nodeId, zone, drivers, ledger });
+  const volumes = createVolumes({ node, nodeId, drivers, ledger, claims, links, audit, clock, entropy, log });
+  const { copies, losses, collector } = volumes;
+  const workloads = createWorkloads(deps, { drivers, ledger, claims });
+
+  // Access to the spaces of this server.
+  const environments = new Environments({
     node,
     gitKeys,
     gitCredentials,
     directoriesOf: (space) => workloads.directoriesOf(space),
-    portVariablesOf: (space) => portEnvironment(deps, space, { isPermanent: false }),
+    portVariablesOf: (space) => portEnvironment({ node, resources, server }, space, { isPermanent: false }),
   });
   const environmentOf = deps.withSetup ? (local: LocalSpace) => environments.variablesOf(local) : undefined;
-  const localSpaces = new LocalSpaces({ ...deps, drivers, environmentOf });
+  const localSpaces = new LocalSpaces({ node, nodeId, drivers, clock, environmentOf });
   const idle: IdleTimers = new IdleTimers({
-    ...deps,
-    onChange: (spaceId) => reconciler.enqueue(spaceId),
+    node,
+    clock,
+    log,
+    onChange: enqueue,
     notify: (spaceId, text) => sessions.notify(spaceId, text),
   });
-  const claims = new Claims({ ...deps, zone, drivers, ledger });
-  const volumes = createVolumes({ ...deps, drivers, ledger, claims, audit: accounts.audit });
-  const shared = {
-    copies: volumes.copies,
-    losses: volumes.losses,
-    ...deps,
-    idle,
-    zone,
-    audit: accounts.audit,
-    claims,
-    drivers,
-    owned,
-    shareIndex,
-    ledger,
-    policies,
-    localSpaces,
-  };
-  const { reconciler, health, supervisor, workloads } = createReconciler(shared);
-  const moves = createMoves({ ...shared, workloads });
-  const enqueue = (spaceId: string) => reconciler.enqueue(spaceId);
-  const takeovers = (deps.schedulers ?? []).filter(isShared).map((driver) =>
-    new Takeover(driver, { ...shared, enqueue })
-  );
-  const guard = new AccessGuard(shared);
-  const lastUse = new LastUseRecorder(deps);
+  const lastUse = new LastUseRecorder({ node, log });
   const userTraffic = {
     touch(spaceId: string) {
       idle.touch(spaceId);
       lastUse.touch(spaceId);
     },
   };
-  const sessions = new HostedSessions({ ...shared, guard, idle: userTraffic });
-  const pullProgress = (spaceId: string) => reconciler.pullProgress(spaceId);
-  const service = new SpaceService({ ...shared, deletedSpaces: ledger });
-  const snapshots = createSnapshots({ ...shared, workloads, service, sealer: accounts.sealer });
-  const maintenance = createMaintenance({ ...shared, workloads, service, snapshots, moves: moves.service });
-  const provisioner = new Provisioner({ ...shared, gitKeys, environments });
-  const setupLogs = provisioner.logs.bind(provisioner);
-  const connector = new SpaceConnector({
-    ...shared,
+  const guard = new AccessGuard({ node, accounts, clock });
+  const sessions = new HostedSessions({
+    node,
+    nodeId,
+    localSpaces,
+    agents,
     guard,
-    sessions,
     idle: userTraffic,
-    setupLogs,
-    pullProgress,
-    storedVolumes: (space, signal) => storedVolumesOf({ ...shared, workloads }, space, signal),
+    requiresServerSsh,
+    clock,
   });
-  const ssh = new SshServer({ ...deps, shareIndex, service, connector });
+  const connector = new SpaceConnector({
+    nodeId,
+    guard,
+    localSpaces,
+    sessions,
+    clock,
+    idle: userTraffic,
+    remote: deps.remote,
+    agent: deps.agent,
+    editor: deps.editor,
+    setupLogs: (spaceId, options) => provisioner.logs(spaceId, options),
+    pullProgress: (spaceId) => reconciler.pullProgress(spaceId),
+    storedVolumes: (space, signal) => storedVolumesOf({ ledger, drivers, workloads }, space, signal),
+  });
+  const ssh = new SshServer({
+    node,
+    nodeId,
+    accounts,
+    shareIndex,
+    service,
+    connector,
+    requiresServerSsh,
+    clock,
+    entropy,
+    log,
+  });
+
+  // Converging workloads on their desired state.
+  const health = new HealthChecks({ node, resources, clock, onChange: enqueue });
+  const supervisor = new ServiceSupervisor({ clock, onChange: enqueue });
+  const observer = new Observer({ node, nodeId, drivers, ledger, policies, health, supervisor, idle, clock });
+  const status = new StatusWriter({ node, nodeId, zone, observer, health, supervisor, workloads });
+  const beforeStop = (instance: DriverInstance) => localSpaces.drain(instance);
+  const reconciler: Reconciler = new Reconciler({
+    node,
+    observer,
+    executor: new Executor({ node, observer, status, workloads, ledger, losses, beforeStop }),
+    adoption: new Adoption({ node, nodeId, zone, resources, drivers, ledger, status }),
+    status,
+    supervisor,
+    workloads,
+    ledger,
+    claims,
+    copies,
+    clock,
+    log,
+  });
+  const takeovers = (deps.schedulers ?? []).filter(isShared).map((driver) =>
+    new Takeover(driver, { node, nodeId, zone, drivers, ledger, claims, clock, log, enqueue })
+  );
+
+  // Long-running operations.
+  const provisioner = new Provisioner({ node, nodeId, localSpaces, environments, gitKeys, idle, clock, log });
+  const moves = createMoves({
+    node,
+    nodeId,
+    resources,
+    links,
+    drivers,
+    workloads,
+    ledger,
+    claims,
+    copies,
+    losses,
+    audit,
+    clock,
+    entropy,
+    log,
+  });
+  const snapshots = createSnapshots({
+    node,
+    nodeId,
+    resources,
+    service,
+    links,
+    snapshotBackend: deps.snapshotBackend,
+    drivers,
+    workloads,
+    ledger,
+    claims,
+    copies,
+    losses,
+    sealer,
+    audit,
+    clock,
+    entropy,
+    log,
+  });
+  const maintenance = createMaintenance({
+    node,
+    nodeId,
+    resources,
+    service,
+    moves: moves.service,
+    snapshots,
+    links,
+    drivers,
+    workloads,
+    ledger,
+    claims,
+    audit,
+    clock,
+    entropy,
+    log,
+  });
+
   return {
     service,
     moves: moves.service,
     snapshots,
     maintenance: maintenance.service,
-    sharing: new SpaceSharing(shared),
+    sharing: new SpaceSharing({ node, audit }),
     policies,
     connector,
     ssh,
@@ -189,11 +285,16 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     reconciler,
     drivers,
     ledger,
-    volumeLosses: volumes.losses,
+    volumeLosses: losses,
     unusedVolumes: new UnusedVolumes({
-      ...shared,
-      collector: volumes.collector,
+      node,
+      nodeId,
+      drivers,
+      ledger,
+      collector,
       workloadFor: (space, driver) => workloads.forReading(space, driver),
+      audit,
+      clock,
     }),
     start() {
       reconciler.start();
@@ -229,16 +330,11 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
   };
 }
 
-function createReconciler(
-  deps:
-    & SpacesDeps
-    & { readonly claims: Claims; readonly copies: VolumeCopies; readonly losses: VolumeLosses }
-    & Pick<Spaces, "drivers" | "ledger" | "policies" | "localSpaces">
-    & {
-      idle: IdleTimers;
-    },
-) {
-  const { node, resources, accounts, server, localSpaces } = deps;
+/** Creates the component that renders a space's template into the workload that a driver runs. */
+function createWorkloads(
+  { node, resources, accounts, server, defaultLimits }: SpacesDeps,
+  { drivers, ledger, claims }: { drivers: DriverRegistry; ledger: VolumeLedger; claims: Claims },
+): Workloads {
   const values = new TemplateValues({
     node,
     server,
@@ -249,18 +345,7 @@ function createReconciler(
   const domain = server.wildcardDomain?.replace(/:\d+$/, "");
   const environment = (space: Space) => [
     ...domain ? [`__VITE_ADDITIONAL_SERVER_ALLOWED_HOSTS=${domain}`] : [],
-    ...portEnvironment(deps, space, { isPermanent: true }),
+    ...portEnvironment({ node, resources, server }, space, { isPermanent: true }),
   ];
-  const workloads = new Workloads({ ...deps, values, environment });
-  const health = new HealthChecks({ ...deps, onChange: (spaceId) => reconciler.enqueue(spaceId) });
-  const supervisor = new ServiceSupervisor({ ...deps, onChange: (spaceId) => reconciler.enqueue(spaceId) });
-  const observer = new Observer({ ...deps, health, supervisor });
-  const status = new StatusWriter({ ...deps, zone: server.zone, observer, health, supervisor, workloads });
-  const shared = { ...deps, observer, status, supervisor, workloads };
-  const reconciler: Reconciler = new Reconciler({
-    ...shared,
-    executor: new Executor({ ...shared, beforeStop: (instance) => localSpaces.drain(instance) }),
-    adoption: new Adoption({ ...shared, zone: server.zone }),
-  });
-  return { reconciler, health, supervisor, workloads };
+  return new Workloads({ node, resources, server, drivers, ledger, claims, values, environment, defaultLimits });
 }
