@@ -8,7 +8,7 @@ import { authorize, canManageFor } from "./authorize.ts";
 import { filterSpaces, shownStatusOf, SPACE_STATUSES, SpaceFilter } from "./filter.ts";
 import { hostStateOf } from "./host_state.ts";
 import { findUser } from "./lookup.ts";
-import type { OperationDeps } from "./operation.ts";
+import type { ChangeDeps } from "./change.ts";
 import { findSpace, type Space, statusOf } from "./space.ts";
 import { isComparisonPending } from "./spec_hash.ts";
 import { checkStoppedUpdate, isOutdated, isUpdating } from "./updates.ts";
@@ -64,11 +64,11 @@ const NOT_FOUND = "No space found with this ID or name";
 
 /** One bulk request of one caller. */
 export class BulkAction {
-  readonly #deps: OperationDeps;
+  readonly #deps: ChangeDeps;
   readonly #service: SingleActions;
   readonly #principal: Principal;
 
-  constructor(deps: OperationDeps, service: SingleActions, principal: Principal) {
+  constructor(deps: ChangeDeps, service: SingleActions, principal: Principal) {
     this.#deps = deps;
     this.#service = service;
     this.#principal = principal;

@@ -6,7 +6,7 @@ import { recordId, type RecordView } from "../../cluster/records/mod.ts";
 import { checkSetupSupport } from "../resources/mod.ts";
 import { checkCapacity, checkCustomFields, checkTemplate, invalid, placementError } from "./admission.ts";
 import { findUser } from "./lookup.ts";
-import { auditSpace, type OperationDeps } from "./operation.ts";
+import { auditSpace, type ChangeDeps } from "./change.ts";
 import { hostsFor, schedulerFor, selectHost } from "./placement.ts";
 import { NEVER_STARTED } from "./space.ts";
 import { NewSpace } from "./space_input.ts";
@@ -14,7 +14,7 @@ import { NewSpace } from "./space_input.ts";
 const TEXT_FIELDS = ["name", "description", "note", "shell", "icon_url", "repo", "branch"] as const;
 
 /** Dependencies of {@link createSpace}. */
-export interface CreateDeps extends OperationDeps {
+export interface CreateDeps extends ChangeDeps {
   readonly creationLimiter: AttemptLimiter;
 }
 

@@ -4,7 +4,7 @@ import type { Value, WriteOptions } from "../../cluster/node/mod.ts";
 import { checkSetupSupport } from "../resources/mod.ts";
 import { checkCustomFields, checkTemplate, checkTemplateChange, invalid } from "./admission.ts";
 import { rejectWhileMoving } from "./move.ts";
-import { auditSpace, newRequestId, type OperationDeps } from "./operation.ts";
+import { auditSpace, type ChangeDeps, newRequestId } from "./change.ts";
 import { describeClosedHosts, hostsFor } from "./placement.ts";
 import { NEVER_STARTED, type Space, statusOf } from "./space.ts";
 import { SpaceChange } from "./space_input.ts";
@@ -13,7 +13,7 @@ import { rejectWhileRestoring } from "./snapshot_state.ts";
 
 /** Applies {@link SpaceChange} input. The caller authorizes the edit and holds the owner's quota lock. */
 export async function editSpace(
-  deps: OperationDeps,
+  deps: ChangeDeps,
   principal: Principal,
   space: Space,
   { input, version, write }: { input: unknown; version?: string; write?: WriteOptions },

@@ -6,7 +6,7 @@ import { RECORD_ID_ENTROPY_BYTES, recordId } from "../../cluster/records/mod.ts"
 import { invalid, placementError } from "./admission.ts";
 import { type CreateDeps, createSpace } from "./create.ts";
 import { RestorableFields } from "./deleted_spaces.ts";
-import { newRequestId, type OperationDeps } from "./operation.ts";
+import { type ChangeDeps, newRequestId } from "./change.ts";
 import { type Host, hostsFor, selectHost } from "./placement.ts";
 import type { QuotaDeps } from "./quota.ts";
 import { shareElement } from "./shares.ts";
@@ -51,7 +51,7 @@ export function forkSpace(
  * asked to stop, and stays with its host, so that a host that returns still has the newer files.
  */
 export async function recoverSpace(
-  deps: Pick<OperationDeps, "node" | "clock" | "entropy">,
+  deps: Pick<ChangeDeps, "node" | "clock" | "entropy">,
   { host: { node_id, zone }, ...seeding }: Seeding & { readonly host: Pick<Host, "node_id" | "zone"> },
 ): Promise<CreateOutcome> {
   const { node, clock, entropy } = deps, { source } = seeding;
@@ -103,7 +103,7 @@ export function lostNameOf(node: Node, { name, user_id }: Space): string {
 }
 
 function seededFields(
-  { entropy }: Pick<OperationDeps, "entropy">,
+  { entropy }: Pick<ChangeDeps, "entropy">,
   { source, subjects, action }: Seeding,
   { is_recovery }: { is_recovery: boolean },
 ): Record<string, Value> {

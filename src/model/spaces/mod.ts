@@ -58,7 +58,11 @@ export {
 export { type DevContainer, DevContainerRegister, RebuildRequest } from "./devcontainer.ts";
 export { hostForCopy, lostNameOf, recoverSpace } from "./fork.ts";
 export * from "./snapshot_state.ts";
-export { newRequestId } from "./operation.ts";
+export { newRequestId } from "./change.ts";
+export { type Access, conflictOf, CONFLICTS } from "./conflicts.ts";
+export * from "./operation.ts";
+export * from "./operations.ts";
+export { setupRunId } from "./setup_operation.ts";
 export { servicesOf, ServiceStatus } from "./services.ts";
 export { mayHaveFiles, removedHostAdvice } from "./stranded.ts";
 export { BULK_IDS_MAX, BulkRequest, BulkResult } from "./bulk.ts";

@@ -1,61 +1,73 @@
-import { Buffer } from "node:buffer";
-import { auditEventOf, type AuditService, type Principal } from "../accounts/mod.ts";
-import type { Clock, Entropy } from "../../base/mod.ts";
-import { auditedFields } from "./audited_fields.ts";
-import type { DeletedSpaces } from "./deleted_spaces.ts";
-import type { RunPolicies } from "./policy.ts";
-import type { QuotaDeps, QuotaLocks } from "./quota.ts";
-import type { ShareIndex } from "./share_index.ts";
-import { findSpace, type Space } from "./space.ts";
+/** The shape that all long-running work on a space has in common. `operations.ts` derives it from the registers. */
 
-const AUDIT_VERBS = {
-  Create: "Created",
-  Update: "Updated",
-  Delete: "Deleted",
-  Undelete: "Restored",
-  Start: "Started",
-  Stop: "Stopped",
-  Restart: "Restarted",
-} as const;
-
-const EDITS: ReadonlyArray<keyof typeof AUDIT_VERBS> = ["Create", "Update", "Delete", "Undelete"];
-
-/** Dependencies of the operations that change a space. */
-export interface OperationDeps extends QuotaDeps {
-  readonly locks: QuotaLocks;
-  readonly shareIndex: ShareIndex;
-  readonly policies: RunPolicies;
-  readonly deletedSpaces: DeletedSpaces;
-  readonly audit: AuditService;
-  readonly clock: Clock;
-  readonly entropy: Entropy;
-  /** This server's zone, which is the default for new spaces. */
-  readonly zone: string;
-}
-
-/** Generates the ID that distinguishes a desired state from an earlier, equal one. */
-export function newRequestId(entropy: Entropy): string {
-  return Buffer.from(entropy(8)).toString("hex");
-}
+import { z } from "zod";
+import type { Space } from "./space.ts";
 
 /**
- * Records an audit event under upstream knot's name, such as "Space Start". `space` is the state before it.
+ * A piece of work that a user requests on any server, and that the space's host then carries out.
  *
- * @param options.replacesContainer marks an update, which shares its event with restarts or edits
+ * An operation is `pending` until the host accepts it, then `running`, and ends as `done`, `failed` or `cancelled`. Each
+ * kind has a commit point, such as the write that gives a moved space its new host. Before that point a user can cancel
+ * the operation, and the space is left as it was. After it, the operation can only run to its end.
+ *
+ * @example A move that is copying volumes
+ * ```json
+ * { "id": "9f2c41d07be3a856", "kind": "move", "phase": "running", "step": "copying", "reason": "",
+ *   "can_cancel": true, "is_cancelling": false }
+ * ```
  */
-export function auditSpace(
-  { node, audit }: OperationDeps,
-  principal: Principal,
-  operation: keyof typeof AUDIT_VERBS,
-  space: Space | Pick<Space, "space_id" | "name">,
-  { replacesContainer = false }: { readonly replacesContainer?: boolean } = {},
-): void {
-  const { space_id: id, name } = space, before = "version" in space ? space : undefined;
-  const values = EDITS.includes(operation) ? auditedFields(node, { before, after: findSpace(node, id) }) : {};
-  const ownerId = (before ?? findSpace(node, id))?.user_id ?? "";
-  const owner = ownerId === principal.userId ? undefined : node.get("user", ownerId)?.fields.username;
-  const details = `${AUDIT_VERBS[operation]} space ${name}${owner ? ` of ${owner}` : ""}` +
-    (replacesContainer ? ", replacing its container" : "");
-  const properties = { id, ...values, ...replacesContainer && { container: "replaced" } };
-  audit.record(auditEventOf(principal, { event: `Space ${operation}`, details, properties }));
+export const Operation = z.object({
+  id: z.string(),
+  kind: z.enum(["move", "snapshot", "restore", "fork", "recovery", "setup", "rebuild"]),
+  phase: z.enum(["pending", "running", "done", "failed", "cancelled"]),
+  step: z.string().describe('What the host is doing, such as "copying", or "". The values depend on the kind'),
+  reason: z.string().describe("Why the operation failed, or what to know about its result"),
+  can_cancel: z.boolean(),
+  is_cancelling: z.boolean().describe("A user has cancelled the operation, and the host has yet to end it"),
+});
+/** A piece of long-running work on a space. */
+export type Operation = Readonly<z.output<typeof Operation>>;
+
+/** An {@link Operation} with what only its host knows. `Spaces.operations` asks the host for that. */
+export const OperationReport = Operation.extend({
+  progress: z.object({
+    done_bytes: z.number(),
+    total_bytes: z.number().describe("An estimate, or 0 if unknown"),
+  }).nullable().describe("The progress of the step, if it has any"),
+  message: z.string().describe("The phase, step and progress as a sentence"),
+});
+/** An operation with its live progress. */
+export type OperationReport = Readonly<z.output<typeof OperationReport>>;
+
+/** What the registers say about one operation, before any cancellation is taken into account. */
+export interface RecordedOperation extends Pick<Operation, "id" | "kind" | "phase" | "step" | "reason"> {
+  /** The operation has passed its commit point. */
+  readonly isCommitted?: boolean;
+}
+
+/** Labels for a space during each kind of operation. */
+export const OPERATION_LABELS: Readonly<Record<Operation["kind"], string>> = {
+  move: "Moving",
+  snapshot: "Saving a snapshot",
+  restore: "Restoring",
+  fork: "Forking",
+  recovery: "Recovering",
+  setup: "Setting up",
+  rebuild: "Rebuilding",
+};
+
+/** The register to which any server writes an operation's ID to cancel it. The host watches that register. */
+export const CANCEL_REGISTERS = {
+  move: "move_cancelled",
+  snapshot: "snapshot_cancelled",
+  restore: "restore_cancelled",
+  fork: "restore_cancelled",
+  recovery: "restore_cancelled",
+  setup: "setup_cancelled",
+  rebuild: "setup_cancelled",
+} as const satisfies Record<Operation["kind"], keyof Space>;
+
+/** Checks whether an operation has yet to end. */
+export function isOngoing({ phase }: Pick<Operation, "phase">): boolean {
+  return phase === "pending" || phase === "running";
 }

@@ -1,7 +1,9 @@
 /** The registers of a space that describe snapshots and restores. `src/runtime/snapshots` carries them out. */
 
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import type { Node } from "../../cluster/node/mod.ts";
+import type { VolumeFields } from "./volume_state.ts";
 
 const Names = z.record(z.string(), z.string());
 
@@ -41,6 +43,8 @@ const RestoreState = z.object({
   undo: RestoreAction.optional(),
   /** That restore was itself an undo, so `undo` redoes the one before it. */
   is_undone: z.boolean().optional(),
+  /** The restore of a path has begun to overwrite files, so it can no longer be cancelled. */
+  is_overwriting: z.boolean().optional(),
 });
 
 const RestoreRequest = z.object({
@@ -48,6 +52,8 @@ const RestoreRequest = z.object({
   action: RestoreAction,
   /** Set if the action reverts the previous one: `undo` a restore or a redo, and `redo` an undo. */
   reversal: z.enum(["undo", "redo"]).optional(),
+  /** The path is in a volume of the owner, which the owner's other spaces may mount too. */
+  is_shared: z.boolean().optional(),
 });
 
 /** The snapshot registers. The host writes `snapshot_state`, `restore_state` and `is_seeded`; any server the others. */
@@ -55,6 +61,9 @@ export const SnapshotFields = z.object({
   /** Increases with each request. */
   snapshot_request: z.number().optional().catch(undefined),
   snapshot_state: SnapshotState.optional().catch(undefined),
+  /** The operation IDs of the last snapshot and the last restore that a user cancelled. */
+  snapshot_cancelled: z.string().optional().catch(undefined),
+  restore_cancelled: z.string().optional().catch(undefined),
   restore: RestoreRequest.optional().catch(undefined),
   restore_state: RestoreState.optional().catch(undefined),
   /** Set at the creation of a fork or recovered space, which cannot start until a restore has filled its volumes. */
@@ -89,6 +98,11 @@ export function restorePhaseOf({ restore, restore_state }: SnapshotFields): Rest
 /** Checks whether a restore has yet to end. */
 export function isRestoring(space: SnapshotFields): boolean {
   return ![undefined, "done", "failed"].includes(restorePhaseOf(space));
+}
+
+/** Checks whether the space has received the volumes of the restore in progress, which is its commit point. */
+export function hasSwitched({ restore_state: state, volume_replacement }: SnapshotFields & VolumeFields): boolean {
+  return state?.change !== undefined && isDeepStrictEqual(state.change.to, volume_replacement?.volumes);
 }
 
 /** Returns the seed of a fork or recovered space that does not have its files yet. */

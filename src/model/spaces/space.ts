@@ -142,6 +142,8 @@ export const SpaceFields = z.object({
   setup: SetupRegister,
   /** Changes with each request to retry the setup. */
   setup_request: text,
+  /** The ID of the last setup or rebuild that a user cancelled. */
+  setup_cancelled: z.string().optional().catch(undefined),
   rebuild: RebuildRegister,
   /** Outlives a change of template; see {@link devContainerOf}. */
   devcontainer: DevContainerRegister,

@@ -19,7 +19,7 @@ import type { DeletedSpace } from "./deleted_spaces.ts";
 import { editSpace } from "./edit.ts";
 import { lastUseOf } from "./last_use.ts";
 import { findVisible, listVisible } from "./lookup.ts";
-import { auditSpace, newRequestId, type OperationDeps } from "./operation.ts";
+import { auditSpace, type ChangeDeps, newRequestId } from "./change.ts";
 import { type Host, hostsFor } from "./placement.ts";
 import { describeExcess, limitsOf, type Quota, QuotaLocks, quotaOf, spacesOf, usedBy, usesCompute } from "./quota.ts";
 import { type DesiredState, hasNewTemplate, type LifecycleAction, type Space, statusOf } from "./space.ts";
@@ -37,7 +37,7 @@ const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update:
 const CREATION_LIMITS = { burst: 500, refillMs: 180_000 };
 
 /** Dependencies of {@link SpaceService}. */
-export type SpaceServiceDeps = Omit<OperationDeps, "locks">;
+export type SpaceServiceDeps = Omit<ChangeDeps, "locks">;
 
 /** Creates, edits, starts, stops and deletes spaces. Works on any server, because it only writes the desired state. */
 export class SpaceService {

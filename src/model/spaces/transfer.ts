@@ -16,7 +16,7 @@ import { authorize } from "./authorize.ts";
 import { handoverFields } from "./handover.ts";
 import { findUser } from "./lookup.ts";
 import { rejectWhileMoving } from "./move.ts";
-import type { OperationDeps } from "./operation.ts";
+import type { ChangeDeps } from "./change.ts";
 import { usesCompute } from "./quota.ts";
 import { detailsOf, findSpace, type Space } from "./space.ts";
 import { rejectWhileRestoring } from "./snapshot_state.ts";
@@ -34,7 +34,7 @@ export const TransferRequest = z.object({ user_id: z.string() });
  * owner's container.
  */
 export async function transferSpace(
-  deps: OperationDeps,
+  deps: ChangeDeps,
   principal: Principal,
   { id, input, write }: { readonly id: string; readonly input: unknown; readonly write?: WriteOptions },
 ): Promise<UpdateOutcome> {
@@ -57,7 +57,7 @@ export async function transferSpace(
 }
 
 async function changeOwner(
-  { node, audit, resources }: OperationDeps,
+  { node, audit, resources }: ChangeDeps,
   principal: Principal,
   { space, recipient, write }: { space: Space; recipient: RecordView; write?: WriteOptions },
 ): Promise<UpdateOutcome> {
@@ -83,7 +83,7 @@ async function changeOwner(
   return outcome;
 }
 
-function checkSpace({ node, resources }: OperationDeps, space: Space): Rejection | undefined {
+function checkSpace({ node, resources }: ChangeDeps, space: Space): Rejection | undefined {
   const mixedVersions = mixedVersionError(node.status(), "transfers", "Transferring a space");
   if (mixedVersions !== undefined) return { kind: "wrong_state", reason: mixedVersions };
   if (usesCompute(space)) return { kind: "wrong_state", reason: `Stop space "${space.name}" before transferring it` };
@@ -99,7 +99,7 @@ function declaresUserVolume(volumes: string): boolean {
   return volumes.split("\n").some((line) => /^[^#]*\.user\./.test(line) && !/\.space\.(?:id|name)\b/.test(line));
 }
 
-function checkRecipient(deps: OperationDeps, space: Space, recipient: RecordView): Rejection | undefined {
+function checkRecipient(deps: ChangeDeps, space: Space, recipient: RecordView): Rejection | undefined {
   if (recipient.id === space.user_id) return invalid("user_id", "already owns this space");
   const template = deps.resources.templates.get(OPERATOR, space.template_id);
   if (template === undefined) return invalid("template_id", "was deleted: choose another template first");

@@ -3,7 +3,7 @@ import type { WriteOptions } from "../../cluster/node/mod.ts";
 import { recordId } from "../../cluster/records/mod.ts";
 import { checkCapacity } from "./admission.ts";
 import type { DeletedSpace } from "./deleted_spaces.ts";
-import { auditSpace, type OperationDeps } from "./operation.ts";
+import { auditSpace, type ChangeDeps } from "./change.ts";
 import { encodeState, NEVER_STARTED, stoppedWithFiles } from "./space.ts";
 
 /** Bounds the record of a space that is undeleted again and again. */
@@ -11,7 +11,7 @@ const FORMER_IDS_MAX = 16;
 
 /** Restores a deleted space under a new ID. The caller authorizes the request and holds the owner's quota lock. */
 export async function undeleteSpace(
-  deps: OperationDeps,
+  deps: ChangeDeps,
   principal: Principal,
   kept: DeletedSpace,
   write?: WriteOptions,

@@ -6,6 +6,7 @@ import type { SnapshotConfig } from "../../../config/mod.ts";
 import type { AuditService } from "../../../model/accounts/mod.ts";
 import {
   findSpace,
+  hasSwitched,
   hostStateOf,
   isInProgress,
   pendingSeedOf,
@@ -18,7 +19,7 @@ import { coverageOf } from "../coverage.ts";
 import type { SnapshotProgress } from "../protocol.ts";
 import { storageServers } from "../repository.ts";
 import { restore } from "./restore.ts";
-import { begin, finish, hasSwitched } from "./restore_transitions.ts";
+import { begin, finish } from "./restore_transitions.ts";
 import { assertRestoreFits } from "./capacity.ts";
 import { dueTrigger, type Trigger } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";

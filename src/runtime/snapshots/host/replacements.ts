@@ -1,9 +1,8 @@
 import type { Entropy } from "../../../base/mod.ts";
 import type { Node } from "../../../cluster/node/mod.ts";
-import { findSpace, newRequestId, type Space } from "../../../model/spaces/mod.ts";
+import { findSpace, hasSwitched, newRequestId, type Space } from "../../../model/spaces/mod.ts";
 import type { Driver } from "../../drivers/mod.ts";
 import { driverHolding, type InventoryDeps, movedVolumeName, updateSpace } from "../../volumes/mod.ts";
-import { hasSwitched } from "./restore_transitions.ts";
 
 type Names = Readonly<Record<string, string>>;
 type Deps = InventoryDeps & { readonly node: Node; readonly nodeId: string; readonly entropy: Entropy };

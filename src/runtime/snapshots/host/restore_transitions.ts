@@ -1,9 +1,9 @@
 /** The writes to a space's record with which its host advances a restore. Pure. */
 
-import { isDeepStrictEqual } from "node:util";
 import type { Value } from "../../../cluster/node/mod.ts";
 import {
   encodeState,
+  hasSwitched,
   pendingSeedOf,
   type RestoreAction,
   type RestoreState,
@@ -36,11 +36,6 @@ export function prepareUndo(space: Space, undo: RestoreAction): Fields {
 export function freeze(space: Space, volumes: { from: Names; to: Names }): Fields {
   const change = { ...volumes, run: ["running", "starting"].includes(statusOf(space)) };
   return { restore_state: { ...space.restore_state, phase: "switching", change } };
-}
-
-/** Checks whether the space has received the volumes of the restore in progress, which is its commit point. */
-export function hasSwitched({ restore_state: state, volume_replacement }: Space): boolean {
-  return state?.change !== undefined && isDeepStrictEqual(state.change.to, volume_replacement?.volumes);
 }
 
 /** Ends a restore, and restarts the space if the restore stopped it. After the commit point, it cannot fail. */
