@@ -41,6 +41,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found damaged database rows"
           description: Run knot admin check.
+      - alert: KnotClusterProblem
+        expr: max by (code) (knot_cluster_problems) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster has a problem: {{ $labels.code }}"
+          description: Cluster Info and knot cluster members name the server and the remedy.
       - alert: KnotMemberDown
         expr: max by (node, zone, address) (knot_member_up) == 0
         for: 5m

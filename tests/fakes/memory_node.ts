@@ -1,12 +1,13 @@
 import type { Clock } from "../../src/base/mod.ts";
-import type {
-  Node,
-  NodeStatus,
-  Readiness,
-  RecordChange,
-  Write,
-  WriteOptions,
-  WriteOutcome,
+import {
+  diagnose,
+  type Node,
+  type NodeStatus,
+  type Readiness,
+  type RecordChange,
+  type Write,
+  type WriteOptions,
+  type WriteOutcome,
 } from "../../src/cluster/node/mod.ts";
 import {
   applyWrite,
@@ -46,6 +47,7 @@ export class MemoryNode implements Node {
       clusterId: ready ? "cluster" : undefined,
       readiness: ready ? { kind: "ready" } : { kind: "setup_needed", tried: [] },
       members: [],
+      problems: [],
       recordCount: 0,
       store: { kind: "writable" },
       damagedRows: 0,
@@ -167,7 +169,7 @@ export class MemoryNode implements Node {
   }
 
   status(): NodeStatus {
-    return { ...this.#status, recordCount: this.states.size };
+    return { ...this.#status, ...diagnose(this.#status, this.#clock.wallMs()), recordCount: this.states.size };
   }
 
   setReadiness(readiness: Readiness): void {

@@ -269,6 +269,7 @@ Deno.test("knot cluster members --json prints an array for scripts", async () =>
     records: 7,
     in_sync: true,
     problem: null,
+    problems: [],
     incarnation: 0,
     protocol_min: 1,
     protocol_max: 2,

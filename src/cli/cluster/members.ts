@@ -1,10 +1,13 @@
 import { Command, Option } from "commander";
+import { printable } from "../../base/mod.ts";
 import {
+  type ClusterProblem,
   isGone,
   keyFingerprints,
   memberPath,
   type MemberStatus as Member,
   type PeerViews,
+  problemJson,
 } from "../../ops/admin/mod.ts";
 import type { AdminConnector } from "../admin/connection.ts";
 import { CommandFailure } from "../failure.ts";
@@ -17,7 +20,7 @@ import { tableOf } from "../io/table.ts";
 /** `knot cluster members`: lists members and their status. */
 export function clusterMembersCommand(io: Io, connector: AdminConnector): Command {
   const command = new Command("members")
-    .description("list cluster members")
+    .description("list cluster members and their problems")
     .option("--connectivity", "show each server's view of its peers, to find one-way links")
     .addOption(new Option("--opinions", "alias of --connectivity").implies({ connectivity: true }).hideHelp())
     .option("--json", "print as a JSON array")
@@ -35,15 +38,29 @@ export function clusterMembersCommand(io: Io, connector: AdminConnector): Comman
       );
     }
     const peerViews = await connection.admin.peerViews(); // Also tests each member's TCP port.
-    const { members, cordoned = [] } = await connection.admin.members();
+    // An older server sends no `cordoned` or `problems`.
+    const { members, cordoned = [], problems = [] } = await connection.admin.members();
     const views = connectivity ? peerViews : undefined;
     if (json) {
       printJson(
         io,
-        members.map((member) => ({ ...asJson(member, io.nowMs(), views), cordoned: cordoned.includes(member.id) })),
+        members.map((member) => ({
+          ...asJson(member, io.nowMs(), views),
+          cordoned: cordoned.includes(member.id),
+          problems: problems.filter(({ nodeId }) => nodeId === member.id).map(problemJson),
+        })),
       );
-    } else io.stdout(views ? peerViewMatrix(members, views) : asTable(members, cordoned, io.nowMs()));
+    } else {
+      io.stdout(views ? peerViewMatrix(members, views) : asTable(members, cordoned, io.nowMs()));
+      if (problems.length > 0) io.stderr(`\nProblems:\n${problems.map(problemText).join("")}`);
+    }
   });
+}
+
+/** Formats a problem and its remedy. It goes to standard error, so that scripts can still parse the table. */
+function problemText(problem: ClusterProblem): string {
+  const { code, message, remedy } = problemJson(problem);
+  return `  ${printable(message)} [${printable(code)}]\n    ${printable(remedy)}\n`;
 }
 
 function asJson(member: Member, nowMs: number, views: PeerViews | undefined) {

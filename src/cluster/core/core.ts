@@ -19,6 +19,7 @@ import { agreedWallMs, type RecordTable, Replication } from "../replication/mod.
 import { ConfiguredPeers, SETUP_AFTER_MS } from "./configured_peers.ts";
 import type { ClusterEnv, Effect, Event, Message } from "./effect.ts";
 import { MemberNames } from "./member_names.ts";
+import type { Finding } from "./problem_kinds.ts";
 import { Problems } from "./problems.ts";
 import { type MemberStatus, ownConnectivity, peerConnectivity, type Readiness } from "./member_status.ts";
 import { Timers } from "./timers.ts";
@@ -179,40 +180,20 @@ export class Core implements MembershipObserver {
         freeMemoryMib: isLive(state) ? this.#freeMemoryMib.get(id) : undefined,
         // The last report of a member that is down is stale.
         inSync: self ? true : isLive(state) ? sync?.inSync : undefined,
-        problem: this.#problemOf(member),
+        findings: this.#findingsAbout(member),
+        lastFailure: this.#problems.lastFailure(id),
         isForeign: this.#replication.joining.isForeign(metadata),
       };
     });
   }
 
-  /** Describes a member's problems, most severe first. */
-  #problemOf({ id, state, metadata }: Member): string | undefined {
-    const problems = [
-      this.#replication.joining.isForeign(metadata) ? "belongs to another cluster" : undefined,
-      this.#problems.impostorOf(id),
-    ];
-    if (id === this.#options.nodeId) {
-      problems.push(
-        this.#isDiskUnwritable ? "its disk is full, failing or not responding" : undefined,
-        this.#problems.ownClock,
-      );
-    } else if (isLive(state)) problems.push(...this.#problems.of(id));
-    else {
-      const failure = state === "dead" ? this.#problems.lastFailure(id) : undefined;
-      problems.push(failure && `last connection attempt failed: ${failure}`, this.#replacementOf(id, metadata));
+  /** Lists the problems that the protocol has observed on a member. */
+  #findingsAbout({ id, metadata }: Member): Finding[] {
+    const findings = this.#problems.of(id);
+    if (this.#replication.joining.isForeign(metadata)) {
+      findings.unshift({ code: "foreign_cluster", detail: "belongs to another cluster" });
     }
-    const fullDisk = isLive(state) && metadata?.services?.fullDisk;
-    if (fullDisk) problems.push(`the disk that holds ${fullDisk} is full`);
-    return problems.filter((problem) => problem !== undefined).join("; ") || undefined;
-  }
-
-  /** Detects a stale ID: a server that lost its data directory rejoins at the same address under a new one. */
-  #replacementOf(id: NodeId, metadata: NodeMetadata | undefined): string | undefined {
-    for (const other of this.membership.members.all()) {
-      if (other.id === id || !isLive(other.state) || other.metadata?.address !== metadata?.address) continue;
-      return `another server is at its address: if that is its replacement, run "knot cluster forget ${id}"`;
-    }
-    return undefined;
+    return findings;
   }
 
   #handle(event: Event): void {

@@ -6,6 +6,7 @@ import {
   type NodeId,
   type NodeMetadata,
 } from "../membership/mod.ts";
+import type { Finding } from "./problem_kinds.ts";
 
 /** A configured peer and the result of the last attempt to reach it. */
 export interface PeerAttempt {
@@ -47,8 +48,12 @@ export interface MemberStatus {
   readonly shortId: string;
   /** Its zone, followed by the short ID if the zone has several members. */
   readonly label: string;
-  /** A description of its current problems, if any. */
-  readonly problem: string | undefined;
+  /** The problems that the protocol has observed. Views show `NodeStatus.problems`, which includes them. */
+  readonly findings?: readonly Finding[];
+  /** The error of the last connection attempt, unless the member has responded since. */
+  readonly lastFailure?: string;
+  /** The details of its entries in `NodeStatus.problems`, joined for a table cell. */
+  readonly problem?: string;
   /** It belongs to another cluster, so no records are exchanged. */
   readonly isForeign: boolean;
   /** It responds over the stream only, because UDP is blocked. */

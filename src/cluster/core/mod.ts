@@ -32,3 +32,4 @@ export {
 export type { RecordChange, StoredRow, WriteOptions, WriteOutcome } from "../replication/mod.ts";
 export { RecordTable } from "../replication/mod.ts";
 export { STREAM_CHECK_MS } from "./problems.ts";
+export { DISK_UNWRITABLE, type Finding, PROBLEM_KINDS, type ProblemCode, type ProblemKind } from "./problem_kinds.ts";

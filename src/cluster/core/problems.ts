@@ -1,6 +1,7 @@
 import { isUrlAddress } from "../../base/mod.ts";
 import { type Destination, isLive, type Member, type Membership, type NodeId, type Status } from "../membership/mod.ts";
 import type { ClusterEnv } from "./effect.ts";
+import { DISK_UNWRITABLE, type Finding } from "./problem_kinds.ts";
 
 /** Offset at which a clock is reported as skewed. NTP keeps clocks much closer. */
 const CLOCK_SKEWED_MS = 2_000;
@@ -148,21 +149,15 @@ export class Problems {
 
   /** Records that a peer at `address` uses a member's ID with a different key pair. */
   recordImpostor(id: NodeId, address: string): void {
-    const shouldReport = this.impostorOf(id) === undefined;
+    const shouldReport = this.#impostorAddress(id) === undefined;
     this.#impostors.set(id, { address, atMs: this.env.now.monotonicMs });
     if (shouldReport) this.env.emit({ kind: "status" });
   }
 
-  /** Describes the server that recently used this member's ID, if any. */
-  impostorOf(id: NodeId): string | undefined {
+  /** Returns the address of the server that recently used this member's ID, if any. */
+  #impostorAddress(id: NodeId): string | undefined {
     const impostor = this.#impostors.get(id);
-    if (impostor === undefined || this.env.now.monotonicMs - impostor.atMs > IMPOSTOR_SHOWN_MS) return undefined;
-    return `another server, at ${impostor.address}, uses its ID with a different key pair and is rejected`;
-  }
-
-  /** Checks whether the member last reported an unwritable disk. */
-  rejectsWrites(id: NodeId): boolean {
-    return this.#unwritable.has(id);
+    return impostor && this.env.now.monotonicMs - impostor.atMs <= IMPOSTOR_SHOWN_MS ? impostor.address : undefined;
   }
 
   /** Checks whether a member is alive but has no stream in either direction. */
@@ -176,25 +171,31 @@ export class Problems {
     return this.#lastFailures.get(id);
   }
 
-  /** Describes the problems of a live member. */
-  of(id: NodeId): string[] {
-    const problems: string[] = [];
-    const unreachable = this.#unreachable.get(id);
-    if (unreachable?.isReported) problems.push(`connection failed: ${unreachable.reason}`);
-    if (this.#unwritable.has(id)) problems.push("its disk is full, failing or not responding");
-    const aheadMs = this.membership.contact(id).clockOffsetMs ?? 0;
-    // If the local clock is skewed, all other clocks only appear to be.
-    if (this.#clockAheadMs === undefined && Math.abs(aheadMs) >= CLOCK_SKEWED_MS) {
-      problems.push(`its clock is ${formatOffset(aheadMs)} ours`);
+  /** Lists the problems of a member, which may be this server. */
+  of(id: NodeId): Finding[] {
+    const findings: Finding[] = [];
+    const impostor = this.#impostorAddress(id);
+    if (impostor !== undefined) {
+      const detail = `another server, at ${impostor}, uses its ID with a different key pair and is rejected`;
+      findings.push({ code: "duplicate_id", detail });
     }
-    return problems;
+    if (!isLive(this.membership.members.get(id)!.state)) return findings;
+    const unreachable = this.#unreachable.get(id);
+    if (unreachable?.isReported) {
+      findings.push({ code: "connection_failed", detail: `connection failed: ${unreachable.reason}` });
+    }
+    if (this.#unwritable.has(id)) findings.push(DISK_UNWRITABLE);
+    const skew = this.#clockSkewOf(id);
+    if (skew !== undefined) findings.push({ code: "clock_skew", detail: `its clock is ${skew}` });
+    return findings;
   }
 
-  /** A description of the local clock's skew, if any. */
-  get ownClock(): string | undefined {
-    return this.#clockAheadMs === undefined
-      ? undefined
-      : `its clock is ${formatOffset(this.#clockAheadMs)} the other servers'`;
+  #clockSkewOf(id: NodeId): string | undefined {
+    if (this.#clockAheadMs !== undefined) { // The local clock is skewed, so all other clocks only appear to be.
+      return id === this.self ? `${formatOffset(this.#clockAheadMs)} the other servers'` : undefined;
+    }
+    const aheadMs = this.membership.contact(id).clockOffsetMs ?? 0;
+    return Math.abs(aheadMs) >= CLOCK_SKEWED_MS ? `${formatOffset(aheadMs)} ours` : undefined;
   }
 
   /** Handles the timer `member` by retrying the connection. */

@@ -20,15 +20,17 @@ function setUpProblems(names: string, offsetsMs: Record<string, number> = {}) {
   return { watch, levels, tried, member: (id: string) => members.get(id)!, offsetsMs, run: env.advance.bind(env) };
 }
 
+const details = (watch: Problems, id: string) => watch.of(id).map(({ detail }) => detail);
+
 Deno.test("Problems reports an unreachable live member once", () => {
   const { watch, levels, tried, run } = setUpProblems("abc");
   watch.failed({ address: "b:1" }, "it refused");
-  assert.deepEqual(watch.of("b"), [], "the member may just have crashed");
+  assert.deepEqual(details(watch, "b"), [], "the member may just have crashed");
   run(5_000);
   assert.deepEqual(tried(), ["b:1"]);
   watch.failed({ id: "b", address: "elsewhere:1" }, 'Cannot connect to "elsewhere:1": it timed out');
   watch.failed({ id: "b", address: "elsewhere:1" }, "it timed out");
-  assert.deepEqual(watch.of("b"), ["connection failed: it timed out"]);
+  assert.deepEqual(details(watch, "b"), ["connection failed: it timed out"]);
   assert.ok(watch.isUnreachable("b"));
   run(36_000);
   assert.deepEqual(tried(), ["b:1", "b:1"], "the connection is retried to detect recovery");
@@ -36,7 +38,7 @@ Deno.test("Problems reports an unreachable live member once", () => {
   watch.connected("b", "b:1");
   run(100_000);
   assert.deepEqual(tried(), ["b:1", "b:1"]);
-  assert.deepEqual(watch.of("b"), []);
+  assert.deepEqual(details(watch, "b"), []);
   assert.deepEqual(levels(), ["warn", "info"]);
 });
 
@@ -75,24 +77,23 @@ Deno.test("Problems reports a member whose disk is unwritable", () => {
   const { watch, levels } = setUpProblems("ab");
   watch.statusReceived("b", { diskRefuses: true });
   watch.statusReceived("b", { diskRefuses: true });
-  assert.deepEqual(watch.of("b"), ["its disk is full, failing or not responding"]);
-  assert.ok(watch.rejectsWrites("b"));
+  assert.deepEqual(details(watch, "b"), ["its disk is full, failing or not responding"]);
   watch.statusReceived("b", {});
-  assert.deepEqual(watch.of("b"), []);
+  assert.deepEqual(details(watch, "b"), []);
   assert.deepEqual(levels(), ["warn", "info"]);
 });
 
 Deno.test("Problems reports the local clock if it disagrees with the majority", () => {
   const { watch, levels, offsetsMs } = setUpProblems("abc", { b: -5_000, c: -5_400 });
   watch.statusReceived("b", {});
-  assert.equal(watch.ownClock, "its clock is 5 s ahead of the other servers'");
-  assert.deepEqual(watch.of("b"), []);
+  assert.equal(details(watch, "a")[0], "its clock is 5 s ahead of the other servers'");
+  assert.deepEqual(details(watch, "b"), []);
   for (const id of "bc") offsetsMs[id] = -1_500;
   watch.statusReceived("b", {});
-  assert.notEqual(watch.ownClock, undefined, "the skew clears only below the lower threshold");
+  assert.notEqual(details(watch, "a")[0], undefined, "the skew clears only below the lower threshold");
   for (const id of "bc") offsetsMs[id] = -500;
   watch.statusReceived("b", {});
-  assert.equal(watch.ownClock, undefined);
+  assert.equal(details(watch, "a")[0], undefined);
   assert.deepEqual(levels(), ["warn", "info"]);
 });
 
@@ -100,9 +101,9 @@ Deno.test("Problems reports a member's clock if the local one agrees with the ma
   const { watch, levels } = setUpProblems("abc", { b: 130_000, c: 20 });
   watch.statusReceived("b", {});
   watch.statusReceived("c", {});
-  assert.deepEqual(watch.of("b"), ["its clock is 2 min ahead of ours"]);
-  assert.deepEqual(watch.of("c"), []);
-  assert.equal(watch.ownClock, undefined);
+  assert.deepEqual(details(watch, "b"), ["its clock is 2 min ahead of ours"]);
+  assert.deepEqual(details(watch, "c"), []);
+  assert.equal(details(watch, "a")[0], undefined);
   assert.deepEqual(levels(), []);
 });
 
@@ -115,8 +116,8 @@ Deno.test("Problems detects an unreachable advertised address", () => {
   watch.connected("b", "10.0.0.9:53122");
   run(5_000);
   watch.failed({ address: "b:1" }, "it refused");
-  assert.deepEqual(watch.of("b"), ["connection failed: it refused"]);
+  assert.deepEqual(details(watch, "b"), ["connection failed: it refused"]);
   assert.ok(!watch.isUnreachable("b"), "the member is also reachable over its inbound stream");
   watch.connected("b", "b:1");
-  assert.deepEqual(watch.of("b"), []);
+  assert.deepEqual(details(watch, "b"), []);
 });

@@ -9,6 +9,7 @@ import type {
   WriteOutcome,
 } from "../core/mod.ts";
 import type { RecordKind, RecordView, Write } from "../records/mod.ts";
+import type { ClusterProblem } from "./cluster_problems.ts";
 import type { StoreState } from "./store_watch.ts";
 
 /** This server and the cluster as it sees it. */
@@ -22,6 +23,8 @@ export interface NodeStatus {
   readonly readiness: Readiness;
   /** In order of address, then id. */
   readonly members: readonly MemberStatus[];
+  /** Everything that an operator should fix, errors first. The cluster is healthy only while this is empty. */
+  readonly problems: readonly ClusterProblem[];
   /** Records and tombstones held. */
   readonly recordCount: number;
   /** Whether this server's disk accepts writes. */

@@ -33,3 +33,8 @@ export function keyFingerprints(
   if (!metadata?.publicKey) return undefined;
   return { own: metadata.publicKey.slice(0, FINGERPRINT_CHARACTERS), cluster: metadata.clusterKeyId };
 }
+
+/** Returns a server's hostname, or else its ID prefix. */
+export function serverName({ id, metadata }: Pick<MemberStatus, "id" | "metadata">): string {
+  return metadata?.hostname || id.slice(0, 8);
+}

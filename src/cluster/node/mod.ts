@@ -5,6 +5,7 @@
 export type * from "./contract.ts";
 export { auditRow, AuditRows } from "./audit_log.ts";
 export { checkDatabase, type DatabaseCheck } from "./check_database.ts";
+export { type ClusterProblem, diagnose, problemJson } from "./cluster_problems.ts";
 export {
   type ArchivedDatabase,
   archiveLocalData,
@@ -13,7 +14,7 @@ export {
   FreshStartError,
 } from "./fresh_start.ts";
 export { openServerIdentity } from "./identity.ts";
-export { isGone, keyFingerprints, memberPath } from "./member_path.ts";
+export { isGone, keyFingerprints, memberPath, serverName } from "./member_path.ts";
 export type { Messenger, MessengerEvents } from "./messenger.ts";
 export { mixedVersionError, outdatedMembers } from "./mixed_versions.ts";
 export { ClusterNode, type ForgetOutcome } from "./node.ts";
@@ -22,5 +23,5 @@ export { otherPeers } from "./other_peers.ts";
 export { EncryptedMessenger, type EncryptedMessengerOptions } from "./encrypted_messenger.ts";
 export { CLUSTER_ID as CLUSTER_ID_KEY, commitRows } from "./rows.ts";
 export { schedulerScope, withSchedulerScope } from "./scheduler_scope.ts";
-export { ANNOUNCED_CAPABILITIES, type Capability, hasCapability, shareUdp } from "../core/mod.ts";
+export { ANNOUNCED_CAPABILITIES, type Capability, hasCapability, PROBLEM_KINDS, shareUdp } from "../core/mod.ts";
 export { membersNamed } from "./member_lookup.ts";

@@ -17,6 +17,7 @@ import {
 } from "../core/mod.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId, type RecordKind, type RecordView, type Write } from "../records/mod.ts";
 import { publicKeyBytes } from "../wire/mod.ts";
+import { diagnose } from "./cluster_problems.ts";
 import type { Node, NodeStatus } from "./contract.ts";
 import type { Messenger } from "./messenger.ts";
 import { quarantineDamagedRows } from "./damaged_rows.ts";
@@ -25,7 +26,6 @@ import { otherPeers } from "./other_peers.ts";
 import { commitRows, loadStoredState, type StoredState } from "./rows.ts";
 import { type StoreState, StoreWatch, touchStore, tryStore } from "./store_watch.ts";
 import { printableStatus } from "./printable_status.ts";
-import { withSharedAddresses } from "./shared_address.ts";
 import { Throttle } from "./throttle.ts";
 import { upgradeStore } from "./upgrade.ts";
 import { ViewRounds } from "./view_rounds.ts";
@@ -236,22 +236,22 @@ export class ClusterNode implements Node {
   }
 
   status(): NodeStatus {
-    const { nodeId, bootId, cluster } = this.#options;
-    const members = withSharedAddresses(this.#core.memberStatuses)
+    const { nodeId, bootId, cluster, clock } = this.#options;
+    const members = this.#core.memberStatuses
       .map(printableStatus)
       .sort((a, b) =>
         compareStrings(a.metadata?.address ?? "", b.metadata?.address ?? "") || compareStrings(a.id, b.id)
       );
+    const view = { members, store: this.#storeWatch.state, damagedRows: this.#damagedRows };
     return {
       nodeId,
       bootId,
       clustered: cluster !== undefined,
       clusterId: this.#core.clusterId,
       readiness: this.#core.readiness,
-      members,
       recordCount: this.#core.table.size,
-      store: this.#storeWatch.state,
-      damagedRows: this.#damagedRows,
+      ...view,
+      ...diagnose(view, clock.wallMs()),
     };
   }
 

@@ -10,7 +10,6 @@ export function printableStatus(member: MemberStatus): MemberStatus {
   return {
     ...member,
     label: printable(member.label),
-    problem: member.problem && printable(member.problem),
     metadata: metadata && metadataOf(metadata),
   };
 }

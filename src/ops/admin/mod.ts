@@ -5,7 +5,15 @@
  * the server is stopped. File permissions are the only access control.
  */
 export { type Admin, AdminError, type Outcome, type PeerViews } from "./admin.ts";
-export { isGone, keyFingerprints, memberPath, type MemberStatus, shareUdp } from "../../cluster/node/mod.ts";
+export {
+  type ClusterProblem,
+  isGone,
+  keyFingerprints,
+  memberPath,
+  type MemberStatus,
+  problemJson,
+  shareUdp,
+} from "../../cluster/node/mod.ts";
 export { localAdmin } from "./local_admin.ts";
 export { adminRoutes } from "./routes.ts";
 export { connectAdmin } from "./socket_client.ts";

@@ -134,7 +134,7 @@ class Screen {
       picture: String(
         <ClusterZones members={status.members} views={peerViews.latest()} spaces={spaces} />,
       ),
-      summary: String(<ClusterSummaryFacts status={status} nowMs={clock.wallMs()} />),
+      summary: String(<ClusterSummaryFacts status={status} />),
     };
     return this.#shown;
   }

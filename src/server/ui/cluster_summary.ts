@@ -1,5 +1,7 @@
 import type { MemberStatus, Node, NodeStatus } from "../../cluster/node/mod.ts";
 
+export { serverName } from "../../cluster/node/mod.ts";
+
 /** Member counts for the cluster summary. */
 export interface ClusterSummary {
   readonly alive: number;
@@ -25,12 +27,6 @@ export function clusterSummary(status: NodeStatus): ClusterSummary {
     total: members.length,
     inSync,
   };
-}
-
-/** Returns a server's hostname, or else its ID prefix. */
-export function serverName(member: MemberStatus): string {
-  const hostname = member.metadata?.hostname ?? "";
-  return hostname === "" ? member.id.slice(0, 8) : hostname;
 }
 
 /** Counts spaces by server ID. */

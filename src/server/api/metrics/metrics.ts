@@ -1,7 +1,7 @@
 import { Hono, type MiddlewareHandler } from "hono";
 import { Counter, Gauge, Registry } from "prom-client";
 import { Permission } from "../../../model/accounts/mod.ts";
-import { isGone, type MemberStatus } from "../../../cluster/node/mod.ts";
+import { isGone, type MemberStatus, PROBLEM_KINDS } from "../../../cluster/node/mod.ts";
 import { RECORD_KINDS } from "../../../cluster/records/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import { addLinkMetrics } from "./link_metrics.ts";
@@ -141,6 +141,16 @@ function addRecordGauges(registry: Registry, { node }: ApiDeps): void {
 }
 
 function addMemberGauges(registry: Registry, { node }: ApiDeps): void {
+  new Gauge({
+    name: "knot_cluster_problems",
+    help: "Problems of the cluster that this server sees, by code. All are 0 while the cluster is healthy.",
+    labelNames: ["code", "severity"],
+    registers: [registry],
+    collect() {
+      for (const [code, { severity }] of Object.entries(PROBLEM_KINDS)) this.set({ code, severity }, 0);
+      for (const { code, severity } of node.status().problems) this.inc({ code, severity });
+    },
+  });
   new Gauge({
     name: "knot_members",
     help: "Cluster members known to this server, including itself, by state.",

@@ -196,6 +196,14 @@ export const OTHER_ROUTES: Readonly<Record<string, RouteDescription>> = {
     query: ["opinions"],
     response: z.array(z.object({ id: text, address: text, state: text, metadata: z.record(text, text) })),
   },
+  "GET /api/cluster-info/problems": {
+    summary: "List the cluster's problems, errors first",
+    response: z.object({
+      problems: z.array(
+        z.object({ code: text, severity: text, node_id: text, server: text, message: text, remedy: text }),
+      ),
+    }),
+  },
   "GET /api/users/whoami": { summary: "Get the current user", response: user },
   "PUT /api/users/whoami/ssh-public-key": {
     summary: "Set the current user's SSH public keys",

@@ -1,6 +1,6 @@
 import { Hono } from "hono";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
-import { isGone, keyFingerprints, type MemberStatus, type Node } from "../../../cluster/node/mod.ts";
+import { isGone, keyFingerprints, type MemberStatus, type Node, problemJson } from "../../../cluster/node/mod.ts";
 import { isCordoned, type Space } from "../../../model/spaces/mod.ts";
 import { respond } from "../response/respond.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
@@ -17,7 +17,8 @@ const STATES: Readonly<Record<MemberStatus["state"], string>> = {
 
 /**
  * `GET /api/cluster-info`: members sorted by address. `?opinions=1` adds each peer's view as JSON in `seen_by`, which
- * takes up to 3 s and reveals one-way partitions and blocked TCP ports.
+ * takes up to 3 s and reveals one-way partitions and blocked TCP ports. `GET /api/cluster-info/problems`: what an
+ * operator should fix.
  */
 export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
   const routes = new Hono<SignedIn>();
@@ -34,6 +35,11 @@ export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMi
     );
     return respond(c, members.sort((a, b) => a.address < b.address ? -1 : a.address > b.address ? 1 : 0));
   });
+  routes.get(
+    "/problems",
+    auth.permit(Permission.ViewClusterInfo),
+    (c) => respond(c, { problems: node.status().problems.map(problemJson) }),
+  );
   return routes;
 }
 

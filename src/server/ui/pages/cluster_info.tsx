@@ -29,7 +29,7 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
       <p class="visually-hidden" id="announce" role="status"></p>
       <div class="stack" data-events="/cluster-info/events">
         <div id="summary">
-          <ClusterSummaryFacts status={status} nowMs={nowMs} />
+          <ClusterSummaryFacts status={status} />
         </div>
         <section class="sheet" aria-labelledby="zones">
           <div class="card-head">
@@ -59,11 +59,11 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
 }
 
 /** The cluster's health and member counts. */
-export const ClusterSummaryFacts: FC<{ status: NodeStatus; nowMs: number }> = ({ status, nowMs }) => {
+export const ClusterSummaryFacts: FC<{ status: NodeStatus }> = ({ status }) => {
   const summary = clusterSummary(status);
   return (
     <div class="split">
-      <HealthCard needs={clusterAlerts(status, nowMs)} checks={clusterChecks(status)} />
+      <HealthCard needs={clusterAlerts(status)} checks={clusterChecks(status)} />
       <section class="sheet" aria-labelledby="cluster">
         <div class="card-head">
           <h2 id="cluster">{`${summary.alive} of ${summary.total} servers alive`}</h2>

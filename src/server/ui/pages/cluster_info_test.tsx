@@ -23,13 +23,14 @@ Deno.test("the member table shows drivers, spaces and free memory, or a dash if 
 
 Deno.test("the summary agrees with the table for every combination of peer state, sync state and problem", async () => {
   await using fixture = await uiFixture();
-  const problems = [{}, { problem: "clock skew" }, { problem: "other cluster", isForeign: true }];
-  const peers = (["alive", "suspect", "dead", "leaving", "left"] as const).flatMap((state) =>
+  const problems = [{}, { findings: [{ code: "clock_skew", detail: "its clock is 5 s ahead of ours" }] }] as const;
+  const peers = (["alive", "suspect", "dead", "leaving"] as const).flatMap((state) =>
     [true, false, undefined].flatMap((inSync) => problems.map((problem) => ({ state, inSync, ...problem })))
   );
   for (const peer of peers) {
-    const members = [SELF, memberStatus("gb", peer)];
-    const summary = String(<ClusterSummaryFacts status={{ ...fixture.node.status(), members }} nowMs={0} />);
+    fixture.node.setStatus({ members: [SELF, memberStatus("gb", peer)] });
+    const status = fixture.node.status(), { members } = status;
+    const summary = String(<ClusterSummaryFacts status={status} />);
     const count = (label: string, pattern: RegExp) =>
       column(label, members).filter((cell) => pattern.test(cell)).length;
     const total = count("State", /^(?!Left)/);

@@ -1,5 +1,6 @@
 import type { Context } from "hono";
 import type { Child, FC } from "hono/jsx";
+import type { NodeStatus } from "../../../cluster/node/mod.ts";
 import { Permission, type Principal } from "../../../model/accounts/mod.ts";
 import type { Collection } from "../../../model/resources/mod.ts";
 import { hostStateOf } from "../../../model/spaces/mod.ts";
@@ -26,12 +27,14 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
   const status = site.node.status();
   const seesCluster = status.clustered && principal.can(Permission.ViewClusterInfo);
   const needs = [
-    ...(seesCluster ? clusterAlerts(status, site.clock.wallMs()).map(withStep) : []),
+    ...problemsFor(principal, status),
     ...(principal.can(Permission.ViewClusterInfo) ? snapshotAlerts(site.node) : []),
     ...conflictsOf(principal, site),
   ];
   const tiles = await tilesOf(principal, site, seesCluster ? clusterSummary(status) : undefined);
   const checks = [...(seesCluster ? clusterChecks(status) : []), { isOk: true, text: "No name conflicts" }];
+  const showsHealth = managed(principal, site).length > 0 ||
+    (needs.length > 0 && principal.can(Permission.ViewClusterInfo));
   const content = (
     <>
       <PageTitle title="Dashboard" lead={`Hello ${principal.username}.`}>
@@ -41,7 +44,7 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
           ? <NewLink path="/templates" icon="layout-template" label="New template" />
           : null}
       </PageTitle>
-      {needs.length > 0 || managed(principal, site).length > 0 ? <HealthCard needs={needs} checks={checks} /> : null}
+      {showsHealth ? <HealthCard needs={needs} checks={checks} /> : null}
       <div class="tiles">
         {tiles.map(tileOf)}
       </div>
@@ -68,8 +71,14 @@ const NewLink: FC<{ path: string; icon: IconName; label: string }> = ({ path, ic
   </a>
 );
 
-function withStep(need: Alert): Alert {
-  return { ...need, step: { label: "View servers", path: "/cluster-info" } };
+/** Returns the cluster's problems. A user who may not see them must not be told that all is healthy either. */
+function problemsFor(principal: Principal, status: NodeStatus): Alert[] {
+  if (principal.can(Permission.ViewClusterInfo)) {
+    const step = status.clustered ? { label: "View servers", path: "/cluster-info" } : undefined;
+    return clusterAlerts(status).map((alert) => ({ ...alert, step }));
+  }
+  const detail = "An administrator can see the cause in Cluster Info.";
+  return status.problems.length === 0 ? [] : [{ tone: "warn", title: "A server has a problem", detail }];
 }
 
 const CONFLICT = "The same name was used on two servers during a network partition. Rename or delete the newer record.";

@@ -1,8 +1,7 @@
 import type { Child, FC } from "hono/jsx";
-import type { MemberStatus, NodeStatus } from "../../../cluster/node/mod.ts";
-import { clusterSummary, serverName } from "../cluster_summary.ts";
+import type { NodeStatus } from "../../../cluster/node/mod.ts";
+import { clusterSummary } from "../cluster_summary.ts";
 import { asSentence } from "../form_errors.ts";
-import { Moment } from "./moment.tsx";
 
 /** A problem that needs attention, with an optional action. */
 export interface Alert {
@@ -21,69 +20,13 @@ export interface HealthCheck {
 /** Further alerts probably share a cause and are only counted. */
 const ALERTS_SHOWN_MAX = 20;
 
-/** Returns cluster alerts, most severe first. Catching up is not an alert. */
-export function clusterAlerts({ store, members, damagedRows }: NodeStatus, nowMs: number): Alert[] {
-  const needs = members.flatMap((member) => alertOf(member, nowMs) ?? []);
-  needs.push(...members.flatMap((member) => certificateWarning(member, nowMs) ?? []));
-  if (store.kind === "refusing") {
-    needs.push({
-      tone: "bad",
-      title: "This server is read-only",
-      detail: "Its disk is not writable. See the server log for the cause.",
-    });
-  }
-  if (damagedRows > 0) {
-    needs.push({
-      tone: "bad",
-      title: "This server's database has corrupt rows",
-      detail: "Run “knot admin check” on the server, and see docs/troubleshooting.md.",
-    });
-  }
-  return needs.toSorted((a, b) => a.tone.localeCompare(b.tone));
-}
-
-/** Automated renewals run about a month before expiry, so less than this means that they fail. */
-const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
-
-function certificateWarning(member: MemberStatus, nowMs: number): Alert | undefined {
-  const expiresAtMs = member.metadata?.services?.certificateExpiresAtMs;
-  if (expiresAtMs === undefined || expiresAtMs - nowMs > CERTIFICATE_WARNING_MS) return undefined;
-  const hasExpired = expiresAtMs <= nowMs;
-  const date = new Date(expiresAtMs).toISOString().slice(0, 10);
-  return {
-    tone: hasExpired ? "bad" : "warn",
-    title: `The TLS certificate of ${serverName(member)} ${hasExpired ? "expired" : "expires"} on ${date}`,
-    detail: "Replace its certificate files, or check its log for ACME errors.",
-  };
-}
-
-function alertOf(member: MemberStatus, nowMs: number): Alert | undefined {
-  const name = serverName(member);
-  if (member.state === "dead") {
-    const contact = <Moment atMs={member.lastContactMs} nowMs={nowMs} never="never" isPast />;
-    return {
-      tone: "bad",
-      title: `${name} is unreachable`,
-      detail: (
-        <>
-          Last contact: {contact}.{member.problem === undefined ? "" : ` ${asSentence(member.problem)}`}{" "}
-          Check that the host is up, then check its knot log.
-        </>
-      ),
-    };
-  }
-  if (member.state === "suspect") {
-    return {
-      tone: "warn",
-      title: `${name} is not responding`,
-      detail: "Other servers are probing it to confirm the failure.",
-    };
-  }
-  if (member.state !== "alive" || member.problem === undefined) return undefined;
-  const detail = asSentence(member.problem);
-  return member.isForeign
-    ? { tone: "bad", title: `${name} is not replicating`, detail }
-    : { tone: "warn", title: `${name} has a problem`, detail };
+/** Converts the cluster's problems to alerts. */
+export function clusterAlerts({ problems }: NodeStatus): Alert[] {
+  return problems.map(({ severity, message, detail, remedy }) => ({
+    tone: severity === "error" ? "bad" : "warn",
+    title: message,
+    detail: detail === undefined ? remedy : `${asSentence(detail)} ${remedy}`,
+  }));
 }
 
 /** A card with the alerts or, if there are none, the results of the health checks. */

@@ -7,7 +7,6 @@ import type { SignedIn, Site } from "../site.ts";
 import { Icon } from "./icon.tsx";
 import { OtherServers } from "./other_servers.tsx";
 import { SignInNotice } from "./sign_in_notice.tsx";
-import { clusterAlerts } from "./health_card.tsx";
 
 /** Page layout options. */
 export interface PageHead {
@@ -189,9 +188,9 @@ const Menu: FC<{ site: Site; principal: Principal; active?: string }> = ({ site,
   </>
 );
 
-/** The menu badge with the number of cluster alerts. */
+/** The menu badge with the number of cluster problems. */
 const Problems: FC<{ site: Site }> = ({ site }) => {
-  const { length } = clusterAlerts(site.node.status(), site.clock.wallMs());
+  const { length } = site.node.status().problems;
   return length === 0 ? null : (
     <span class="tag warn end">
       {length}
