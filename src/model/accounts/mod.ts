@@ -6,7 +6,8 @@ export type * from "./contract.ts";
 export * from "./outcome.ts";
 export { type Accounts, type AccountsConfig, createAccounts } from "./accounts.ts";
 export { addressKey, AttemptLimiter } from "./sign_in/attempt_limiter.ts";
-export { auditEventOf, type AuditItem, type AuditQuery, type AuditService } from "./audit/audit_log.ts";
+export type { AuditItem, AuditQuery } from "./audit/audit_entry.ts";
+export { auditEventOf, type AuditService } from "./audit/audit_log.ts";
 export {
   type AuditValue,
   changeProperties,

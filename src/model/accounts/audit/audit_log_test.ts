@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { silentLog } from "../../../../tests/fakes/silent_log.ts";
 import { VirtualClock } from "../../../../tests/fakes/virtual_clock.ts";
-import { systemEntropy } from "../../../base/mod.ts";
-import { AUDIT_ROWS_MAX, type AuditEvent, AuditLog } from "./audit_log.ts";
+import { systemEntropy, yieldToEventLoop } from "../../../base/mod.ts";
+import { AUDIT_ROWS_MAX, type AuditEvent, AuditLog, WAITING_CHARACTERS_MAX } from "./audit_log.ts";
 import { type AuditRow, type AuditStore, memoryAuditStore } from "./audit_store.ts";
 
 const DAY_MS = 86_400_000;
@@ -24,8 +24,10 @@ function fixture(store: AuditStore = memoryAuditStore()) {
   });
   const note = (details: string, more: Partial<AuditEvent> = {}) =>
     audit.record({ actor: "ann", actorType: "User", event: "Group Create", details, ...more });
-  const found = async (...args: Parameters<typeof audit.find>) =>
-    (await audit.find(...args)).items.map(({ details }) => details);
+  const found = async (...args: Parameters<typeof audit.find>) => {
+    await yieldToEventLoop(); // Lets a pruning that has started finish.
+    return (await audit.find(...args)).items.map(({ details }) => details);
+  };
   return { clock, sure, log, audit, store, note, found };
 }
 
@@ -116,41 +118,99 @@ Deno.test("the size limit keeps the newest entries", async () => {
   assert.equal(kept[0].id, rows[10].id);
 });
 
-Deno.test("pruning scans the log once, and afterwards reads only expired entries", async () => {
-  const rows = memoryAuditStore();
-  let read = 0;
+/** Wraps a store to count the rows read, and to hold up readers after their first row. */
+function observedStore(rows = memoryAuditStore()) {
+  const reads = { count: 0, gate: Promise.resolve() };
   const store: AuditStore = {
     ...rows,
-    async *list(options?: { reverse?: boolean }) {
+    async *list(options) {
+      const { gate } = reads;
       for await (const row of rows.list(options)) {
-        read++;
+        reads.count++;
         yield row;
+        await gate;
       }
     },
   };
+  return { store, reads };
+}
+
+Deno.test("pruning scans the log once, and afterwards reads only expired entries", async () => {
+  const { store, reads } = observedStore();
   const { clock, note, audit } = fixture(store);
   for (let count = 0; count < 1_000; count++) note("early");
   for (let hour = 0; hour < 6; hour++) clock.advance(HOUR_MS);
   await audit.close(); // Waits for pending operations.
-  assert.ok(read >= 1_000 && read <= 1_010, `${read} rows were read`);
+  assert.ok(reads.count >= 1_000 && reads.count <= 1_010, `${reads.count} rows were read`);
 });
 
-Deno.test("an unwritable disk fails no caller, and queued entries are written after recovery", async () => {
+Deno.test("a page of recent entries reads the same rows at any log size, and has the exact count", async () => {
+  for (const size of [200, 5_000]) {
+    const { store, reads } = observedStore();
+    const earlier = fixture(store);
+    for (let at = 0; at < size; at++) {
+      earlier.note(`n${at}`, { actor: at % 2 ? "ann" : "bob" });
+      earlier.clock.advance(1);
+    }
+    const fromMs = earlier.clock.wallMs() - 10;
+    await earlier.audit.close();
+    const { audit } = fixture(store);
+    await audit.find({}, ALL);
+    const cost = async (query: Parameters<typeof audit.find>[0], start = 0) => {
+      reads.count = 0;
+      const { count, items } = await audit.find(query, { start, itemsMax: 20 });
+      return [count, items.length, reads.count];
+    };
+    assert.deepEqual(await cost({}), [size, 20, 20]);
+    assert.deepEqual(await cost({}, 20), [size, 20, 40]);
+    assert.deepEqual(await cost({}, size), [size, 0, 0]);
+    assert.deepEqual(await cost({ actor: "ann", event: "group" }), [size / 2, 20, 39]);
+    assert.deepEqual(await cost({ event: "Login Failed" }), [0, 0, 0]);
+    assert.deepEqual(await cost({ fromMs, text: "n" }), [10, 10, 11]);
+  }
+});
+
+Deno.test("a burst is stored whole while a count, a pruning and a search are reading", async () => {
+  const rows = memoryAuditStore(), { store, reads } = observedStore(rows);
+  const earlier = fixture(store);
+  for (const details of ["old 1", "old 2"]) earlier.note(details);
+  await earlier.audit.close();
+  const slowRead = Promise.withResolvers<void>();
+  reads.gate = slowRead.promise;
+  const { clock, audit, note } = fixture(store);
+  clock.advance(HOUR_MS);
+  const search = audit.find({ text: "old" }, ALL);
+  await yieldToEventLoop();
+  for (let at = 0; at < 20_000; at++) note("burst");
+  clock.advance(250);
+  await yieldToEventLoop();
+  assert.equal((await Array.fromAsync(rows.list())).length, 20_002);
+  slowRead.resolve();
+  assert.equal((await search).count, 2);
+  assert.equal((await audit.find({}, ALL)).count, 20_002);
+  assert.equal(audit.droppedCount, 0);
+});
+
+Deno.test("an unwritable disk fails no caller, and the log later reports what the queue could not hold", async () => {
   const store = memoryAuditStore();
   let full = true;
-  const { audit, note, found, log, clock } = fixture({
+  const { audit, note, found, log } = fixture({
     ...store,
     add: (rows) => full ? Promise.reject(new Error("no space left")) : store.add(rows),
   });
   note("kept");
   assert.deepEqual(await found({}, ALL), []);
   assert.match(log.lines.at(-1)!.message, /Cannot write to the audit log/);
-  for (let at = 0; at < 5_000; at++) note("more");
+  const properties = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`p${at}`, "x".repeat(500)]));
+  const recorded = WAITING_CHARACTERS_MAX / 10_000;
+  for (let at = 0; at < recorded; at++) note("more", { properties });
   assert.ok(log.lines.some(({ message }) => /Dropped audit log entries/.test(message)));
+  assert.ok(audit.droppedCount > 0);
   full = false;
-  clock.advance(1_000);
-  await audit.close();
-  assert.equal((await audit.find({}, ALL)).count, 5_000);
+  const { count, items } = await audit.find({}, ALL);
+  assert.equal(items[0].details, `${audit.droppedCount} entries were dropped because the disk was not writable`);
+  assert.equal(count, 1 + recorded - audit.droppedCount + 1);
+  assert.deepEqual(await found({ text: "kept" }, ALL), ["kept"]);
 });
 
 Deno.test("unreadable rows are skipped, and long strings are truncated", async () => {
