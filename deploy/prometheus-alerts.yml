@@ -81,6 +81,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} responds with internal errors"
           description: The server's log has the cause.
+      - alert: KnotPasswordGuessing
+        # Rate limits apply per server, so the rule adds up the whole cluster.
+        expr: sum by (job) (increase(knot_auth_failures_total[15m])) > 30
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster rejected {{ $value | humanize }} passwords or codes within 15 minutes"
+          description: Run knot audit --all-servers --event "Login Failed" to see the accounts and addresses.
+      - alert: KnotAuditEntriesDropped
+        expr: increase(knot_audit_entries_dropped_total[1h]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The audit log of {{ $labels.instance }} is incomplete"
+          description: The disk did not accept the entries. The server's log has the cause.
       - alert: KnotBackupOverdue
         expr: time() - knot_backup_last_success_timestamp_seconds > 26 * 3600
         for: 15m

@@ -5,6 +5,7 @@ import { Authenticator } from "./sign_in/authenticator.ts";
 import { AuditLog, type AuditService } from "./audit/audit_log.ts";
 import { type AuditStore, memoryAuditStore } from "./audit/audit_store.ts";
 import { OwnerIndex } from "./owner_index.ts";
+import { FailedAttempts } from "./credentials/failed_attempts.ts";
 import { CurrentPasswordCheck } from "./credentials/current_password.ts";
 import { PasswordHasher, type Passwords } from "./credentials/password.ts";
 import { warnOfUndecryptableSecrets } from "./secrets/sealed_check.ts";
@@ -31,6 +32,9 @@ export interface Accounts {
   readonly oidcIssuer: string | undefined;
   readonly setup: Setup;
   readonly audit: AuditService;
+  /** Returns the number of audit entries that were lost since the start, because the disk did not accept them. */
+  droppedAuditEntries(): number;
+  readonly failedAttempts: FailedAttempts;
   /** Credential management. */
   readonly access: UserAccess;
   readonly tokens: TokenStore;
@@ -105,8 +109,22 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     isClockConfirmed: () => node.isClockConfirmed(),
     ...(kept ?? MEMORY_AUDIT()),
   });
-  const setup = new Setup({ node, clock, entropy, log, hasher, file, addresses, url, timezone, audit, sealer });
-  const ownPassword = new CurrentPasswordCheck({ hasher, clock });
+  const failedAttempts = new FailedAttempts();
+  const setup = new Setup({
+    node,
+    failedAttempts,
+    clock,
+    entropy,
+    log,
+    hasher,
+    file,
+    addresses,
+    url,
+    timezone,
+    audit,
+    sealer,
+  });
+  const ownPassword = new CurrentPasswordCheck({ hasher, clock, failedAttempts });
   const access = new UserAccess({ node, entropy, hasher, sealer, sessions: store, tokens, ownPassword, audit });
   const authenticator = new Authenticator({ node, sessions: store, tokens, signInAge });
   const signIn = new SignIn({
@@ -119,6 +137,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     sealer,
     sessions: store,
     authenticator,
+    failedAttempts,
     addresses: config.ipRateLimiting ? addresses : undefined,
     totp: config.totp,
     ssoOnly: config.oidc?.ssoOnly,
@@ -134,6 +153,8 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     oidcIssuer: config.oidc?.issuer || undefined,
     setup,
     audit,
+    droppedAuditEntries: () => audit.droppedCount,
+    failedAttempts,
     access,
     tokens,
     sshKeys,

@@ -2,6 +2,7 @@ import type { Clock } from "../../../base/mod.ts";
 import type { RecordView } from "../../../cluster/records/mod.ts";
 import { AttemptLimiter } from "../sign_in/attempt_limiter.ts";
 import type { Rejection } from "../outcome.ts";
+import type { FailedAttempts } from "./failed_attempts.ts";
 import { BUSY, type Passwords } from "./password.ts";
 import { passwordHashOf } from "./imported_password.ts";
 
@@ -17,8 +18,10 @@ const LIMITS = { burst: 10, refillMs: 30_000 };
 export class CurrentPasswordCheck {
   readonly #hasher: Passwords;
   readonly #attempts: AttemptLimiter;
+  readonly #failed: FailedAttempts;
 
-  constructor({ hasher, clock }: { hasher: Passwords; clock: Clock }) {
+  constructor({ hasher, clock, failedAttempts }: { hasher: Passwords; clock: Clock; failedAttempts: FailedAttempts }) {
+    this.#failed = failedAttempts;
     this.#hasher = hasher;
     this.#attempts = new AttemptLimiter(LIMITS, () => clock.monotonicMs());
   }
@@ -31,6 +34,7 @@ export class CurrentPasswordCheck {
     if (password === "") return passwordRejection("is required for this change");
     const retryAfterSeconds = this.#attempts.take(user.id);
     if (retryAfterSeconds > 0) {
+      this.#failed.add("rate_limited");
       return {
         kind: "rate_limited",
         reason: "Too many attempts with an incorrect current password",
@@ -38,7 +42,8 @@ export class CurrentPasswordCheck {
       };
     }
     const right = await this.#hasher.verify(password, passwordHashOf(user));
-    if (right !== false) this.#attempts.refund(user.id);
+    if (right === false) this.#failed.add("current_password");
+    else this.#attempts.refund(user.id);
     if (right === "busy") return BUSY;
     return right ? undefined : passwordRejection("is incorrect");
   }

@@ -5,6 +5,7 @@ import { ClusterSecret } from "../secrets/cluster_secret.ts";
 import { ADMIN_ROLE_ID, recordId } from "../../../cluster/records/mod.ts";
 import { addressKey, type AttemptLimiter } from "./attempt_limiter.ts";
 import type { AuditService } from "../audit/audit_log.ts";
+import type { FailedAttempts } from "../credentials/failed_attempts.ts";
 import type { Caller, SetupOutcome } from "../contract.ts";
 import { BUSY, type Passwords } from "../credentials/password.ts";
 import { newSecret, secretsEqual } from "../credentials/secret.ts";
@@ -38,6 +39,7 @@ export interface SetupDeps {
   readonly sealer: Sealer;
   readonly file: SetupTokenFile;
   readonly addresses: AttemptLimiter;
+  readonly failedAttempts: FailedAttempts;
   readonly audit: AuditService;
   /** Time zone of the initial administrator. */
   readonly timezone: string;
@@ -89,8 +91,14 @@ export class Setup {
     if (early) return early;
     const address = addressKey(caller.ip);
     const retryAfterSeconds = addresses.take(address);
-    if (retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds };
-    if (!this.checkToken(token)) return { kind: "wrong_token" };
+    if (retryAfterSeconds > 0) {
+      this.#deps.failedAttempts.add("rate_limited");
+      return { kind: "rate_limited", retryAfterSeconds };
+    }
+    if (!this.checkToken(token)) {
+      this.#deps.failedAttempts.add("setup_token");
+      return { kind: "wrong_token" };
+    }
     addresses.refund(address);
     const checked = check(FirstUser, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };

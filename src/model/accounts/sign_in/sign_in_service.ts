@@ -5,6 +5,7 @@ import { addressKey, AttemptLimiter } from "./attempt_limiter.ts";
 import type { AuditService } from "../audit/audit_log.ts";
 import { ClusterSecret } from "../secrets/cluster_secret.ts";
 import type { Caller, SignInInput, SignInOutcome } from "../contract.ts";
+import type { FailedAttempts } from "../credentials/failed_attempts.ts";
 import { totpUri } from "../credentials/one_time_code.ts";
 import { KnownBrowsers } from "./known_browsers.ts";
 import { BUSY, type Passwords } from "../credentials/password.ts";
@@ -36,6 +37,7 @@ export interface SignInDeps {
   readonly entropy: Entropy;
   readonly log: Logger;
   readonly audit: AuditService;
+  readonly failedAttempts: FailedAttempts;
   readonly hasher: Passwords;
   readonly sealer: Sealer;
   readonly sessions: SessionStore;
@@ -98,7 +100,7 @@ export class SignIn {
   }
 
   async #verify({ email, password, totpCode = "" }: SignInInput, caller: Caller): Promise<SignInOutcome> {
-    const { node, hasher, log } = this.#deps;
+    const { node, hasher, log, failedAttempts } = this.#deps;
     if (node.status().readiness.kind !== "ready") {
       return {
         kind: "unavailable",
@@ -109,7 +111,10 @@ export class SignIn {
     const candidate = node.findByName("user", "email", account); // In a name conflict, this finds only the winner.
     const knownClient = candidate && this.#knownClient(candidate.id, caller);
     const attempt = this.#takeAttempt({ account, knownClient, address: addressKey(caller.ip) });
-    if (attempt.retryAfterSeconds > 0) return { kind: "rate_limited", retryAfterSeconds: attempt.retryAfterSeconds };
+    if (attempt.retryAfterSeconds > 0) {
+      failedAttempts.add("rate_limited");
+      return { kind: "rate_limited", retryAfterSeconds: attempt.retryAfterSeconds };
+    }
 
     const stored = candidate && passwordHashOf(candidate);
     const isCorrect = await hasher.verify(password, stored, { isUnknownClient: knownClient === undefined });
@@ -119,6 +124,7 @@ export class SignIn {
     }
     const user = candidate && node.get("user", candidate.id); // Re-read: the user may have changed during hashing.
     const userId = user?.id;
+    if (!candidate || !isCorrect) failedAttempts.add("password");
     if (!candidate) return this.#reject(caller, { reason: "no user has this email" });
     if (!isCorrect || !user || user.fields.password_hash !== candidate.fields.password_hash) {
       return this.#reject(caller, { userId, reason: "wrong password" });
@@ -137,6 +143,7 @@ export class SignIn {
     const code = this.#secondFactor.check(user, totpCode);
     if (code.kind === "rejected") {
       this.#sessionLimiter.refund(user.id);
+      failedAttempts.add("one_time_code");
       return this.#reject(caller, { userId, reason: "wrong one-time code" });
     }
     attempt.refund();

@@ -8,6 +8,7 @@ import { addLinkMetrics } from "./link_metrics.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
 import { addWebPortMetrics } from "./web_port_metrics.ts";
 import { addOperationGauges } from "./operation_metrics.ts";
+import { addSecurityMetrics } from "./security_metrics.ts";
 import { addSpaceMetrics } from "./space_metrics.ts";
 import { addSnapshotMetrics } from "./snapshot_metrics.ts";
 
@@ -39,6 +40,7 @@ export function createMetrics(deps: ApiDeps): Metrics {
   addOperationGauges(registry, deps);
   addRecordGauges(registry, deps);
   addMemberGauges(registry, deps);
+  addSecurityMetrics(registry, deps.accounts);
   addSpaceMetrics(registry, deps);
   addSnapshotMetrics(registry, deps);
   if (deps.webProxy) addWebPortMetrics(registry, deps.webProxy);

@@ -70,3 +70,24 @@ Deno.test("/readyz and metrics report an unwritable disk without its path, and r
   fixture.node.setStatus({ store: { kind: "writable" } });
   assert.equal((await fixture.send("GET", "/readyz")).status, 200);
 });
+
+Deno.test("wrong credentials are counted by cause, starting from a series of zero", async () => {
+  await using fixture = await apiFixture();
+  const as = await fixture.admin();
+  const failures = async () => {
+    const { text } = await fixture.send("GET", "/metrics", { as });
+    assert.match(text, /^knot_audit_entries_dropped_total 0$/m);
+    const series = text.matchAll(/^knot_auth_failures_total\{cause="(\w+)"\} (\d+)$/gm);
+    return Object.fromEntries(series.map(([, cause, count]) => [cause, Number(count)]));
+  };
+  const none = { password: 0, one_time_code: 0, current_password: 0, setup_token: 0, rate_limited: 0 };
+  assert.deepEqual(await failures(), none);
+  await fixture.user("ann");
+  const { sessionToken } = await fixture.signIn("ann");
+  const change = { password: "another long password", current_password: "a guess" };
+  assert.equal((await fixture.send("PUT", "/api/users/ann", { as: sessionToken, body: change })).status, 400);
+  for (const email of ["nobody@example.com", ...Array(12).fill("ann@example.com")]) {
+    await fixture.send("POST", "/api/auth", { body: { email, password: "a guess" }, ip: "198.51.100.9" });
+  }
+  assert.deepEqual(await failures(), { ...none, password: 11, rate_limited: 2, current_password: 1 });
+});
