@@ -75,8 +75,6 @@ export interface SpacesDeps
   readonly entropy: Entropy;
   readonly log: Logger;
   readonly server: ServerValues;
-  /** Runs Git configuration and setup in spaces, which needs a runtime that really executes scripts. */
-  readonly withSetup?: boolean;
   /** Announces the available drivers to the cluster. */
   readonly announce: (drivers: readonly DriverName[]) => void;
 }
@@ -138,7 +136,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     directoriesOf: (space) => workloads.directoriesOf(space),
     portVariablesOf: (space) => portEnvironment({ node, resources, server }, space, { isPermanent: false }),
   });
-  const environmentOf = deps.withSetup ? (local: LocalSpace) => environments.variablesOf(local) : undefined;
+  const environmentOf = (local: LocalSpace) => environments.variablesOf(local);
   const localSpaces = new LocalSpaces({ node, nodeId, drivers, clock, environmentOf });
   const idle: IdleTimers = new IdleTimers({
     node,
@@ -303,7 +301,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
       snapshots.start();
       drivers.start();
       sessions.start();
-      if (deps.withSetup) provisioner.start();
+      provisioner.start();
       for (const takeover of takeovers) takeover.start();
     },
     async close() {

@@ -51,7 +51,6 @@ export function startSpaces(
       nomad: server.nomad,
       configured: server.templateValues,
     },
-    withSetup: true,
     snapshotBackend: {
       ...stack.use(openRestic(server.snapshots, `${dataDir}/restic`)),
       config: server.snapshots,

@@ -67,6 +67,8 @@ export class SimulatedEngine implements Engine {
   readonly name: EngineName;
   /** Chooses the fault of each call. May also change the engine's state. */
   fault: (call: SimulatedCall) => Fault | undefined = () => undefined;
+  /** Starts the commands that {@link scriptOf} does not understand. */
+  interpret: (command: Command) => EchoShell | undefined = () => undefined;
   /** The contents of volumes as tar archives, by name. A volume without an entry is empty. */
   readonly volumeContents = new Map<string, Uint8Array>();
   /** The free space that `df` reports of a 20 KiB disk. By default, the engine does not reveal its disk. */
@@ -325,7 +327,8 @@ export class SimulatedEngine implements Engine {
     return this.#call("volumeSizes", "", () => new Map([...this.#volumes.keys()].map((name) => [name, 4096])));
   }
 
-  run(id: string, { command, terminal }: Command): Promise<Process> {
+  run(id: string, request: Command): Promise<Process> {
+    const { command, terminal } = request;
     return this.#call("run", id, () => {
       const { shells, spec } = this.#running(id);
       const script = command[3] === "knot-list"
@@ -333,7 +336,7 @@ export class SimulatedEngine implements Engine {
         : command[0] === "df"
         ? [`echo disk 20 0 ${this.freeKib} 0% /volumes`]
         : command;
-      const shell = new EchoShell(script, { isTerminal: terminal !== undefined });
+      const shell = this.interpret(request) ?? new EchoShell(script, { isTerminal: terminal !== undefined });
       shells.add(shell);
       return shell;
     });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { SingleHost } from "../../../tests/simulation/spaces/single_host.ts";
-import { memberOf } from "../../../tests/simulation/spaces/world.ts";
+import { memberOf } from "../../../tests/simulation/spaces/cluster.ts";
 
 const MINUTE_MS = 60_000, DAY_MS = 24 * 60 * MINUTE_MS;
 

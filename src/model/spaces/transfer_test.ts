@@ -6,7 +6,6 @@ Deno.test("a stopped scheduler space whose job mounts a user's volume cannot be 
   using zone = await SchedulerZone.start({ servers: 1 });
   const [host] = zone.hosts;
   await host.disk.write([
-    { op: "create", kind: "user", id: "bob", fields: { username: "bob", email: "bob@example.com" } },
     { op: "update", kind: "template", id: "shared", fields: { job: JSON.stringify({ volumes: ["USER-home"] }) } },
   ]);
   await zone.create(host, "web");

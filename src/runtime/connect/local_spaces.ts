@@ -18,7 +18,7 @@ export interface LocalSpacesDeps {
   readonly drivers: DriverRegistry;
   readonly clock: Clock;
   /** Returns extra `KEY=value` entries for every shell and command in a space. */
-  readonly environmentOf?: (local: LocalSpace) => Promise<readonly string[]>;
+  readonly environmentOf: (local: LocalSpace) => Promise<readonly string[]>;
 }
 
 /** Finds the instances of this server's spaces and starts processes in them. Performs no authorization. */
@@ -103,7 +103,7 @@ export class LocalSpaces {
     return {
       spaceId: space.space_id,
       shell: shell || space.shell || (preferred === DEFAULT_SHELL ? undefined : preferred),
-      environment: await environmentOf?.(local) ?? [],
+      environment: await environmentOf(local),
     };
   }
 

@@ -223,7 +223,7 @@ Deno.test("a lost volume is reported without a start, and pauses pruning until i
 Deno.test("a target does not let a source that runs knot 0.3 expire its copy", async () => {
   using world = await FilesWorld.start();
   const [a, b] = world.hosts;
-  world.outdated.add(a);
+  world.describe(a, { protocolMax: 3 });
   await world.settle();
   assert.match(b.spaces!.moves.verificationWarning([a.nodeId, b.nodeId]), /only verified by totals/);
   await moveAndEdit(world, b);

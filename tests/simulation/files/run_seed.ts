@@ -55,7 +55,7 @@ const DISASTERS: typeof FAULTS = {
 
 /** Throws if an edit disappears, or the space silently gets other files. Returns a description of each round. */
 export async function runFilesSeed(seed: number): Promise<string[]> {
-  using world = await FilesWorld.start(seed);
+  using world = await FilesWorld.start(seed, { hasSibling: seed % 2 === 0 });
   const history: string[] = [];
   try {
     await world.settle(OPERATIONS.snapshot(world, world.hosts[1]));

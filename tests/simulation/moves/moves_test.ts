@@ -81,7 +81,7 @@ Deno.test("a move in progress rejects conflicting requests until it is cancelled
   const [a, b, c] = world.hosts;
   const { service, moves } = c.spaces!;
   await world.move(a, b);
-  await world.until("the copy has begun", () => world.copies()[1] > 0);
+  await world.until(() => world.copies()[1] > 0);
   assert.equal((await service.act(OPERATOR, SPACE_ID, "start")).kind, "wrong_state");
   assert.equal((await service.update(OPERATOR, SPACE_ID, { selected_node_id: c.nodeId })).kind, "wrong_state");
   assert.equal(await world.move(c, c), "wrong_state");
@@ -93,15 +93,13 @@ Deno.test("a move in progress rejects conflicting requests until it is cancelled
 
 Deno.test("a move is rejected for other users, invalid targets and mixed versions", async () => {
   using world = await MoveWorld.start(1);
-  const [{ spaces, disk, nodeId }, b] = world.hosts;
+  const [{ spaces, nodeId }, b] = world.hosts;
   const request = async (input: unknown, principal = OPERATOR): Promise<string> =>
     JSON.stringify(await spaces!.moves.request(principal, world.space(), input));
   assert.match(await request({ node_id: b.nodeId }, { ...OPERATOR, userId: "ben", can: () => false }), /not_found/);
   assert.match(await request({}), /is required/);
   assert.match(await request({ zone: "moon" }), /matches no available server/);
   assert.match(await request({ node_id: nodeId }), /already is/);
-  disk.setStatus({
-    members: disk.status().members.map((member) => ({ ...member, metadata: { ...member.metadata!, protocolMax: 2 } })),
-  });
+  for (const host of world.hosts) world.describe(host, { protocolMax: 2 });
   assert.match(await request({ node_id: b.nodeId }), /requires knot 0.3/);
 });

@@ -6,16 +6,6 @@ import { findSpace, type LifecycleAction } from "../../../src/model/spaces/mod.t
 import type { Host } from "../spaces/host.ts";
 import { MoveWorld, SPACE_ID } from "./world.ts";
 
-/** Saves the servers' databases, and returns a function that restores them. The engines keep their state. */
-function snapshot(world: MoveWorld, hosts: readonly Host[]): () => void {
-  const saved = hosts.map(({ disk }) => [...disk.states.values()]);
-  return () =>
-    hosts.forEach((host, index) => {
-      world.kill(host);
-      host.disk.rollBack(saved[index]);
-    });
-}
-
 async function act(world: MoveWorld, action: LifecycleAction): Promise<string | undefined> {
   await world.during(world.hosts[0].spaces!.service.act(OPERATOR, SPACE_ID, action));
   return (await world.settle()).state?.phase;
@@ -33,7 +23,7 @@ async function handOverToDeadTarget(world: MoveWorld): Promise<void> {
   const [a, b] = world.hosts;
   const unsubscribe = a.disk.onChange(() => world.space(a).node_id === b.nodeId && world.kill(b));
   await world.move(a, b);
-  await world.until("the space is handed over", () => b.spaces === undefined);
+  await world.until(() => b.spaces === undefined);
   unsubscribe();
 }
 
@@ -41,10 +31,10 @@ Deno.test("a target restored to the middle of a completed move keeps and uses it
   using world = await MoveWorld.start(1);
   const [a, b] = world.hosts;
   await world.move(a, b);
-  await world.until("the copy has begun", () => world.copies()[1] > 0);
-  const restore = snapshot(world, [b]);
+  await world.until(() => world.copies()[1] > 0);
+  const restore = world.copyDataDirectories([b]);
   await world.settle();
-  restore();
+  await restore();
   b.start();
   await world.pass(30_000);
   await world.settle();
@@ -56,9 +46,9 @@ Deno.test("a target restored to before a space's return uses the newer of its tw
   const [a, b] = world.hosts;
   await moveThrough(world, b);
   await act(world, "stop");
-  const restore = snapshot(world, [a]);
+  const restore = world.copyDataDirectories([a]);
   await moveThrough(world, a);
-  restore();
+  await restore();
   await world.settle();
   assert.equal(await act(world, "start"), "running");
 });
@@ -67,9 +57,9 @@ Deno.test("after a rollback to before a move, selecting the target finds the mov
   using world = await MoveWorld.start(1);
   const [a, b] = world.hosts;
   await act(world, "stop");
-  const restore = snapshot(world, world.hosts);
+  const restore = world.copyDataDirectories(world.hosts);
   await moveThrough(world, b);
-  restore();
+  await restore();
   await world.settle();
   await world.during(a.spaces!.service.update(OPERATOR, SPACE_ID, { selected_node_id: b.nodeId }));
   assert.equal(await act(world, "start"), "running");
@@ -94,7 +84,7 @@ Deno.test("a space deleted before the target learns of the handover can be undel
   const outcome = await world.during(b.spaces!.service.undelete(OPERATOR, SPACE_ID));
   assert(outcome.kind === "created", outcome.kind);
   await world.during(b.spaces!.service.act(OPERATOR, outcome.id, "start"));
-  await world.until("the space runs", () => findSpace(b.disk, outcome.id)?.state?.phase === "running");
+  await world.until(() => findSpace(b.disk, outcome.id)?.state?.phase === "running");
   await world.pass(15_000);
   await world.passDays(8);
   assert.deepEqual(world.copies(), [0, 1, 0]);

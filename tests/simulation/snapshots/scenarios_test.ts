@@ -147,13 +147,16 @@ scenario("a recovery gives a space that has never run another server, under the 
   const { snapshots: { recoveries }, service } = cluster.entry, [lost, other] = cluster.hosts;
   const input = { name: "new", user_id: "ana", template_id: "box", selected_node_id: lost.nodeId };
   await cluster.during(service.create(OPERATOR, input));
+  await cluster.edit("template", "box", { disable_snapshots: true });
+  await cluster.during(service.create(OPERATOR, { ...input, name: "unsaved" }));
+  await cluster.settle(service.act(OPERATOR, cluster.space("unsaved").space_id, "start"));
   const { space_id } = cluster.space("new");
   cluster.setAlive(0, false);
   assert.equal((await recoveries.plan(OPERATOR, cluster.space("new"), {})).snapshot, null);
   assert.equal(await cluster.during(recoveries.recover(OPERATOR, cluster.space("new"), {})), space_id);
   await cluster.settle(service.act(OPERATOR, space_id, "start"));
   assert.deepEqual([cluster.space("new").node_id, statusOf(cluster.space("new"))], [other.nodeId, "running"]);
-  await assert.rejects(cluster.during(recoveries.recover(OPERATOR, cluster.space(), {})), /has no snapshots/);
+  await assert.rejects(cluster.during(recoveries.recover(OPERATOR, cluster.space("unsaved"), {})), /has no snapshots/);
 });
 
 scenario("forks and recovered spaces are saved as soon as they have their files", async (cluster) => {
@@ -231,7 +234,7 @@ scenario("history is closed to shared users, read tokens and a space's next owne
 
 scenario("restores and forks are rejected while any member is outdated", async (cluster) => {
   const { requests } = cluster.entry.snapshots, input = { snapshot_id: await cluster.save("one"), name: "copy" };
-  cluster.setAlive(2, true, { protocolMax: 3 });
+  cluster.describe(cluster.hosts[2], { protocolMax: 3 });
   await assert.rejects(requests.restore(OPERATOR, cluster.space(), input), /Restoring a space requires knot 0.4/);
   await assert.rejects(requests.fork(OPERATOR, cluster.space(), input), /Forking a space requires knot 0.4/);
 });

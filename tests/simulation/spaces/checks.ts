@@ -21,7 +21,11 @@ export async function violations(world: World): Promise<string[]> {
   }
   const [{ disk }, other] = world.hosts;
   const spaces = disk.list("space").map((record) => spaceOf(disk, record));
-  const problems = [...world.violations];
+  const problems = [
+    ...world.hosts.flatMap(({ destructiveCalls }) => destructiveCalls),
+    ...world.scripts.violations,
+    ...world.unfinishedSetups().map((id) => `the setup of ${id} has not ended`),
+  ];
   if (other.disk.list("space").map(({ version }) => version).join() !== spaces.map(({ version }) => version).join()) {
     problems.push("the servers do not have the same spaces");
   }

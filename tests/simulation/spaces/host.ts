@@ -1,5 +1,5 @@
 import { type Accounts, createAccounts } from "../../../src/model/accounts/mod.ts";
-import { type Clock, type Logger, type Random } from "../../../src/base/mod.ts";
+import { type Clock, type Random } from "../../../src/base/mod.ts";
 import { type Driver, DriverError, type EngineName } from "../../../src/runtime/drivers/mod.ts";
 import { createSpaces, type HostedSpaces, type SpacesDeps } from "../../../src/app/hosting.ts";
 import type { Node, Write, WriteOutcome } from "../../../src/cluster/node/mod.ts";
@@ -7,9 +7,10 @@ import { createResources, type Resources } from "../../../src/model/resources/mo
 import { MemoryNode } from "../../fakes/memory_node.ts";
 import { type Fault, type SimulatedCall, SimulatedEngine } from "../../fakes/simulated_engine.ts";
 import type { VirtualClock } from "../virtual_clock.ts";
+import type { SimulatedScripts } from "./scripts.ts";
 import { renderTemplate } from "./templates.ts";
 import type { SnapshotBackend } from "../../../src/runtime/snapshots/mod.ts";
-import { memoryWorkers } from "../../fakes/memory_snapshots.ts";
+import { type MemoryRepositories, memoryWorkers } from "../../fakes/memory_snapshots.ts";
 
 /** Maximum latencies without faults. */
 const COMMIT_MS_MAX = 20, CALL_MS_MAX = 2_000, PULL_MS_MAX = 60_000;
@@ -28,21 +29,22 @@ const ACCOUNTS = {
   totp: { enabled: false, window: 1, issuer: "" },
 };
 
-/** Dependencies of {@link Host}. */
-export interface HostDeps {
-  readonly nodeId: string;
-  readonly engines: readonly EngineName[];
+/** What distinguishes one simulated server from another. */
+export interface HostPlan {
+  /** Only Docker by default. */
+  readonly engines?: readonly EngineName[];
   /** Opens the scheduler drivers of a new process, given that process's clock. */
-  readonly schedulers?: (clock: Clock) => readonly Driver[];
+  readonly schedulers?: (host: Host, clock: Clock) => readonly Driver[];
+  readonly zone?: string;
+  /** Enables snapshots of the first engine's volumes. A server with a `store` also keeps snapshots. */
+  readonly snapshots?: { readonly config: SnapshotBackend["config"]; readonly store?: MemoryRepositories };
+}
+
+/** Dependencies of {@link Host}. */
+export interface HostDeps extends Pick<SpacesDeps, "nodeId" | "log" | "links" | "announce"> {
   readonly clock: VirtualClock;
   readonly random: Random;
-  readonly log: Logger;
-  readonly links?: SpacesDeps["links"];
-  readonly zone?: string;
-  /** Enables snapshots of the first engine's volumes. The world announces the `store` in the member's services. */
-  readonly snapshots?: Pick<SnapshotBackend, "config" | "store">;
-  readonly onViolation: (violation: string) => void;
-  readonly announce: (runtimes: readonly string[]) => void;
+  readonly scripts: SimulatedScripts;
 }
 
 /** A machine with a disk and container engines, and the server process on it, which may die at any moment. */
@@ -62,6 +64,8 @@ export class Host {
   readonly unreachableEngines = new Set<EngineName>();
   /** Containers that this server must not touch, as `ENGINE ID`. */
   readonly foreign = new Set<string>();
+  /** The calls that touched a foreign container or removed a volume. */
+  readonly destructiveCalls: string[] = [];
   readonly #deps: HostDeps;
   #process:
     | {
@@ -72,16 +76,17 @@ export class Host {
     }
     | undefined;
 
-  constructor(deps: HostDeps) {
+  constructor(readonly plan: HostPlan, deps: HostDeps) {
     this.#deps = deps;
     this.nodeId = deps.nodeId;
     const { clock, random } = deps;
     clock.promiseChainMax = PROMISE_CHAIN_MAX;
     this.disk = new MemoryNode(this.#wallClock(), { nodeId: deps.nodeId });
-    this.engines = deps.engines.map((name) => {
+    this.engines = (plan.engines ?? ["docker" as const]).map((name) => {
       const delayMs = ({ method }: SimulatedCall) => 1 + random.below(method === "pull" ? PULL_MS_MAX : CALL_MS_MAX);
       const engine = new SimulatedEngine({ clock, name, delayMs });
       engine.fault = (call) => this.#faultOf(name, call);
+      engine.interpret = (command) => deps.scripts.run(command, { isKilled: false });
       return engine;
     });
   }
@@ -97,7 +102,7 @@ export class Host {
 
   start(): void {
     if (this.#process !== undefined) return;
-    const { clock, random, log, announce, zone = "", snapshots } = this.#deps;
+    const { clock, random, log, announce } = this.#deps, { zone = "", snapshots, schedulers } = this.plan;
     const lifetime: Lifetime = { isOver: false };
     const node = this.#nodeFor(lifetime);
     const entropy = (length: number) => Uint8Array.from({ length }, () => random.below(256));
@@ -116,12 +121,11 @@ export class Host {
       resources: { ...resources, renderJob: renderTemplate },
       accounts: { ...accounts, audit: { find: () => Promise.resolve({ count: 0, items: [] }), record: () => {} } },
       engines: this.engines.map((engine) => boundTo(engine, lifetime)),
-      schedulers: this.#deps.schedulers?.(boundTo(this.#wallClock(), lifetime)),
+      schedulers: schedulers?.(this, boundTo(this.#wallClock(), lifetime)),
       clock: boundTo(this.#wallClock(), lifetime),
       entropy,
       log,
       server: { url: "http://knot.test", zone, timezone: "UTC" },
-
       announce,
     });
     this.#process = { spaces, accounts, resources, lifetime };
@@ -162,12 +166,12 @@ export class Host {
   }
 
   #faultOf(name: EngineName, { method, subject }: SimulatedCall): Fault | undefined {
-    const { random, onViolation } = this.#deps;
+    const { random } = this.#deps;
     this.calls++;
     if (["start", "stop", "remove"].includes(method) && this.foreign.has(`${name} ${subject}`)) {
-      onViolation(`${method} of a container that is not ours`);
+      this.destructiveCalls.push(`${method} of a container that is not ours`);
     }
-    if (method === "removeVolume") onViolation(`volume ${subject} was removed`);
+    if (method === "removeVolume") this.destructiveCalls.push(`volume ${subject} was removed`);
     if (this.unreachableEngines.has(name)) return new DriverError("unavailable", `${name} is unreachable`);
     if (this.failsNextStop && method === "stop") {
       this.failsNextStop = false;

@@ -1,9 +1,10 @@
 import { OPERATOR } from "../../../src/model/accounts/mod.ts";
 import type { LifecycleAction } from "../../../src/model/spaces/mod.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
+import { USERS } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import { TEMPLATES } from "./templates.ts";
-import { USERS, type World } from "./world.ts";
+import type { World } from "./world.ts";
 
 const MINUTE_MS = 60_000;
 /** Kept low, so that each space gets many requests. */
@@ -28,8 +29,8 @@ export function applyRandomEvent(world: World): void {
     world.clock.after(random.below(3 * MINUTE_MS), () => host.isDiskFull = false);
   } else if (chance < 95) host.clockOffsetMs = (random.below(3) - 1) * random.below(48 * 60) * MINUTE_MS;
   else {
-    world.isPartitioned = true;
-    world.clock.after(random.below(4 * MINUTE_MS), () => world.isPartitioned = false);
+    world.isolate(host);
+    world.clock.after(random.below(4 * MINUTE_MS), () => world.network.isolated.delete(host.nodeId));
   }
 
   function pick<T>(items: readonly T[]): T {
@@ -53,6 +54,7 @@ export function applyRandomEvent(world: World): void {
       name: `s${random.below(50)}-box`,
       template_id: pick(Object.keys(TEMPLATES)),
       user_id: pick(USERS),
+      repo: pick(["", "https://git.test/shop.git"]),
       selected_node_id: pick(world.hosts).nodeId,
     };
     void spaces?.service.create(OPERATOR, input).then((outcome) => {
@@ -79,8 +81,8 @@ export function applyRandomEvent(world: World): void {
   }
 
   function kill(host: Host): void {
-    host.kill();
-    world.clock.after(random.below(2 * MINUTE_MS), () => host.start());
+    world.kill(host);
+    world.clock.after(random.below(2 * MINUTE_MS), () => world.revive(host));
   }
 
   /** Changes a container outside knot, as an operator might. */

@@ -20,7 +20,7 @@ const LINES_SHOWN = 60;
 
 /** Runs random requests and faults, heals, then starts and stops every space. @throws {Error} naming the seed */
 export async function runSpacesSeed(seed: number): Promise<void> {
-  const world = new World(seed);
+  using world = await World.start(seed);
   const expect = (when: string, problems: readonly string[]) => {
     if (problems.length === 0) return;
     const lines = world.log.lines.slice(-LINES_SHOWN).map(({ level, message, fields }) =>
@@ -28,7 +28,6 @@ export async function runSpacesSeed(seed: number): Promise<void> {
     );
     throw new Error(`Seed ${seed} failed:\n  ${when}: ${problems.join("\n  ")}\nEnd of the log:\n${lines.join("\n")}`);
   };
-  await world.begin();
   await world.pass(SETTLE_MINUTES * MINUTE_MS);
   const successor = world.hosts[0];
   const isInherited = successor.disk.get("space", INHERITED)?.fields.node_id === successor.nodeId;
@@ -76,7 +75,6 @@ export async function runSpacesSeed(seed: number): Promise<void> {
     ...(written > 0 ? [`${written} writes`] : []),
     ...(called > callsMax ? [`${called} engine calls`] : []),
   ]);
-  for (const host of world.hosts) host.kill();
 }
 
 /** A schedule starts and stops its spaces by the clock of their server, which may be days off. */

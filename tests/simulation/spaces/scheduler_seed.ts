@@ -47,15 +47,14 @@ function injectEvent(zone: SchedulerZone): void {
   const host = pick(zone.hosts), service = host.spaces?.service;
   const id = pick(host.disk.list("space").filter(({ id }) => id !== UNTOUCHED))?.id ?? "";
   const request = () => service?.act(OPERATOR, id, pick(["start", "start", "stop", "restart", "update"] as const));
-  const toggle = (set: Set<typeof host>) => set.delete(host) || set.add(host);
   const crashOrRestart = () => service === undefined ? host.start() : host.kill();
   const deleted = service?.deletedSpaces(OPERATOR).at(0);
   void pick<() => unknown>([
     ...Array(5).fill(request),
     crashOrRestart,
     crashOrRestart,
-    () => toggle(zone.partitioned),
-    () => toggle(zone.disconnected),
+    () => zone.network.isolated.delete(host.nodeId) || zone.isolate(host),
+    () => zone.disconnected.delete(host) || zone.disconnected.add(host),
     () => host.isDiskFull = zone.random.below(3) === 0,
     () => host.clockOffsetMs = zone.random.below(10 * MINUTE_MS),
     () => deleted ? service?.undelete(OPERATOR, deleted.space_id) : service?.delete(OPERATOR, id),

@@ -1,54 +1,30 @@
 import assert from "node:assert/strict";
 import { OPERATOR } from "../../../src/model/accounts/mod.ts";
-import { seededRandom } from "../../../src/base/mod.ts";
 import type { HostedSpaces } from "../../../src/app/hosting.ts";
 import type { Value } from "../../../src/cluster/node/mod.ts";
 import type { Space } from "../../../src/model/spaces/mod.ts";
-import { silentLog } from "../../fakes/silent_log.ts";
-import { VirtualClock } from "../virtual_clock.ts";
-import { Host } from "./host.ts";
+import { SpaceCluster, spaceRecord, templateRecord } from "./cluster.ts";
 import { TEMPLATES } from "./templates.ts";
-import { memberOf } from "./world.ts";
 
 const MINUTE_MS = 60_000;
 
 /** A simulated server with Docker and no random faults. */
 export class SingleHost {
-  readonly clock = new VirtualClock();
-  readonly host: Host;
-
-  constructor() {
-    this.clock.settleAlways();
-    this.host = new Host({
-      nodeId: "00000000-0000-7000-8000-000000000001",
-      engines: ["docker"],
-      clock: this.clock,
-      random: seededRandom(1),
-      log: silentLog(),
-      onViolation: () => {},
-      announce: (runtimes) =>
-        this.host.disk.setStatus({ members: [memberOf(this.host.nodeId, { self: true, runtimes })] }),
-    });
-  }
+  readonly cluster = new SpaceCluster({ hosts: [{}] });
+  readonly clock = this.cluster.clock;
+  readonly host = this.cluster.hosts[0];
 
   get spaces(): HostedSpaces {
     return this.host.spaces!;
   }
 
-  /** Creates the user `ana` and three templates with these fields, and starts the server. */
+  /** Creates three templates with these fields, and starts the server. */
   async begin(template: Readonly<Record<string, Value>> = {}): Promise<void> {
-    const { disk } = this.host;
-    await disk.write([{
-      op: "create",
-      kind: "user",
-      id: "ana",
-      fields: { username: "ana", email: "ana@example.com" },
-    }]);
-    for (const id of ["home", "shared", "crashing"]) {
-      const fields = { name: id, platform: "docker", job: JSON.stringify(TEMPLATES[id]), active: true, ...template };
-      await disk.write([{ op: "create", kind: "template", id, fields }]);
-    }
-    this.host.start();
+    await this.cluster.begin(
+      ["home", "shared", "crashing"].map((id) =>
+        templateRecord(id, TEMPLATES[id], { platform: "docker", ...template })
+      ),
+    );
     await this.during(Promise.resolve());
   }
 
@@ -62,9 +38,8 @@ export class SingleHost {
 
   /** Creates a space and returns its ID. */
   async create(name: string, template_id: string): Promise<string> {
-    const fields = { name, template_id, user_id: "ana", node_id: this.host.nodeId };
     const id = `${template_id}-${name}`;
-    await this.during(this.host.disk.write([{ op: "create", kind: "space", id, fields }]));
+    await this.during(this.host.disk.write([spaceRecord(id, { name, template_id, node_id: this.host.nodeId })]));
     return id;
   }
 

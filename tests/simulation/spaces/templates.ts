@@ -28,6 +28,8 @@ export const TEMPLATES: Readonly<Record<string, SimulatedTemplate>> = {
   home: { platform: "docker", volumes: ["SPACE-home"] },
   shared: { platform: "container", volumes: ["SPACE-data", "cache"] },
   bare: { platform: "container", volumes: [] },
+  workstation: { platform: "container", volumes: ["USER-home"] },
+  project: { platform: "docker", volumes: ["SPACE-work", "USER-home"] },
   short: { platform: "container", volumes: ["SPACE-home"], uptimeMinutes: 9 },
   shift: { platform: "docker", volumes: ["SPACE-home"], schedule: SCHEDULE },
   crashing: { platform: "container", volumes: ["SPACE-home"], command: "echo no; exit 3" },
@@ -36,7 +38,7 @@ export const TEMPLATES: Readonly<Record<string, SimulatedTemplate>> = {
 };
 
 /** Templates whose spaces run until a user stops them. */
-export const LONG_RUNNING: readonly string[] = ["home", "shared", "bare"];
+export const LONG_RUNNING: readonly string[] = ["home", "shared", "bare", "workstation", "project"];
 
 /** Replaces YAML rendering, which needs a worker and real time. */
 export const renderTemplate: Resources["renderJob"] = ({ job }, { space, user }: JobValues): Promise<RenderedJob> => {

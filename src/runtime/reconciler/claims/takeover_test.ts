@@ -37,7 +37,7 @@ Deno.test("when the host dies, another server takes over within a minute without
 Deno.test("partitioned servers that both reach the scheduler leave claim and workload alone", async () => {
   using zone = await zoneWithSpace();
   const [host, other] = zone.hosts;
-  zone.partitioned.add(host);
+  zone.isolate(host);
   await zone.act(other, "web", "stop");
   await zone.clock.run(6 * MINUTE_MS);
   assert.deepEqual([workloadChanges(zone), zone.requests.includes("swap space claim")], [[], false]);
@@ -52,7 +52,7 @@ Deno.test("a former host that returns with stale records does not undo its succe
   host.kill();
   await zone.act(other, "web", "stop");
   await zone.clock.run(MINUTE_MS);
-  zone.partitioned.add(host);
+  zone.isolate(host);
   host.start();
   await zone.clock.run(3 * MINUTE_MS);
   assert.equal(zone.view(host, "web")?.wanted.run, true);
@@ -63,7 +63,7 @@ Deno.test("a successor does not obey a request older than the last one that the 
   using zone = await zoneWithSpace();
   const [host, other] = zone.hosts;
   await zone.act(host, "web", "stop");
-  zone.partitioned.add(host);
+  zone.isolate(host);
   await zone.act(host, "web", "start");
   host.kill();
   await zone.clock.run(3 * MINUTE_MS);
@@ -77,7 +77,7 @@ Deno.test("a successor does not obey a request older than the last one that the 
 Deno.test("an outage of the scheduler causes no takeover and no deletion, and a restart waits for its end", async () => {
   using zone = await zoneWithSpace();
   const [host, other] = zone.hosts;
-  zone.partitioned.add(host);
+  zone.isolate(host);
   zone.disconnected.add(host).add(other);
   await zone.act(host, "web", "restart");
   await zone.clock.run(8 * MINUTE_MS);
@@ -122,12 +122,12 @@ Deno.test("a volume that a stopped space of another host holds is neither listed
 Deno.test("creating or starting a space on a scheduler is rejected with the name of a member that runs knot 0.2", async () => {
   using zone = await SchedulerZone.start();
   const [host, other] = zone.hosts;
-  zone.outdated.add(other);
+  zone.describe(other, { protocolMax: 2 });
   await zone.settle(zone.create(host, "web"));
   await zone.act(host, "web", "start");
   assert.match(zone.view(host, "web")!.state!.reason, new RegExp(`Kubernetes.*${other.nodeId}`));
   const created = host.spaces!.service.create(OPERATOR, { name: "new", user_id: "ana", template_id: "shared" });
-  assert.match(JSON.stringify(await zone.settle(created)), new RegExp(`wrong_state.*${other.nodeId}`));
+  assert.match(JSON.stringify(await zone.settle(created)), /wrong_state.*knot2/);
   assert.deepEqual(workloadChanges(zone), []);
 });
 
