@@ -33,7 +33,8 @@ export interface AssessedVolume extends SpaceVolume {
 /** Lists a runtime's volumes with their verdicts. @throws {DriverError} */
 export async function assessVolumes(deps: AssessmentDeps, driver: Driver): Promise<AssessedVolume[]> {
   const { node, ledger, copies } = deps;
-  // Listed first, so that the records are at least as recent.
+  // The runtime is listed before the records are read. A volume is recorded before it is created, so every listed
+  // volume then has its record.
   const [volumes, instances] = await Promise.all([driver.volumes.list(), driver.instances()]);
   await deps.claims.refresh(driver);
   const locator = new SpaceLocator(deps);
@@ -91,7 +92,8 @@ function isUnaccounted(
 function holderFacts({ ledger, locator, driver }: Context, entry: LedgerEntry, name: string): HolderFacts {
   const { space_id: spaceId, has_departed } = entry, currentId = locator.current(spaceId)?.space_id;
   let location = locator.locate(spaceId);
-  // Any server of a scheduler can mount the volume. An undeleted space uses the volumes of its own entry.
+  // On a scheduler, every server can mount the volume, so a space on another server still uses it. An undeleted space
+  // that has its own ledger entry uses that entry's volumes, and no longer these.
   if (location === "elsewhere" && driver.capabilities.shared && !has_departed) location = "here";
   if (location === "here" && currentId !== spaceId && (has_departed || ledger.get(currentId!))) location = "elsewhere";
   return {

@@ -1,7 +1,11 @@
 /**
  * Pure rules that decide which runtime volume a template's volume refers to.
  *
- * A binding is a volume's identity, `OWNER:USER_ID:KEY`, which survives renames. It is mapped to a runtime name once.
+ * Templates build volume names from values that can change, such as `${{ .user.username }}-home`. If knot used only the
+ * rendered name, renaming the user would give the space an empty volume, and a new user with the old name would get the
+ * files. A **binding** identifies the volume independently of those values. It has the form `OWNER:USER_ID:KEY`, where
+ * the owner says whose volume it is (such as `space` or `user`), and the key is the name with its placeholders
+ * unfilled. A binding is mapped to a runtime name once, and only a move or restore changes that mapping.
  */
 import { posix } from "node:path";
 import { TOOLS_VOLUME } from "../drivers/mod.ts";
@@ -47,7 +51,7 @@ export function movedVolumeName(
 interface VolumeContext {
   readonly own: VolumeHolder;
   readonly others: readonly VolumeHolder[];
-  /** The template spells the name out, so no user chose it. */
+  /** The template contains the name literally, so no user could have chosen it to reach another user's volume. */
   readonly isLiteral: boolean;
   /** The runtime has an unrelated volume of the rendered name. */
   readonly isForeign?: boolean;
@@ -89,8 +93,13 @@ export function resolveVolume(
 }
 
 /**
- * Returns the bindings for volumes that a space holds by name only. A volume is recognized as the copy of the latest
- * move, by its rendered name or, if the user or space has been renamed, as the only mounted one whose name fits the key.
+ * Returns the bindings for volumes that a space knows by name only, such as those of an earlier release. Each of the
+ * template's volumes is matched with the first of these that gives exactly one candidate:
+ *
+ * 1. The volume that the latest move created for it.
+ * 2. The volume with its rendered name.
+ * 3. A mounted volume whose name fits its key, such as `bob-home` for `{user.username}-home`. This finds the volume of
+ *    a user or space that has been renamed.
  *
  * @param isSameSpec the template is unchanged since the volumes were mounted
  */

@@ -13,7 +13,10 @@ import { type AssessedVolume, type AssessmentDeps, assessVolumes, protectionOf }
 const COUNT_INTERVAL_MS = 3_600_000;
 /** Interval between checks for lost volumes, which is long because an idle server should cost almost nothing. */
 const CHECK_INTERVAL_MS = 15 * 60_000;
-/** A volume can only be removed after its container, so a check follows a container's change by this long. */
+/**
+ * Delay between a container's change and the check for lost volumes. Someone who removes a volume by hand must remove
+ * its container first, so that is when a loss is likely.
+ */
 const CHECK_DELAY_MS = 10_000;
 /** Lets the drivers and peers of a starting server become available. */
 const START_DELAY_MS = 5_000;
@@ -21,7 +24,7 @@ const RETRY_MS = 10_000;
 const CONCURRENCY = 4;
 const CLOSE_TIMEOUT_MS = 1_000;
 
-/** The keys of the queue, besides the IDs of copies to ask about. */
+/** The queue's fixed tasks. Any other key is the ID of a copy, about which its space's host must be asked. */
 const COUNT = "count", ABORTED = "aborted", CHECK = "check", RECHECK = "recheck";
 
 /** Dependencies of {@link VolumeCollector}. */
@@ -32,7 +35,10 @@ export interface VolumeCollectorDeps extends AssessmentDeps {
   readonly log: Logger;
 }
 
-/** Counts retention time on the monotonic clock, and deletes what `plan.ts` allows. Nothing else deletes a volume. */
+/**
+ * Counts down the retention of unused volumes, and deletes those that `plan.ts` allows. Nothing else deletes a volume.
+ * Time is counted on the monotonic clock while the server runs, so neither downtime nor a wrong date deletes anything.
+ */
 export class VolumeCollector {
   readonly #deps: VolumeCollectorDeps;
   readonly #queue: WorkQueue;
@@ -75,12 +81,12 @@ export class VolumeCollector {
     await this.#queue.close(CLOSE_TIMEOUT_MS);
   }
 
-  /** Deletes the copies of aborted moves soon, as far as their originals still exist. */
+  /** Schedules the deletion of the partial copies of failed moves, provided that their originals still exist. */
   collectAborted(): void {
     this.#queue.add(ABORTED);
   }
 
-  /** Checks for lost volumes soon. */
+  /** Schedules a check for lost volumes. */
   recheck(): void {
     this.#queue.addAfter(RECHECK, CHECK_DELAY_MS);
   }
@@ -132,13 +138,19 @@ export class VolumeCollector {
     }
   }
 
-  /** Asks about an aborted copy until its space's host responds, without listing the runtime's volumes meanwhile. */
+  /**
+   * Asks a space's host whether it has the original of an aborted copy, and retries until it responds. Only then are
+   * the runtime's volumes listed, which is the expensive part.
+   */
   async #awaitHost(copy: VolumeCopy): Promise<void> {
     if (await this.#deps.confirmations.refresh(copy) === "failed") this.#queue.addAfter(copy.id, RETRY_MS);
     else this.#queue.add(ABORTED);
   }
 
-  /** Saves the elapsed time first, because a space whose time is up can no longer be undeleted. */
+  /**
+   * Saves the elapsed retention time, then deletes the volumes that are due. The time is saved first, so that a space
+   * can no longer be undeleted once the deletion of its volumes has begun.
+   */
   async #count(): Promise<void> {
     const { ledger, copies, drivers, log } = this.#deps;
     const locator = new SpaceLocator(this.#deps);
@@ -157,7 +169,8 @@ export class VolumeCollector {
   async #countEntry(locator: SpaceLocator, entry: LedgerEntry): Promise<void> {
     const location = locator.locate(entry.space_id);
     const elapsedMs = this.#stopwatches.lap(entry.space_id, location === "deleted");
-    // Recorded, because a tombstone hides where the space went.
+    // Protections are derived from the space's location, which its tombstone would no longer show. They are therefore
+    // saved while the space exists.
     const protections = Object.values(entry.volumes).flatMap((name): [string, Protection][] => {
       const protection = location === "here" ? undefined : protectionOf(locator, entry, name);
       return protection ? [[name, protection]] : [];
@@ -195,7 +208,8 @@ export class VolumeCollector {
   #observeDeletion(locator: SpaceLocator, record: LedgerEntry | VolumeCopy): void {
     const location = locator.locate(record.space_id);
     this.#stopwatches.observe("id" in record ? record.id : record.space_id, location === "deleted");
-    // Reset soon, because the tombstone of a second deletion would hide the undelete.
+    // The space was undeleted, so its countdown must be reset now. If it were deleted again first, nothing would show
+    // that the earlier time no longer counts.
     if (record.deleted_ms > 0 && location !== "deleted" && location !== "unknown") this.#queue.add(COUNT);
   }
 
@@ -248,7 +262,7 @@ export class VolumeCollector {
   }
 }
 
-/** Stops at the retention time, so that a volume that is kept anyway causes no further writes. */
+/** Adds elapsed time, up to the retention period. The cap saves an hourly write for a volume that is kept anyway. */
 function addTime(savedMs: number, elapsedMs: number): number {
   return Math.min(RETENTION_MS, savedMs + elapsedMs);
 }

@@ -27,7 +27,7 @@ export interface VolumeCopiesDeps {
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly log: Logger;
-  /** Called when a move is known to be aborted, so that its copy can go if the original exists. */
+  /** Called when an attempt is known to have failed, so that its partial copy can be deleted if the original exists. */
   readonly onAborted: () => void;
 }
 
@@ -39,9 +39,9 @@ export class VolumeCopies {
   readonly #deps: VolumeCopiesDeps;
   readonly #queue: WorkQueue;
   readonly #binding = new Mutex();
-  /** The copies that a transfer is writing. */
+  /** The IDs of the copies that are being written. */
   readonly #receiving = new Set<string>();
-  /** The copies whose transfer has failed in this process. */
+  /** The IDs of the copies whose attempt has failed in this process. */
   readonly #aborted = new Set<string>();
   #unsubscribe = (): void => {};
 
@@ -117,13 +117,14 @@ export class VolumeCopies {
     });
   }
 
-  /** Tells how far a copy's move is known to have come. */
+  /** Returns how far a copy's move is known to have progressed. */
   stageOf(copy: VolumeCopy): MoveFacts["stage"] {
     if (copy.stage === "retained") return "retained";
     if (this.#receiving.has(copy.id)) return "arriving";
     if (this.#isAborted(copy)) return "aborted";
     const { node } = this.#deps, space = findSpace(node, copy.space_id), move = space?.move_state;
-    // A lost source never ends its move.
+    // A move whose source is lost would stay in progress forever, so it counts as pending only while the source is
+    // reachable.
     const isPending = copy.stage === "bound" || this.#plan(copy) === "bind" ||
       (move?.id === copy.move_id && isInProgress(move) && hostStateOf(node, space!) === "reachable");
     return isPending ? "arriving" : "unconfirmed";
@@ -165,7 +166,11 @@ export class VolumeCopies {
     }
   }
 
-  /** A source that runs knot 0.3 deletes its copy a week after this write, even if this server dies meanwhile. */
+  /**
+   * Returns the write that tells the source that the space has run on its copy. It is omitted while any member runs
+   * knot 0.3, because such a source deletes its originals a week after this write, even if this server is lost
+   * meanwhile.
+   */
   #proofOf({ space_id: id, sequence }: VolumeCopy): Write[] {
     if (mixedVersionError(this.#deps.node.status(), "verified_moves", "Expiring a copy")) return [];
     return [{ op: "update", kind: "space", id, fields: { move_proven: sequence } }];

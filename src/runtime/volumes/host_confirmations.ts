@@ -1,6 +1,7 @@
 /**
- * Lets a server ask a space's host whether it still has the files of a copy: the one that a move left at its source, or
- * the partial one that a failed move left at its target.
+ * Lets a server ask a space's host whether the files of a copy still exist there. A source asks before it deletes the
+ * originals that a move left behind, and a target asks before it deletes the partial copy of a failed move. The host
+ * responds with the lineage of the space's volumes, in which the asking server looks for its move attempt.
  */
 
 import { z } from "zod";
@@ -18,7 +19,7 @@ import type { VolumeLosses } from "./losses.ts";
 const LINEAGE_SERVICE = "volumes.lineage";
 const QUERY_TIMEOUT_MS = 30_000;
 
-/** The transfers that each of a space's volumes descends from, by binding. */
+/** The move attempts that each of a space's volumes descends from, by binding. */
 const Lineage = z.record(z.string(), z.array(z.string()));
 type Lineage = z.output<typeof Lineage>;
 
@@ -34,7 +35,10 @@ export interface HostConfirmationsDeps {
   readonly clock: Clock;
 }
 
-/** Both sides of the query. Responses are only kept in memory, so a restarted server has no evidence. */
+/**
+ * Sends the query, and serves it to other servers. Responses are kept only in memory, so a restarted server must ask
+ * again before it deletes anything.
+ */
 export class HostConfirmations {
   readonly #deps: HostConfirmationsDeps;
   /** The last response about each copy: the host that gave it, and the volumes that it confirmed. */
@@ -77,7 +81,10 @@ export class HostConfirmations {
     this.#responses.delete(id);
   }
 
-  /** Reports on the volumes of a hosted space that has run on them, as far as the runtime still has them. */
+  /**
+   * Returns the lineage of a hosted space's volumes. It is empty until the space has run on them, and omits volumes
+   * that the runtime no longer has.
+   */
   async #lineageInUse(spaceId: string): Promise<Lineage> {
     const { node, nodeId, ledger, drivers, copies, losses } = this.#deps;
     const engine = ledger.get(spaceId)?.engine;

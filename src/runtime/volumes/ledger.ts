@@ -22,7 +22,10 @@ import {
 } from "./ledger_entry.ts";
 import { commit } from "./records.ts";
 
-/** The source of the entries that other hosts have in a shared runtime. */
+/**
+ * Access to the ledger entries of other servers that share a scheduler with this one. Each publishes its entries in the
+ * scheduler, as part of its claim on a space.
+ */
 export interface PeerClaims {
   /** Updates {@link VolumeLedger.peerEntries}. */
   refresh(driver: Driver): Promise<unknown>;
@@ -68,7 +71,7 @@ export class VolumeLedger implements DeletedSpaces {
     );
   }
 
-  /** Lists the entries of the other spaces in the same runtime. */
+  /** Lists the entries of the other spaces in the same runtime, which may share a volume or want the same name. */
   neighborsOf({ space_id, engine }: LedgerEntry): LedgerEntry[] {
     const local = this.list().filter((other) => other.engine === engine && other.space_id !== space_id);
     return [...local, ...this.peerEntries(engine)];
@@ -87,7 +90,10 @@ export class VolumeLedger implements DeletedSpaces {
     );
   }
 
-  /** Stores the entry of a space that was taken over, or removes that of a space that another server took over. */
+  /**
+   * Records a takeover on a scheduler. The new host passes the `fields` of the previous host's entry. The previous host
+   * passes undefined, to release its entry.
+   */
   async replace(spaceId: string, fields: object | undefined): Promise<void> {
     await this.#mutex.run(async () => {
       if (fields !== undefined) return await this.#save({ ...EntryFields.parse(fields), space_id: spaceId });
@@ -159,9 +165,10 @@ export class VolumeLedger implements DeletedSpaces {
     });
   }
 
-  /** Returns the transfers that the volumes which a space uses descend from, by binding. */
+  /** Returns the lineage of each volume that a space uses, by binding. Lost volumes have none. */
   lineageOf({ bindings, dropped, lineage }: LedgerEntry, { volume_loss }: Space): Record<string, string[]> {
-    // The record is checked too, because a rolled-back ledger has forgotten the loss.
+    // The space's record is checked for lost volumes too, because a ledger that was restored from a backup may not know
+    // of the loss.
     const isIntact = (name: string) => !dropped.includes(name) && !volume_loss?.volumes.includes(name);
     return Object.fromEntries(
       Object.entries(bindings).filter(([, name]) => isIntact(name) && Object.hasOwn(lineage, name))
@@ -169,11 +176,14 @@ export class VolumeLedger implements DeletedSpaces {
     );
   }
 
-  /** Records that a transfer is about to read a space's volumes, so that they can stand in for its partial copy. */
-  async recordTransfer(spaceId: string, names: readonly string[], transferId: string): Promise<void> {
+  /**
+   * Adds a move attempt to the lineage of the volumes that it is about to read. If the attempt fails, this proves to
+   * its target that the originals still exist, so that it can delete its partial copy.
+   */
+  async recordTransfer(spaceId: string, names: readonly string[], attemptId: string): Promise<void> {
     await this.update(spaceId, (entry) => {
       for (const name of names.filter((name) => holds(entry, name))) {
-        entry.lineage[name] = extendLineage(transferId, entry.lineage[name]);
+        entry.lineage[name] = extendLineage(attemptId, entry.lineage[name]);
       }
     });
   }
@@ -183,14 +193,20 @@ export class VolumeLedger implements DeletedSpaces {
     return { op: "update", kind: "kept_volume", id: spaceId, fields: { has_departed: true } };
   }
 
-  /** Records a completed move away from this server, in case a rollback of the database has erased the handover. */
+  /**
+   * Marks a space as departed if its record shows a completed move away from this server. The handover normally does
+   * that, but restoring the database from a backup can undo it.
+   */
   async trackDeparture({ space_id, node_id, move_state: move, move_proven = 0 }: Space): Promise<void> {
     const isComplete = move?.to === node_id && (move.phase === "done" || move_proven >= move.sequence);
     if (!isComplete || move.from !== this.#node.status().nodeId || this.get(space_id)?.has_departed !== false) return;
     await this.update(space_id, (entry) => entry.has_departed = true);
   }
 
-  /** Records what a space's record and instances show, before any step can change them. */
+  /**
+   * Brings an entry up to date with the space's record and with the volumes that its instances mount. Runs before each
+   * step of the reconciler, because the step may remove those instances.
+   */
   async track(space: Space, instances: readonly DriverInstance[]): Promise<void> {
     if (isTracked(this.get(space.space_id), space, instances)) return;
     for (const instance of instances) {
@@ -213,7 +229,7 @@ export class VolumeLedger implements DeletedSpaces {
     });
   }
 
-  /** Binds the volumes that an entry holds by name only; see {@link identifyVolumes}. */
+  /** Assigns bindings to the volumes that an entry knows by name only; see {@link identifyVolumes}. */
   async identify(
     spaceId: string,
     volumes: readonly JobVolume[],
@@ -280,7 +296,7 @@ export class VolumeLedger implements DeletedSpaces {
     });
   }
 
-  /** Sets the job hash of an instance that has none. */
+  /** Records the job hash of an instance whose hash is unknown, so that later changes of its job can be detected. */
   async recordBaseline({ spaceId, requestId }: Instance, jobHash: string): Promise<void> {
     if (this.get(spaceId)?.origins[requestId]?.job_hash) return;
     await this.update(spaceId, ({ origins: { [requestId]: origin } }) => {
@@ -288,7 +304,7 @@ export class VolumeLedger implements DeletedSpaces {
     });
   }
 
-  /** Records that a space has no other instance. Volumes that it does not mount are listed as unused. */
+  /** Records that this instance is the space's only one. Volumes that it does not mount become unused. */
   async retainOnly({ spaceId, requestId, volumes }: Instance): Promise<void> {
     await this.update(spaceId, (entry) => {
       entry.origins = Object.fromEntries(Object.entries(entry.origins).filter(([id]) => id === requestId));

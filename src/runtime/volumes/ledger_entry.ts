@@ -10,50 +10,94 @@ import { PROTECTIONS } from "./plan.ts";
 const Names = z.array(z.string()).catch(() => []);
 const NameMap = z.record(z.string(), z.string()).catch(() => ({}));
 
-/** The identity of a volume that a move or restore has filled, until the runtime has been asked for its real one. */
+/**
+ * The placeholder in `seen` for a volume that a move or restore has just filled. The volume is known to exist, but the
+ * runtime has not been asked for its identity yet.
+ */
 export const EXPECTED = "?";
 
-/** The copies of transfers further back than this are kept. */
+/**
+ * Maximum number of move attempts recorded per volume. A copy from an older attempt can no longer be matched to the
+ * volume, so it never expires.
+ */
 const LINEAGE_LENGTH_MAX = 32;
 
-/** The schema of a stored entry. */
+/** The stored fields of a {@link LedgerEntry}. Fields that an earlier release did not write get a safe default. */
 export const EntryFields = z.object({
   space: RestorableFields,
   engine: z.enum(DRIVER_NAMES).catch("docker"),
-  /** Runtime names of all volumes that the space has had, by rendered name. */
+  /**
+   * All volumes that the space has had on this server. Maps the rendered name, which the template produces, to the name
+   * in the runtime. The two differ if the rendered name was taken, or if a move or restore created the volume.
+   */
   volumes: NameMap,
-  /** Runtime names by binding; see `bindings.ts`. */
+  /** The volume that currently serves as each of the template's volumes. Maps a binding to a runtime name. */
   bindings: NameMap,
-  /** False while `volumes` has names that still have to be matched with the template. */
+  /**
+   * Whether every name in `volumes` has been matched with the template. It is false after volumes were found by name
+   * only, such as those of an earlier release, until the next start assigns their bindings.
+   */
   is_identified: z.boolean().catch(false),
-  /** Volumes that the current instance does not mount. */
+  /**
+   * The runtime names of the volumes that the current instance does not mount, such as one removed from the template.
+   */
   dropped: Names,
-  /** Volumes that knot manages although they lack its labels. */
+  /** The runtime names of the volumes that knot manages although they lack its labels, such as imported ones. */
   adopted: Names,
   /** The owner and rendered job that each instance was created for, by request ID. The hash is "" if unknown. */
   origins: z.record(z.string(), z.object({ user_id: z.string(), job_hash: z.string() })).catch(() => ({})),
-  /** Running time of this server since the space was deleted. */
+  /** How long this server has been running since the space was deleted. Downtime does not count towards retention. */
   deleted_ms: z.number().catch(0),
-  /** The space has moved to another server, so the volumes here are outdated and cannot undelete it. */
+  /**
+   * Whether the space has moved to another server. The volumes here are then outdated, and an undelete must not use
+   * them.
+   */
   has_departed: z.boolean().catch(false),
-  /** Why volumes never expire, by name. */
+  /** The volumes that never expire, each with the reason, by runtime name. */
   protections: z.record(z.string(), z.enum(PROTECTIONS)).catch(() => ({})),
-  /** The identities of the volumes that are known to have existed, by name. Null in entries of earlier releases. */
+  /**
+   * The volumes that are known to have existed, each with its identity in the runtime, by runtime name. A volume that
+   * was removed and created again has the same name but another identity, which is how a loss is noticed. Null in
+   * entries of earlier releases.
+   */
   seen: z.record(z.string(), z.string()).nullable().catch(null),
-  /** The transfers that each volume descends from, by name, the latest first: it was their original, or a verified copy. */
+  /**
+   * The lineage of each volume, by runtime name: the IDs of the move attempts that read this volume or produced it, and
+   * those of the volumes that it was copied from, the latest first. A volume with an attempt in its lineage has all the
+   * files that the attempt copied, or newer versions of them.
+   */
   lineage: z.record(z.string(), z.array(z.string())).catch(() => ({})),
-  /** The users whose files are in volumes that were out of use when the space was transferred, by name. */
+  /**
+   * The volumes that were already unused when the space was transferred, each with the ID of the owner at that time.
+   * They hold that user's files, which the new owner must not download.
+   */
   former_owners: NameMap,
-  /** The last `volume_replacement` that the bindings reflect. */
+  /** The ID of the last restore (`volume_replacement` in the space's record) that `bindings` reflects. */
   replacement_id: z.string().catch(""),
-  /** The space's report of lost volumes, for an undelete. */
+  /** A copy of the space's report of lost volumes, so that the report returns if the space is undeleted. */
   loss: VolumeLoss.nullable().catch(null),
 });
 
 /** The fields in which a new entry differs from one of an earlier release. */
 export const NEW_ENTRY = { is_identified: true, seen: {} };
 
-/** The host's record of a space's volumes. Outlives the space and is never replicated. */
+/**
+ * A server's record of the volumes that one space has, or once had, in its runtime. It is written before any volume is
+ * created, it outlives the space, and it is never replicated. It is the only evidence of whose files a volume holds, so
+ * every deletion is based on it.
+ *
+ * @example
+ * // The space mounts one volume. A restore replaced the previous one, which is kept until a user deletes it.
+ * const entry = {
+ *   space_id: "0192…",
+ *   space: { name: "web", user_id: "0191…" }, // Enough of the space's record to undelete it.
+ *   engine: "docker",
+ *   volumes: { "web-home": "web-home", "0192…-m0-5c1e…": "0192…-m0-5c1e…" },
+ *   bindings: { "space::{space.name}-home": "0192…-m0-5c1e…" },
+ *   dropped: ["web-home"],
+ *   protections: { "web-home": "restored" },
+ * };
+ */
 export interface LedgerEntry extends z.output<typeof EntryFields> {
   readonly space_id: string;
 }
@@ -61,22 +105,28 @@ export interface LedgerEntry extends z.output<typeof EntryFields> {
 /** The part of a space that an entry is created from. */
 export type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data">;
 
-/** Where the volumes that a space is bound to come from. */
+/** The origin of the volumes that a move or restore has produced for a space. */
 export interface Provenance {
-  /** The transfers that they descend from, by binding. */
+  /** The lineage of each volume, by binding. */
   readonly lineage?: Readonly<Record<string, readonly string[]>>;
-  /** The bindings of the owner's volumes that the space only holds for other spaces. They never expire. */
+  /**
+   * The bindings of user volumes that a drain sent along with this space, although the space does not mount them. They
+   * are kept for the owner's other spaces, and never expire.
+   */
   readonly unmounted?: readonly string[];
-  /** The ID of the restore's `volume_replacement`, or "" if it is unknown. The volumes that it replaces never expire. */
+  /**
+   * Set if a restore produced the volumes: the ID of its `volume_replacement`, or "" if that is unknown. The volumes
+   * that a restore replaces never expire.
+   */
   readonly replacementId?: string;
 }
 
-/** Adds a transfer to a volume's lineage. */
-export function extendLineage(transferId: string, earlier: readonly string[] = []): string[] {
-  return [transferId, ...earlier].slice(0, LINEAGE_LENGTH_MAX);
+/** Adds a move attempt to a volume's lineage. */
+export function extendLineage(attemptId: string, earlier: readonly string[] = []): string[] {
+  return [attemptId, ...earlier].slice(0, LINEAGE_LENGTH_MAX);
 }
 
-/** Checks whether an entry already reflects a space and its instances, as it does before most steps. */
+/** Checks whether an entry is up to date with a space and its instances. It usually is, which saves a write. */
 export function isTracked(entry: LedgerEntry | undefined, space: Space, instances: readonly Instance[]): boolean {
   if (entry === undefined) return instances.length === 0;
   if (entry.has_departed || entry.deleted_ms > 0) return false; // A move or a rollback has brought the space back.
@@ -100,14 +150,20 @@ export function setSpace(entry: LedgerEntry, space: LedgerSpace): void {
   entry.has_departed = false;
 }
 
-/** Adds a volume without displacing another one, and returns whether it is new. */
+/**
+ * Adds a volume to an entry, and returns whether it is new. If another volume has the same rendered name, the new one
+ * is listed under its runtime name.
+ */
 export function addVolume(entry: Pick<LedgerEntry, "volumes">, rendered: string, name: string): boolean {
   if (holds(entry, name)) return false;
   entry.volumes[Object.hasOwn(entry.volumes, rendered) ? name : rendered] = name;
   return true;
 }
 
-/** Binds an entry to the volumes of a move or restore, by binding. Those that they replace become unused. */
+/**
+ * Makes the volumes of a move or restore the space's current ones. `names` maps bindings to runtime names. The volumes
+ * that they replace stay in the entry as unused.
+ */
 export function bindVolumes(
   entry: LedgerEntry,
   names: Readonly<Record<string, string>>,

@@ -38,8 +38,9 @@ export class VolumeLosses {
   }
 
   /**
-   * Checks all spaces in a runtime, because they can share a volume. Must precede anything that would create a missing
-   * volume, and follow its creation. Throws if the volumes cannot be listed, or a finding cannot be recorded.
+   * Checks the volumes of all spaces in a runtime, because spaces can share a volume. Call it before anything that
+   * would silently create a missing volume, such as a start, and again afterwards to record the new volume's identity.
+   * Throws if the volumes cannot be listed, or if a finding cannot be recorded.
    */
   async check(driver: Driver): Promise<void> {
     const { ledger } = this.#deps;
@@ -52,9 +53,10 @@ export class VolumeLosses {
   }
 
   /**
-   * Ends the report of a loss, which lets pruning continue. Idempotent.
+   * Dismisses a space's report of lost volumes. Its snapshots, which are all kept while the report stands, can then be
+   * pruned again. Idempotent.
    *
-   * @param lossId the report that the user has seen. A later one is not dismissed.
+   * @param lossId the ID of the report that the user has seen. A later report is not dismissed.
    */
   async dismiss(principal: Principal, space: Space, lossId?: string): Promise<UpdateOutcome> {
     const { node, audit } = this.#deps, { space_id: id, name, volume_loss: loss } = space;

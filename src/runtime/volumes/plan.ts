@@ -3,50 +3,70 @@
 import { RETENTION_MS } from "../../model/spaces/mod.ts";
 
 /**
- * What has become of a space, following undeletes. `here`: it can mount this server's volumes. `unknown`: there is
- * neither a record nor a tombstone, which proves nothing.
+ * What has become of a space. If it was deleted and then undeleted, this describes the undeleted space.
+ *
+ * - `here`: it exists, and can mount this server's volumes.
+ * - `elsewhere`: it exists on another server.
+ * - `deleted`: this server has its tombstone.
+ * - `unknown`: this server has neither its record nor a tombstone, for example after its database was reset. The space
+ *   may still exist, so its volumes are kept.
  */
 export type SpaceLocation = "here" | "elsewhere" | "deleted" | "unknown";
 
-/** Why a volume never expires, even after its space's deletion. */
+/**
+ * The reasons for which a volume never expires, even after its space is deleted.
+ *
+ * - `restored`: a restore replaced it, so it may have files that are in no snapshot.
+ * - `recovered`: its space was recovered from a snapshot on another host, so it may have newer files than that space.
+ * - `user_volume`: it belongs to a user rather than to the space that has left it behind.
+ */
 export const PROTECTIONS = ["restored", "recovered", "user_volume"] as const;
 
 /** One of {@link PROTECTIONS}. */
 export type Protection = (typeof PROTECTIONS)[number];
 
-/** A space that has, or once had, a volume. */
+/** The facts about a holder: a space whose ledger entry lists the volume. A shared volume has several. */
 export interface HolderFacts {
   readonly spaceId: string;
   readonly location: SpaceLocation;
-  /** Running time of this server since the space's deletion. */
+  /** How long this server has been running since the space was deleted. */
   readonly deletedMs: number;
   /** The space's template or a restore has taken the volume out of use. */
   readonly isDropped: boolean;
   readonly protection?: Protection;
 }
 
-/** The part that a volume plays in a move. */
+/** The facts about a volume that a move has left on this server, as its source or as its target. */
 export interface MoveFacts extends Pick<HolderFacts, "spaceId" | "location" | "deletedMs"> {
   /**
-   * At the target, a copy is `arriving`, or `aborted` if a server saw the transfer fail, or else `unconfirmed`: its
-   * move seems to have failed, but the database may be older than the volume. The source's copy is `retained`.
+   * - `arriving`: at the target, the move is still in progress, or the space has not yet run on the volume.
+   * - `aborted`: at the target, one of the two servers saw this very attempt fail, so the volume is partial.
+   * - `unconfirmed`: at the target, the move seems to have failed, but no server saw that happen. The database may have
+   *   been restored from a backup, and the volume may hold the space's newest files.
+   * - `retained`: at the source, after the handover.
    */
   readonly stage: "arriving" | "aborted" | "unconfirmed" | "retained";
-  /** How long live hosts have used a verified copy of the volume. Undefined unless one confirms that it still does. */
+  /**
+   * For a `retained` volume: how long the space has run elsewhere on a verified copy of it. Undefined unless a live
+   * host confirms that it still does.
+   */
   readonly usedMs?: number;
-  /** A live host confirms that it has the volume from which an `aborted` copy was taken, or a verified copy of that. */
+  /** For an `aborted` volume: a live host confirms that it has the original, or a verified copy of the original. */
   readonly hasOriginal?: boolean;
-  /** A recovery has replaced the space with one that has older files. */
+  /** The space was replaced by a recovery from a snapshot, whose files may be older than this volume's. */
   readonly isRecovered?: boolean;
 }
 
 /** The input of {@link planVolume}. */
 export interface VolumeFacts {
-  /** knot did not create the volume, another server is in charge of it, or its use is not recorded yet. */
+  /**
+   * The volume is not this server's to judge: knot did not create it, another server of the same scheduler holds it, or
+   * its use is not recorded yet.
+   */
   readonly isUnaccounted: boolean;
   readonly holders: readonly HolderFacts[];
   readonly move?: MoveFacts;
-  /** A container mounts it, which may belong to a space that this server does not know of. */
+  /** A container mounts the volume. That container may belong to a space that this server does not know of. */
   readonly isMounted: boolean;
   /** This server is cut off or cannot store records, so it may have missed an undelete. */
   readonly mayBeOutdated: boolean;
@@ -58,7 +78,10 @@ export type KeepReason = Protection | "awaiting_host" | "move_incomplete" | "mov
 /** Why a volume expires. */
 type ExpiryReason = "space_deleted" | "moved" | "move_incomplete";
 
-/** The planner's decision about a volume. Users see all but those `in_use`, and can delete them. */
+/**
+ * The planner's decision about a volume: it is in use, kept without a time limit, counting down to its deletion, or due
+ * for deletion now. All but those in use are listed as unused volumes, which users can delete early.
+ */
 export type Verdict =
   | { readonly kind: "in_use" }
   | { readonly kind: "keep"; readonly reason: KeepReason }
@@ -76,7 +99,8 @@ export function planVolume(facts: VolumeFacts): Verdict {
 
   const protection = holders.find(({ protection }) => protection !== undefined)?.protection;
   if (protection !== undefined) return { kind: "keep", reason: protection };
-  // What a target received from a lost host can be newer than the snapshot that the space was recovered from.
+  // If the source of a move is lost, the files that reached the target can be newer than the snapshot from which the
+  // space was then recovered. Such a volume is kept although its space is deleted.
   const mayBeNewest = move?.isRecovered && move.stage !== "retained";
   if (spaces.length > 0 && spaces.every(({ location }) => location === "deleted") && !mayBeNewest) {
     const deletedMs = Math.min(...spaces.map(({ deletedMs }) => deletedMs));

@@ -1,4 +1,8 @@
-/** Finds the volumes that a rollback of this server's database has made it forget. */
+/**
+ * Repairs the ledger after this server's database was restored from an older backup. The ledger then lacks the moves,
+ * restores and undeletes since that backup, and a space would start with outdated or empty volumes. The space's
+ * replicated record, its containers and the names of the volumes still show what happened.
+ */
 
 import type { Node } from "../../cluster/node/mod.ts";
 import type { Driver, Instance } from "../drivers/mod.ts";
@@ -63,7 +67,7 @@ async function recoverMove({ ledger, drivers }: Deps, space: Space, { instances,
   const mounted = instances.flatMap(({ volumes = [] }) => volumes.map(({ name }) => name));
   const confirmed = Math.max(move?.phase === "done" ? move.sequence : move_proven, ...mounted.map(sequenceOf));
   const entry = ledger.get(spaceId), bindings = entry?.bindings ?? {};
-  // A restore has superseded the move's volumes on purpose.
+  // The volumes that a restore has replaced count as reflected, or they would be bound again and undo the restore.
   const reflected = Math.max(
     0,
     ...[...Object.values(bindings), ...Object.keys(entry?.protections ?? {})].map(sequenceOf),
@@ -75,7 +79,8 @@ async function recoverMove({ ledger, drivers }: Deps, space: Space, { instances,
   for (const driver of drivers.available.filter(mayHold)) {
     const moved = (await driver.volumes.list()).map(({ name }) => name).filter((name) => sequenceOf(name) > 0);
     const complete = moved.filter((name) => sequenceOf(name) === confirmed);
-    // A rollback can erase a move from the record. Without an entry, the alternative to its copy is an empty volume.
+    // The backup may predate the move, so the record may not confirm it. If the ledger has no entry for this space
+    // either, accept any copy that was not aborted. Otherwise the space would start with an empty volume.
     const found = entry || complete.length > 0 ? complete : moved.filter((name) => !isAborted(name));
     if (found.length === 0) continue;
     await ledger.adopt(space, driver.name, found);

@@ -210,7 +210,10 @@ function userOf({ name, holders }: AssessedVolume): string | undefined {
   return (binding && parseBinding(binding[0]).userId) || undefined;
 }
 
-/** Reads the first chunk, so that an early failure has its reason, and a cancellation removes the temporary workload. */
+/**
+ * Waits for the first chunk of an archive, and returns a stream of the whole archive. An early failure then reaches the
+ * caller as an error instead of an empty download, and cancelling the stream removes the temporary workload.
+ */
 async function started(archive: ReadableStream<Uint8Array>): Promise<ReadableStream<Uint8Array>> {
   const reader = archive.getReader(), first = [await reader.read()];
   return new ReadableStream({

@@ -7,7 +7,10 @@ import type { Driver, DriverName, DriverRegistry } from "../drivers/mod.ts";
 import { parseBinding } from "./bindings.ts";
 import type { PeerClaims, VolumeLedger } from "./ledger.ts";
 
-/** Separates the key of a superseded volume's binding from the volume's name. No template produces such a key. */
+/**
+ * Marks the binding of a superseded volume, which is a user's volume that a drain has copied to another server. No
+ * template can produce a key that contains it.
+ */
 const SUPERSEDED = "\nsuperseded:";
 
 /** Dependencies of this file's functions. */
@@ -89,8 +92,8 @@ export async function assertNoOtherWriter(
 }
 
 /**
- * Frees the binding of a volume that has been copied to another server, so that the copy can come back. The volume
- * remains its user's, is listed as unused, and never expires.
+ * Releases the binding of a user's volume that a drain has copied to another server. A later drain can then bring the
+ * newer files back without replacing this volume. It remains its user's, is listed as unused, and never expires.
  */
 export async function supersedeUserVolume(ledger: VolumeLedger, { name, engine, binding }: UserVolume): Promise<void> {
   for (
