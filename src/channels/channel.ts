@@ -3,7 +3,7 @@
 import { type ByteStream, StreamError } from "./byte_stream.ts";
 import { type Frame, FrameType, INITIAL_WINDOW_BYTES, jsonFrame, protocolError } from "./frame.ts";
 import { countGarbage } from "./garbage.ts";
-import { LaneSequencer, MAIN_LANE, TransferDetector } from "./lanes.ts";
+import { BulkDetector, LaneSequencer, MAIN_LANE } from "./lanes.ts";
 import { ReceiveWindow, type WindowPool } from "./receive_window.ts";
 
 /** The most that a channel sends before the next channel gets its turn. */
@@ -35,7 +35,7 @@ interface PendingWrite {
 /** A stream with its own credit. Data that arrived before the peer's reset can still be read. */
 export class Channel implements ByteStream {
   readonly id: number;
-  readonly detector: TransferDetector = new TransferDetector();
+  readonly detector: BulkDetector = new BulkDetector();
   readonly sequencer: LaneSequencer = new LaneSequencer();
   /** The lane of the outgoing direction. */
   lane: number = MAIN_LANE;

@@ -1,6 +1,6 @@
 /**
- * Frees the buffers of transfers while they are young. V8 schedules its cheap collections by the size of objects, not
- * of their buffers, so a transfer would cause full collections instead. They take a third of a server's CPU time.
+ * Frees the buffers of bulk streams while they are young. V8 schedules its cheap collections by the size of objects,
+ * not of their buffers, so a download would cause full collections instead. They take a third of a server's CPU time.
  */
 
 /** Each multiplexer that a byte passes counts it, so a collection follows every few megabytes. */

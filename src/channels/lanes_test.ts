@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { buffer } from "node:stream/consumers";
-import { LaneBalancer, MAIN_LANE, TransferDetector } from "./lanes.ts";
+import { BulkDetector, LaneBalancer, MAIN_LANE } from "./lanes.ts";
 import { type ByteStream, chunksOf, closeStream, Multiplexer, streamPair, wrapStream } from "./mod.ts";
 
-Deno.test("a blocked transfer lane delays no other channel, and its channel stays in order", async () => {
-  const [main, transfer] = [streamPair(), streamPair()];
+Deno.test("a blocked bulk lane delays no other channel, and its channel stays in order", async () => {
+  const [main, bulk] = [streamPair(), streamPair()];
   const unblocked = Promise.withResolvers<void>();
   const lanes = (stream: ByteStream) => [{
     ...wrapStream(stream, { read: () => unblocked.promise.then(() => stream.read()) }),
@@ -14,10 +14,10 @@ Deno.test("a blocked transfer lane delays no other channel, and its channel stay
   const accepted: ByteStream[] = [];
   new Multiplexer(main[1], {
     role: "server",
-    lanes: lanes(transfer[1]),
+    lanes: lanes(bulk[1]),
     onChannel: (c) => void accepted.push(c.accept()),
   });
-  const client = new Multiplexer(main[0], { role: "client", lanes: lanes(transfer[0]) });
+  const client = new Multiplexer(main[0], { role: "client", lanes: lanes(bulk[0]) });
   const [download, typing] = [(await client.open({})).stream, (await client.open({})).stream];
   const sent = randomBytes(100_000);
   await download.write(sent.subarray(0, 10));
@@ -30,7 +30,7 @@ Deno.test("a blocked transfer lane delays no other channel, and its channel stay
   assert.ok(sent.equals(await receiving));
 });
 
-Deno.test("LaneBalancer spreads transfers over the connected lanes, and reuses a freed one", () => {
+Deno.test("LaneBalancer spreads bulk streams over the connected lanes, and reuses a freed one", () => {
   const lanes = [{ isConnected: false }, { isConnected: false }, { isConnected: false }];
   const balancer = new LaneBalancer(lanes);
   assert.equal(balancer.assign(1, 0), MAIN_LANE);
@@ -40,13 +40,13 @@ Deno.test("LaneBalancer spreads transfers over the connected lanes, and reuses a
   assert.deepEqual([3, 1].map((id) => balancer.assign(id, 1_000)), [3, 1]);
 });
 
-Deno.test("TransferDetector classifies small responses as interactive, also after a transfer", () => {
-  const detector = new TransferDetector();
+Deno.test("BulkDetector classifies small responses as interactive, also after a bulk stream", () => {
+  const detector = new BulkDetector();
   detector.onWrite(1 << 30, 0);
-  assert.equal(detector.isTransfer, true);
+  assert.equal(detector.isBulk, true);
   for (let count = 0; count < 1_000; count++) {
     detector.onReceive();
     detector.onWrite(1_000, 5_000);
-    assert.equal(detector.isTransfer, false);
+    assert.equal(detector.isBulk, false);
   }
 });

@@ -42,14 +42,14 @@ export interface MultiplexerOptions {
   readonly windowPoolBytes?: number;
   /**
    * Lets windows grow even on a short path, for one client's stream that other multiplexers carry. Not for a connection
-   * that clients share, where one client's transfer would queue up in front of another's keystrokes.
+   * that clients share, where one client's bulk stream would queue up in front of another's keystrokes.
    */
   readonly isRelayed?: boolean;
   /** Pings at this interval, and closes the multiplexer after four intervals of silence. Off by default. */
   readonly keepaliveMs?: number;
   /** Saves an allocation per write. Only safe if the stream no longer refers to a chunk once its `write` resolves. */
   readonly reuseWriteBuffer?: boolean;
-  /** Further streams for transfers, in the same order at both ends. Order is then kept only within each channel. */
+  /** Further streams for bulk streams, in the same order at both ends. Order is then kept only within each channel. */
   readonly lanes?: readonly Lane[];
 }
 
@@ -164,7 +164,7 @@ export class Multiplexer {
   }
 
   #schedule(channel: Channel): void {
-    const lane = channel.detector.isTransfer ? this.#balancer.assign(channel.id, performance.now()) : MAIN_LANE;
+    const lane = channel.detector.isBulk ? this.#balancer.assign(channel.id, performance.now()) : MAIN_LANE;
     if (lane !== channel.lane) {
       this.#writers[channel.lane].unschedule(channel);
       this.#send({ type: FrameType.lane, channelId: channel.id, value: lane }, channel.lane);

@@ -28,7 +28,7 @@ async function copy(from: ByteStream, to: ByteStream, limit: number, released: P
   }
 }
 
-async function assertTransfers(from: ByteStream, to: ByteStream, sizes: readonly number[]): Promise<void> {
+async function assertDelivers(from: ByteStream, to: ByteStream, sizes: readonly number[]): Promise<void> {
   let total = 0;
   const writes = sizes.map((size) => from.write(NOISE.subarray(total, total += size)));
   assert.ok(NOISE.subarray(0, total).equals(await new ExactReader(to).read(total)));
@@ -45,7 +45,7 @@ function connect(client = new ResumableStream("client"), server = new ResumableS
 Deno.test("a resumable stream delivers every byte once despite cut, late and duplicate carriers", async () => {
   const property = fc.asyncProperty(writeSizes, writeSizes, fc.array(faultyCarrier), async (ups, downs, faults) => {
     const client = new ResumableStream("client"), server = new ResumableStream("server");
-    const transfers = Promise.all([assertTransfers(client, server, ups), assertTransfers(server, client, downs)]);
+    const deliveries = Promise.all([assertDelivers(client, server, ups), assertDelivers(server, client, downs)]);
     const endings: Promise<{ code: string }>[] = [];
     let afterNextAttach = () => {};
     for (const { up, down, outcome } of [...faults, { up: Infinity, down: Infinity, outcome: "silent" }]) {
@@ -68,8 +68,8 @@ Deno.test("a resumable stream delivers every byte once despite cut, late and dup
     }
     const codes: string[] = [];
     for (const ending of endings) void ending.then(({ code }) => codes.push(code));
-    await transfers;
-    await Promise.all([assertTransfers(client, server, [100]), assertTransfers(server, client, [100])]);
+    await deliveries;
+    await Promise.all([assertDelivers(client, server, [100]), assertDelivers(server, client, [100])]);
     assert.ok(!codes.includes("protocol"));
   });
   await fc.assert(property, { seed: 20_261_225, numRuns: 150 });

@@ -13,7 +13,7 @@ export const ENTRY_FILE = "entry.js";
 
 /**
  * Flags for running the bundles. Permissions and V8 flags are those of `deno task start`. A compiled executable is also
- * the agent, which needs `--allow-all` for FFI and /proc. Both call `gc()` during transfers. V8 flags have to be
+ * the agent, which needs `--allow-all` for FFI and /proc. Both call `gc()` during bulk streams. V8 flags have to be
  * embedded: a compiled executable ignores DENO_V8_FLAGS, and the `gc()` of node:v8 always collects the whole heap.
  */
 export const RUNTIME_FLAGS: readonly string[] = [

@@ -97,7 +97,7 @@ export class Connector implements EndpointListener, LinkSupervisor {
 
   async dialLane(link: ResumableLink, lane: number): Promise<void> {
     const member = this.#members.require(link.peer.nodeId);
-    // The main lane takes whichever path works now, and the transfer lanes follow it.
+    // The main lane takes whichever path works now, and the bulk lanes follow it.
     const { stream, path } = await this.#racePaths(member, {
       direct: lane === MAIN_LANE || link.path !== "relayed",
       relayed: lane === MAIN_LANE ? !isGone(member) : link.path === "relayed",

@@ -2,7 +2,7 @@
 
 import { type ByteStream, type Lane, ResumableStream, StreamError, wrapStream } from "../../channels/mod.ts";
 
-/** As large as a channel's largest window, so that a lane does not limit its transfer. */
+/** As large as a channel's largest window, so that a lane does not limit its bulk stream. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 
 /** How a lane detects a dead connection. */

@@ -9,7 +9,7 @@ import type { LinkHeader } from "./link_header.ts";
 import { type LinkSupervisor, ResumableLink } from "./resumable_link.ts";
 
 const CHANNELS_MAX = 8_192;
-/** A session keeps the window of its largest transfer, up to 4 MiB, for as long as it stays open. */
+/** A session keeps the window of its largest bulk stream, up to 4 MiB, for as long as it stays open. */
 const WINDOW_POOL_BYTES = 128 * 1024 * 1024;
 /** An idle link takes no new channels well before either end closes it, so that closing never races with opening. */
 const IDLE_RETIRE_MS = 4 * 60_000;

@@ -1,4 +1,4 @@
-/** A link that outlives its connections, and keeps transfers apart from interactive traffic. */
+/** A link that outlives its connections, and keeps bulk streams apart from interactive traffic. */
 
 import type { CancelTimer, Clock, Logger } from "../../base/mod.ts";
 import {
@@ -14,20 +14,20 @@ import { type Link, type LinkOptions, peerDown } from "./link.ts";
 import type { LinkPath } from "./link_header.ts";
 import { type LaneTiming, LinkLane } from "./link_lane.ts";
 
-/** Connections for transfers, in addition to the main one. Further transfers share them. Part of the protocol. */
-export const TRANSFER_LANES = 8;
-/** Traffic after which the transfer lanes are connected. A link that only serves a few calls never gets that far. */
-const TRANSFER_LANES_AFTER_BYTES = 16 * 1024;
+/** Connections for bulk streams, in addition to the main one. Further bulk streams share them. Part of the protocol. */
+export const BULK_LANES = 8;
+/** Traffic after which the bulk lanes are connected. A link that only serves a few calls never gets that far. */
+const BULK_LANES_AFTER_BYTES = 16 * 1024;
 
 const MAIN_TIMING: LaneTiming = { heartbeatSeconds: 2, timeoutSeconds: 8 };
-/** On a congested path, one record of a transfer can take many seconds. */
-const TRANSFER_TIMING: LaneTiming = { heartbeatSeconds: 10, timeoutSeconds: 40 };
+/** On a congested path, one record of a bulk stream can take many seconds. */
+const BULK_TIMING: LaneTiming = { heartbeatSeconds: 10, timeoutSeconds: 40 };
 /** Two minutes of outage, plus the time to reconnect. */
 const OUTAGE_SECONDS_MAX = 135;
 /** The time to replace a connection that the other end closed, for example because a proxy restarted. */
 const RECONNECT_SECONDS_MAX = 10;
-/** The delay after a failed attempt to connect a transfer lane. The main lane retries every second. */
-const TRANSFER_RETRY_SECONDS = 10;
+/** The delay after a failed attempt to connect a bulk lane. The main lane retries every second. */
+const BULK_RETRY_SECONDS = 10;
 /** Time allowed for notifying the peer that the link is closed. */
 const LINGER_MS = 100;
 
@@ -76,7 +76,7 @@ export class ResumableLink implements Link {
     this.peer = options.peer;
     this.#path = options.path;
     this.#main = new LinkLane(role, MAIN_TIMING, () => this.#onMainConnected());
-    const lanes = Array.from({ length: TRANSFER_LANES }, () => new LinkLane(role, TRANSFER_TIMING));
+    const lanes = Array.from({ length: BULK_LANES }, () => new LinkLane(role, BULK_TIMING));
     this.#lanes = [this.#main, ...lanes];
     this.#nextDialSeconds = this.#lanes.map(() => 0);
     this.attach(stream, { lane: MAIN_LANE, path: options.path });
@@ -122,16 +122,16 @@ export class ResumableLink implements Link {
 
   /** Continues a lane on a new connection, and takes ownership of that. */
   attach(stream: ByteStream, { lane, path }: { lane: number; path: LinkPath }): void {
-    if (this.#isClosed || lane > TRANSFER_LANES) return stream.reset();
+    if (this.#isClosed || lane > BULK_LANES) return stream.reset();
     if (lane === MAIN_LANE) this.#path = path;
     this.#lanes[lane].attach(lane === MAIN_LANE ? this.#watchTraffic(stream) : stream);
   }
 
   #watchTraffic(stream: ByteStream): ByteStream {
     const count = (bytes: number): void => {
-      if (this.#trafficBytes >= TRANSFER_LANES_AFTER_BYTES) return;
+      if (this.#trafficBytes >= BULK_LANES_AFTER_BYTES) return;
       this.#trafficBytes += bytes;
-      if (this.#trafficBytes >= TRANSFER_LANES_AFTER_BYTES) this.#dialMissingLanes();
+      if (this.#trafficBytes >= BULK_LANES_AFTER_BYTES) this.#dialMissingLanes();
     };
     return wrapStream(stream, {
       read: async () => {
@@ -165,9 +165,9 @@ export class ResumableLink implements Link {
     const main = this.#main;
     if (main.wasClosedByPeer && main.silentSeconds > RECONNECT_SECONDS_MAX) return peerDown();
     if (this.isPaused && this.#options.supervisor.hasRestarted(this.peer)) return peerDown();
-    // A transfer lane last received data up to one heartbeat before the outage.
+    // A bulk lane last received data up to one heartbeat before the outage.
     const isStuck = ({ hasUndeliveredData, silentSeconds }: LinkLane): boolean =>
-      hasUndeliveredData && silentSeconds > OUTAGE_SECONDS_MAX + TRANSFER_TIMING.heartbeatSeconds;
+      hasUndeliveredData && silentSeconds > OUTAGE_SECONDS_MAX + BULK_TIMING.heartbeatSeconds;
     if (main.silentSeconds > OUTAGE_SECONDS_MAX || this.#lanes.some(isStuck)) {
       return new StreamError("disconnected", "The other server was unreachable for more than two minutes");
     }
@@ -176,7 +176,7 @@ export class ResumableLink implements Link {
   #beginOutage(): void {
     this.#isInOutage = true;
     this.#options.log.warn("Link paused: the other server does not respond", { member: this.peer.nodeId });
-    // The transfer lanes share the path, and would take longer to notice.
+    // The bulk lanes share the path, and would take longer to notice.
     for (const lane of this.#lanes) if (lane !== this.#main) lane.disconnect();
   }
 
@@ -202,15 +202,15 @@ export class ResumableLink implements Link {
   #dialMissingLanes(): void {
     const { multiplexer: { role }, supervisor, log } = this.#options;
     if (role !== "client" || this.#isClosed) return;
-    const needsTransferLanes = this.#main.isConnected && this.#trafficBytes >= TRANSFER_LANES_AFTER_BYTES;
+    const needsBulkLanes = this.#main.isConnected && this.#trafficBytes >= BULK_LANES_AFTER_BYTES;
     for (const [lane, { isAttached }] of this.#lanes.entries()) {
-      if (isAttached || this.#ageSeconds < this.#nextDialSeconds[lane] || (lane !== MAIN_LANE && !needsTransferLanes)) {
+      if (isAttached || this.#ageSeconds < this.#nextDialSeconds[lane] || (lane !== MAIN_LANE && !needsBulkLanes)) {
         continue;
       }
       this.#nextDialSeconds[lane] = Infinity;
       supervisor.dialLane(this, lane).then(() => this.#nextDialSeconds[lane] = 0, (error) => {
         log.debug("Cannot connect a lane", { member: this.peer.nodeId, lane, reason: StreamError.from(error).message });
-        this.#nextDialSeconds[lane] = lane === MAIN_LANE ? 0 : this.#ageSeconds + TRANSFER_RETRY_SECONDS;
+        this.#nextDialSeconds[lane] = lane === MAIN_LANE ? 0 : this.#ageSeconds + BULK_RETRY_SECONDS;
       });
     }
   }

@@ -13,7 +13,7 @@ import {
   writeAll,
 } from "../../channels/mod.ts";
 import type { Peer } from "../wire/mod.ts";
-import { type LinkSupervisor, ResumableLink, TRANSFER_LANES } from "./resumable_link.ts";
+import { BULK_LANES, type LinkSupervisor, ResumableLink } from "./resumable_link.ts";
 
 function echo(incoming: IncomingChannel): Promise<void> {
   const stream = incoming.accept();
@@ -61,28 +61,28 @@ async function assertEchoes(stream: ByteStream, bytes: number): Promise<void> {
   assert.ok(sent.equals(received));
 }
 
-Deno.test("a link connects its transfer lanes only once it carries bulk data", async () => {
+Deno.test("a link connects its bulk lanes only once it carries bulk data", async () => {
   const { link, stream, advance } = await linkFixture();
   await assertEchoes(stream, 100);
   await advance(60);
   assert.equal(link.connectionCount, 1);
   await assertEchoes(stream, 1 << 20);
   await advance(60);
-  assert.equal(link.connectionCount, 1 + TRANSFER_LANES);
+  assert.equal(link.connectionCount, 1 + BULK_LANES);
 });
 
-Deno.test("during an outage of two minutes a transfer pauses, and a new request fails", async () => {
+Deno.test("during an outage of two minutes a bulk stream pauses, and a new request fails", async () => {
   const { link, stream, network, advance } = await linkFixture();
   await assertEchoes(stream, 1 << 20);
   network.isDown = true;
-  const transfer = assertEchoes(stream, 1 << 20);
+  const echo = assertEchoes(stream, 1 << 20);
   const request = assert.rejects(link.open({}), { code: "unreachable" });
   link.onPeerDead();
   await Promise.all([advance(5), request]);
   await advance(115);
   assert.equal(link.isPaused, true);
   network.isDown = false;
-  await Promise.all([advance(2), transfer]);
+  await Promise.all([advance(2), echo]);
   assert.equal(link.isPaused, false);
 });
 

@@ -21,7 +21,7 @@ const CAPABILITIES = {
   schedulers: SINCE_0_3,
   repositories: SINCE_0_3,
   sso: SINCE_0_3,
-  /** Resumes links after an outage, and gives transfers their own connections. */
+  /** Resumes links after an outage, and gives bulk streams their own connections. */
   link_lanes: SINCE_0_4,
   /** Proves its membership to clients, which can then fail over to it. */
   member_proof: SINCE_0_4,

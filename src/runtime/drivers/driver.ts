@@ -111,7 +111,7 @@ export interface Instance extends InstanceRef {
   readonly serverId?: string;
   /** Its persistent volumes, those of services under their `servicePath()`; undefined if the driver cannot tell. */
   readonly volumes?: readonly MountedVolume[];
-  /** It runs a dev container, which receives its commands and file transfers. */
+  /** It runs a dev container, which receives its commands and file copies. */
   readonly isRunner?: true;
   /** Its published ports, with the host ports actually assigned. */
   readonly ports?: readonly PublishedPort[];
@@ -190,7 +190,7 @@ export interface CreateOptions extends PrepareOptions {
   readonly reserveImageVolume: (target: string) => Promise<string>;
 }
 
-/** File transfer as tar archives, by absolute path. A stopped instance is reachable if it keeps its root filesystem. */
+/** File access as tar archives, by absolute path. A stopped instance is reachable if it keeps its root filesystem. */
 export interface DriverFiles {
   /** Archives a file or directory. Entry names start with the path's base name. */
   read(instance: InstanceRef, path: string): Promise<ReadableStream<Uint8Array>>;

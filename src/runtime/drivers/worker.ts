@@ -3,7 +3,7 @@
 import type { Mount } from "./container_spec.ts";
 import type { ContainerJob, WorkerSpec } from "./driver.ts";
 
-/** Bounds a transfer, and the life of a workload whose server has died. */
+/** Bounds a copy, and the life of a workload whose server has died. */
 const LIFETIME_SECONDS = 12 * 3600;
 const WORKER_MEMORY_BYTES = 512 * 1024 * 1024;
 

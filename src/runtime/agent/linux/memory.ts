@@ -26,7 +26,7 @@ export function countTraffic(bytes: number): void {
   if (Deno.memoryUsage().external - liveBufferBytes > OLD_BUFFER_BYTES_MAX) collectAll();
 }
 
-/** Returns the memory of past transfers to the space. */
+/** Returns the memory of past bulk streams to the space. */
 export function releaseMemory(): void {
   if (!hasGarbage) return;
   hasGarbage = false;

@@ -33,7 +33,7 @@ export interface SessionOptions {
   readonly siblings: () => readonly Session[];
 }
 
-/** The agent's end of one SSH connection or port forward: its processes, sockets and transfers. */
+/** The agent's end of one SSH connection or port forward: its processes, sockets and SFTP channels. */
 export class Session {
   readonly owner: SessionOwner;
   readonly closed: Promise<unknown>;

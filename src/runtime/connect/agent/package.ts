@@ -13,7 +13,7 @@ const REQUIRED_LIBRARIES = ["libc.so.6", "libm.so.6", "libdl.so.2", "librt.so.1"
 const RESOLVER_LIBRARIES = ["libnss_files.so.2", "libnss_dns.so.2", "libresolv.so.2"];
 const DENO_RUN = "run --quiet --allow-all --no-config --no-lock --no-npm --no-remote --no-code-cache " +
   "--v8-flags=--max-semi-space-size=1,--single-threaded,--expose-gc";
-/** Buffers are reused instead of being mapped for each chunk. The agent trims its heap after a transfer. */
+/** Buffers are reused instead of being mapped for each chunk. The agent trims its heap after a bulk stream. */
 const MALLOC_SETTINGS = "MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=524288 MALLOC_TRIM_THRESHOLD_=8388608";
 /** The directories under src/ that the agent imports. */
 const SOURCE_DIRECTORIES = [

@@ -6,7 +6,7 @@ import { type EngineClient, ignoreStatus } from "./client.ts";
 import type { Engine } from "./engine.ts";
 
 /** 10 GB at 3 MB/s. */
-const TRANSFER_MS_MAX = 60 * 60 * 1000;
+const COPY_TIMEOUT_MS = 60 * 60 * 1000;
 
 /** The directory bit of Go's `os.FileMode`. Podman reports a link's own mode, and adds `isDir`. */
 const DIRECTORY_BIT = 2 ** 31;
@@ -27,7 +27,7 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
         operation,
         path: `/containers/${id}/archive`,
         query: { path },
-        bodyTimeoutMs: TRANSFER_MS_MAX,
+        bodyTimeoutMs: COPY_TIMEOUT_MS,
       });
     },
 
@@ -52,7 +52,7 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
       const path = `/containers/${id}/archive`;
       // Unlike Docker, Podman replaces the archive's owners unless `copyUIDGID` is false.
       const query = { path: directory, noOverwriteDirNonDir: "true", copyUIDGID: "false" };
-      await client.done({ operation, method: "PUT", path, query, body: archive, timeoutMs: TRANSFER_MS_MAX });
+      await client.done({ operation, method: "PUT", path, query, body: archive, timeoutMs: COPY_TIMEOUT_MS });
     },
   };
 }

@@ -96,7 +96,7 @@ Deno.test("a command that never starts fails with the scheduler's error", async 
 });
 
 for (const [truncated, complete] of [["stdout", "stderr"], ["stderr", "stdout"]] as const) {
-  Deno.test(`a transfer fails when the scheduler drops the end of ${truncated}`, async () => {
+  Deno.test(`a copy fails when the scheduler drops the end of ${truncated}`, async () => {
     const script: Script = [["stdout", 9], ["stdout", "data"], [complete, 0]];
     await assert.rejects(new Response(await download((await play(script)).process, "read")).text(), /was lost/);
     await assert.rejects(upload((await play(script)).process, new Blob(["x"]).stream(), "write"), /was lost/);

@@ -3,7 +3,7 @@ import { filesOverExec } from "../../scheduler/scripts.ts";
 import type { Engine } from "../engine.ts";
 import { isRunner } from "./container.ts";
 
-/** Redirects the file transfers of a running runner into its dev container, which the engine's archive API cannot see. */
+/** Redirects the file access of a running runner into its dev container, which the engine's archive API cannot see. */
 export function withRunnerFiles(engine: Engine, direct: DriverFiles): DriverFiles {
   const nested = filesOverExec(({ id }, command) => engine.run(id, command));
   // The archive API writes as root, and could plant a setuid program or replace the runner's own.
