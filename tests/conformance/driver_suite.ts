@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { packTar, unpackTar } from "modern-tar";
 import {
-  collectStdout,
   type ContainerSpec,
   type CreateOptions,
   type Driver,
@@ -10,6 +9,7 @@ import {
   type Instance,
   type Workload,
 } from "../../src/runtime/drivers/mod.ts";
+import { collectStdout } from "../support/collect_stdout.ts";
 import { until } from "../../tools/local_cluster/deadline.ts";
 import { containerSpec } from "../fakes/container_spec.ts";
 

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { silentLogger, systemClock } from "../../src/base/mod.ts";
 import { closeStream } from "../../src/channels/mod.ts";
 import { createTool, memoryFile } from "../../src/runtime/connect/agent/tools.ts";
-import { Agents, ensureTool, type LocalSpace, runScript } from "../../src/runtime/connect/mod.ts";
+import { Agents, ensureTool, type LocalSpace } from "../../src/runtime/connect/mod.ts";
+import { runScript, scriptOutput } from "../../src/runtime/drivers/mod.ts";
 import { openEngine } from "../../src/runtime/drivers/docker/open_engine.ts";
 import type { Command, ToolArchive } from "../../src/runtime/drivers/mod.ts";
 import { until } from "../support/mod.ts";
@@ -43,14 +44,14 @@ for (const name of ["docker", "podman"] as const) {
         await startSpace({ User: "12345", HostConfig: { ...TOOLS, ReadonlyRootfs: true, CapDrop: ["ALL"] } }),
       ];
       await Promise.all(spaces.map((space) => assertAgentWorks(agents, space)));
-      assert.match((await runScript(spaces[0], "touch /.knot/file")).output, /Read-only/);
+      assert.match((await runScript(spaces[0].exec, "touch /.knot/file", { operation: "write" })).stderr, /Read-only/);
       assert.equal((await engine.containers({})).length, spaces.length);
     });
 
     await t.step("a container without the volume gets a copy, and a killed agent restarts", async () => {
       const space = await startSpace({ User: "12345" });
       await assertAgentWorks(agents, space);
-      assert.equal((await runScript(space, "kill -9 $(pidof knot-agent)")).exitCode, 0);
+      await scriptOutput(space.exec, "kill -9 $(pidof knot-agent)", { operation: "kill the agent" });
       await until("the agent restarts", DEADLINE_MS, () => assertAgentWorks(agents, space).then(() => true));
     });
 
@@ -58,7 +59,7 @@ for (const name of ["docker", "podman"] as const) {
       const space = await startSpace({ HostConfig: TOOLS });
       const install = async (name: string, version: string) => {
         await ensureTool(space, createTool(name, [memoryFile("version", new TextEncoder().encode(`${version}\n`))]));
-        return (await runScript(space, "sort /.knot/*/version | xargs")).output;
+        return await scriptOutput(space.exec, "sort /.knot/*/version | xargs", { operation: "list the versions" });
       };
       await install("other", "x");
       await install("tool", "1");

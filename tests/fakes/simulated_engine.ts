@@ -333,7 +333,7 @@ export class SimulatedEngine implements Engine {
       const { shells, spec } = this.#running(id);
       const script = command[3] === "knot-list"
         ? [this.#listingOf(spec.mounts[0].source)]
-        : command[0] === "df"
+        : command[2]?.startsWith("df ")
         ? [`echo disk 20 0 ${this.freeKib} 0% /volumes`]
         : command;
       const shell = this.interpret(request) ?? new EchoShell(script, { isTerminal: terminal !== undefined });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { collectStdout, type Driver, type Instance, type Workload } from "../../src/runtime/drivers/mod.ts";
+import { type Driver, type Instance, type Workload } from "../../src/runtime/drivers/mod.ts";
+import { collectStdout } from "../support/collect_stdout.ts";
 import { pollInstance } from "../../src/runtime/drivers/scheduler/scheduler.ts";
 import { systemClock } from "../../src/base/mod.ts";
 import { renderWorkload, type TestTemplate } from "../fakes/rendered_workload.ts";

@@ -6,7 +6,7 @@ import { merge } from "../../src/runtime/agent/merge.ts";
 import { type CommandRequest, SessionClient } from "../../src/runtime/agent/mod.ts";
 import { type AgentInstallation, openBridge } from "../../src/runtime/connect/agent/bridge.ts";
 import { agentLogin } from "../../src/runtime/connect/launch.ts";
-import { collectStdout, type Command } from "../../src/runtime/drivers/mod.ts";
+import { awaitExit, type Command } from "../../src/runtime/drivers/mod.ts";
 import { isRunning } from "../local_cluster/knot_process.ts";
 
 const TRANSFER_BYTES = 100_000_000;
@@ -27,7 +27,13 @@ export async function smokeTestAgent(installation: AgentInstallation): Promise<v
     { clock: systemClock, redial: () => assert.fail("The agent has exited"), overlapMs: 0, timeoutMs: 0 },
   );
   stack.defer(() => session.close());
-  const run = async (request: CommandRequest) => (await collectStdout(await session.exec(request))).trim();
+  const run = async (request: CommandRequest) => {
+    let stdout = "";
+    await awaitExit(await session.exec(request), {}, async (output) => {
+      for await (const { stream, bytes } of output) if (stream === "stdout") stdout += new TextDecoder().decode(bytes);
+    });
+    return stdout.trim();
+  };
   const agentPid = Number(await run({ command: "echo $PPID" }));
   assert.ok(agentPid > 1, "The agent cannot run a command");
   stack.defer(() => isRunning(agentPid) && Deno.kill(agentPid, "SIGKILL")); // It would stay idle for minutes.

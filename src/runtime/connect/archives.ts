@@ -1,7 +1,8 @@
 import { posix } from "node:path";
 import { createTarDecoder, createTarPacker, type TarHeader } from "modern-tar";
 import { ConnectError, type LocalSpace, type WriteTarget } from "./connection.ts";
-import { runHelper } from "./launch.ts";
+import { asSpaceUser } from "./space_user.ts";
+import { NoAnswerError, runScript } from "../drivers/mod.ts";
 import { isCacheVolume, isServicePath } from "../../model/templates/mod.ts";
 
 type Target = Pick<LocalSpace, "driver" | "instance">;
@@ -74,7 +75,10 @@ export async function writeFiles(
 }
 
 async function ownerFor({ driver, instance }: Target, directory: string): Promise<Owner> {
-  const output = await runHelper((command) => driver.exec(instance, command), OWNER_SCRIPT, [directory]);
+  const output = await runScript((command) => driver.exec(instance, command), asSpaceUser(OWNER_SCRIPT), {
+    operation: "identify the space's user",
+    args: [directory],
+  }).then(({ stdout }) => stdout.toString(), (error) => error instanceof NoAnswerError ? Promise.reject(error) : "");
   const ids = /^(\d+) (\d+)\s*$/.exec(output);
   if (ids !== null) return { uid: Number(ids[1]), gid: Number(ids[2]) };
   const user = await driver.files.userOf?.(instance); // The space is stopped or has no shell.

@@ -1,7 +1,7 @@
 /** Starts shells and commands in a space with the environment of a login, and ends them again. */
 import { Buffer } from "node:buffer";
 import { systemClock, withTimeout } from "../../base/mod.ts";
-import { collectStdout, type Command, type OutputChunk, type Process, type TerminalSize } from "../drivers/mod.ts";
+import { type Command, type OutputChunk, type Process, runScript, type TerminalSize } from "../drivers/mod.ts";
 import type { Login, SessionProcess } from "../agent/mod.ts";
 import { AGENT_LOGIN_SCRIPT, driverScript } from "./launch_script.ts";
 import type { ExecRequest } from "./connection.ts";
@@ -96,24 +96,13 @@ export function agentLogin({ spaceId, shell, environment }: LaunchDefaults): Log
 
 /** Lets all launched processes of a space and their descendants exit. Runtimes only signal the main process. */
 export async function drainProcesses(exec: Exec, spaceId: string): Promise<void> {
-  await runHelper(exec, DRAIN, [markerOf(spaceId)], DRAIN_TIMEOUT_MS);
+  await sendSignals(exec, DRAIN, markerOf(spaceId));
 }
 
-/** Runs a short shell script and returns its stdout, which is empty if the instance cannot run it. */
-export async function runHelper(
-  exec: Exec,
-  script: string,
-  args: readonly string[],
-  timeoutMs?: number,
-): Promise<string> {
-  try {
-    return await collectStdout(
-      await exec({ command: ["sh", "-c", asSpaceUser(script), "knot-helper", ...args] }),
-      timeoutMs,
-    );
-  } catch {
-    return "";
-  }
+/** Runs a script that signals processes. Ignores failures, which are normal once the instance has stopped. */
+async function sendSignals(exec: Exec, script: string, target: string): Promise<void> {
+  const options = { operation: "signal processes", args: [target], timeoutMs: DRAIN_TIMEOUT_MS };
+  await runScript(exec, asSpaceUser(script), options).catch(() => {});
 }
 
 function markerOf(spaceId: string): string {
@@ -194,7 +183,7 @@ export class LaunchedProcess implements SessionProcess {
     this.#process.close();
     // Each exec leads its own process group.
     if (banner !== undefined) {
-      await runHelper(this.#options.exec, 'kill -HUP "-$1" || kill -HUP "$1"', [String(banner.processId)]);
+      await sendSignals(this.#options.exec, 'kill -HUP "-$1" || kill -HUP "$1"', String(banner.processId));
     }
   }
 

@@ -1,5 +1,5 @@
 import type { Clock } from "../../base/mod.ts";
-import type { Process } from "../drivers/mod.ts";
+import { awaitExit, feedInput, NoAnswerError } from "../drivers/mod.ts";
 import type { ExecRequest, SpaceOperations } from "./connection.ts";
 
 /** The result is held in memory. Larger output needs the streaming `exec`. */
@@ -18,54 +18,29 @@ export interface CommandResult {
 export async function runCommand(
   connection: Pick<SpaceOperations, "exec">,
   request: ExecRequest,
-  { clock, timeoutMs, signal }: { clock: Clock; timeoutMs: number; signal?: AbortSignal },
+  limits: { clock: Clock; timeoutMs: number; signal?: AbortSignal },
 ): Promise<CommandResult> {
   const process = await connection.exec(request);
-  let interruption: string | undefined;
-  const interrupt = (reason: string) => {
-    interruption ??= reason;
-    process.close();
-  };
-  const cancelTimer = clock.after(timeoutMs, () => interrupt(`The command timed out after ${timeoutMs / 1000} s`));
-  const onAbort = () => interrupt("The command was cancelled");
-  signal?.addEventListener("abort", onAbort);
-  if (signal?.aborted) onAbort();
+  void feedInput(process, []);
   const decoders = { stdout: new TextDecoder(), stderr: new TextDecoder() };
-  let output = "", totalBytes = 0, exitCode: number | undefined;
+  let output = "", totalBytes = 0;
   try {
-    void feedInput(process, []);
-    for await (const { stream, bytes } of process.output) {
-      totalBytes += bytes.length;
-      if (totalBytes > OUTPUT_BYTES_MAX) interrupt("The command was stopped because it wrote more than 1 MiB");
-      if (interruption !== undefined) break;
-      output += decoders[stream].decode(bytes, { stream: true });
-    }
-    if (interruption === undefined) exitCode = await process.exitCode();
+    const exitCode = await awaitExit(process, limits, async (chunks) => {
+      for await (const { stream, bytes } of chunks) {
+        if ((totalBytes += bytes.length) > OUTPUT_BYTES_MAX) {
+          throw new NoAnswerError("too_much_output", "was stopped because it wrote more than 1 MiB");
+        }
+        output += decoders[stream].decode(bytes, { stream: true });
+      }
+    });
+    return { success: exitCode === 0, output, error: exitCode === 0 ? "" : `The command exited with code ${exitCode}` };
   } catch (error) {
-    if (interruption === undefined) throw error;
-  } finally {
-    cancelTimer();
-    signal?.removeEventListener("abort", onAbort);
-    process.close();
+    if (error instanceof NoAnswerError) return { success: false, output, error: `The command ${error.phrase}` };
+    throw error;
   }
-  const error = interruption ?? (exitCode === 0 ? "" : `The command exited with code ${exitCode ?? "unknown"}`);
-  return { success: error === "", output, error };
 }
 
 /** Builds a command that runs the program named `text` if there is one, and otherwise runs `text` in the user's shell. */
 export function programOrShellLine(text: string): string[] {
   return ["sh", "-c", 'case $(command -v -- "$1") in */*) exec "$1"; esac; exec "$SHELL" -c "$1"', "knot", text];
-}
-
-/** Copies `input` to a process's stdin and closes it. Never rejects. */
-export async function feedInput(
-  process: Process,
-  input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): Promise<void> {
-  try {
-    for await (const chunk of input) await process.write(chunk);
-    await process.closeInput();
-  } catch {
-    // The command stopped reading, or the client disconnected. The output shows how the command ended.
-  }
 }

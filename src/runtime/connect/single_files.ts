@@ -1,10 +1,10 @@
 /** Operations on one file at a time. They run as the space's user and need only a shell, not the agent. */
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
+import { describeExit, NoAnswerError, runScript } from "../drivers/mod.ts";
 import { ConnectError, type SpaceOperations } from "./connection.ts";
 
 /** These operations hold the whole file in memory. Larger files need the archive routes or SFTP. */
 const MAX_FILE_MIB = 32;
-const MAX_ERROR_LENGTH = 1000;
 /** Ends an operation on a named pipe or a hanging mount. */
 const TIMEOUT_MS = 5 * 60_000;
 
@@ -73,25 +73,25 @@ async function run(
   { path, workdir }: FileTarget,
   { script, args = [], input }: { script: string; args?: readonly string[]; input?: Uint8Array },
 ): Promise<Buffer> {
-  const process = await space.exec({ command: ["sh", "-c", `${PROLOGUE}\n${script}`, "sh", path, ...args], workdir });
-  const timer = setTimeout(() => process.close(), TIMEOUT_MS);
-  // If the script stops reading, its own error explains why.
-  Promise.resolve(input && process.write(input)).then(() => process.closeInput()).catch(() => {});
-  const chunks: Uint8Array[] = [];
-  let size = 0, stderr = "";
+  const operation = `access "${path}"`;
   try {
-    for await (const { stream, bytes } of process.output) {
-      size += bytes.length;
-      if (size > MAX_FILE_MIB * 1024 * 1024) {
-        throw new ConnectError("rejected", `"${path}" is larger than ${MAX_FILE_MIB} MiB. Use scp or sftp`);
-      }
-      if (stream === "stdout") chunks.push(Buffer.from(bytes));
-      else stderr = (stderr + Buffer.from(bytes)).slice(0, MAX_ERROR_LENGTH);
-    }
-    if (await process.exitCode() === 0) return Buffer.concat(chunks);
-    throw new ConnectError("rejected", stderr.trim() || `The operation on "${path}" was interrupted`);
-  } finally {
-    clearTimeout(timer);
-    process.close();
+    const { exitCode, stdout, stderr } = await runScript(
+      (request) => space.exec({ ...request, workdir }),
+      `${PROLOGUE}\n${script}`,
+      {
+        operation,
+        args: [path, ...args],
+        input: input && [input],
+        timeoutMs: TIMEOUT_MS,
+        stdoutBytesMax: MAX_FILE_MIB * 1024 * 1024,
+      },
+    );
+    if (exitCode === 0) return stdout;
+    throw new ConnectError("rejected", stderr || `Cannot ${operation}: the script ${describeExit(exitCode)}`);
+  } catch (cause) {
+    if (!(cause instanceof NoAnswerError)) throw cause;
+    // The operation may have been applied in part, so clients must not repeat it automatically.
+    const tooLarge = `"${path}" is larger than ${MAX_FILE_MIB} MiB. Use scp or sftp`;
+    throw new ConnectError("rejected", cause.ending === "too_much_output" ? tooLarge : cause.message, { cause });
   }
 }

@@ -4,6 +4,7 @@ export type { DefaultLimits } from "./default_limits.ts";
 export { type DiskUsage, minimumFreeBytes, usableBytes } from "./disk_usage.ts";
 export * from "./driver.ts";
 export * from "./process.ts";
+export * from "./script.ts";
 export * from "./docker/engine.ts";
 export { openEngine } from "./docker/open_engine.ts";
 export { DockerDriver, dockerDrivers } from "./docker/driver.ts";

@@ -16,22 +16,15 @@ export interface Command {
   readonly inRunner?: boolean;
 }
 
-/** Helper scripts print a few lines, but the space controls what they really print. */
-const COLLECTED_CHARACTERS_MAX = 64 * 1024;
-
-/** Waits for a short helper command and returns its stdout. Closes the process when `timeoutMs` has elapsed. */
-export async function collectStdout(process: Process, timeoutMs = 30_000): Promise<string> {
-  const timer = setTimeout(() => process.close(), timeoutMs);
-  const decoder = new TextDecoder();
-  let stdout = "";
+/** Copies `input` to a process's stdin and closes it. Never rejects. */
+export async function feedInput(
+  process: Process,
+  input: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): Promise<void> {
   try {
-    for await (const { stream, bytes } of process.output) {
-      if (stream === "stdout") stdout += decoder.decode(bytes, { stream: true });
-      if (stdout.length > COLLECTED_CHARACTERS_MAX) break;
-    }
-    return stdout;
-  } finally {
-    clearTimeout(timer);
-    process.close();
+    for await (const chunk of input) await process.write(chunk);
+    await process.closeInput();
+  } catch {
+    // The command stopped reading, or the client disconnected. The output shows how the command ended.
   }
 }

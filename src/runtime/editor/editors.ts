@@ -5,11 +5,14 @@ import {
   type EditorStatus,
   ensureTool,
   type LocalSpace,
-  runScript,
   type Tool,
 } from "../connect/mod.ts";
+import { runScript, scriptTest } from "../drivers/mod.ts";
 import { launchScript, NOT_INSTALLED, START_TIMEOUT_S } from "./launch_script.ts";
 import { PINNED_RELEASES, type Release } from "./release.ts";
+
+/** Enough for an error message. The space controls the output. */
+const OUTPUT_LENGTH_MAX = 1_000;
 
 const REMEDY = "Install code-server in the image, or ask an administrator to set server.code_server_dir.";
 const STARTING = "Starting code-server…";
@@ -89,7 +92,7 @@ export class Editors implements Disposable {
     const machine = await architectureOf(local);
     const release = PINNED_RELEASES.get(machine);
     if (!release) throw new Error(`${missing}, and knot pins none for ${machine}. ${REMEDY}`);
-    if ((await runScript(local, `test -e ${release.loader}`)).exitCode !== 0) {
+    if (!await scriptTest(local.exec, `[ -e ${release.loader} ]`, { operation: "check the image for glibc" })) {
       throw new Error(`${missing} and no glibc. Use an image with glibc 2.28 or later, or install code-server in it.`);
     }
     return release;
@@ -127,7 +130,11 @@ export class Editors implements Disposable {
 /** Returns false if there is no code-server to run. @throws {Error} if it does not start */
 async function launch(local: LocalSpace, toolDir?: string): Promise<boolean> {
   const script = launchScript(local.space.space_id, toolDir);
-  const { exitCode, output } = await runScript(local, script, { timeoutMs: 2 * START_TIMEOUT_S * 1000 });
+  const { exitCode, stdout, stderr } = await runScript(local.exec, script, {
+    operation: "start code-server",
+    timeoutMs: 2 * START_TIMEOUT_S * 1000,
+  });
   if (exitCode === 0 || exitCode === NOT_INSTALLED) return exitCode === 0;
+  const output = `${stdout}${stderr}`.slice(0, OUTPUT_LENGTH_MAX).trim();
   throw new Error(`code-server did not start. It needs glibc 2.28 or later and about 500 MB of memory.\n\n${output}`);
 }

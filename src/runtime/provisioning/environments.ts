@@ -3,11 +3,9 @@ import type { LocalSpace } from "../connect/mod.ts";
 import type { PersistentDirectories } from "../reconciler/mod.ts";
 import { repositoryName, splitRepositoryUrl } from "../../model/resources/mod.ts";
 import { devContainerOf, shortHash, type Space, startId } from "../../model/spaces/mod.ts";
-import { removeFormerOwners } from "./former_owners.ts";
 import { type GitFiles, type GitFilesDeps, gitFilesOf } from "./git_files.ts";
-import { INSTALL_GIT_FILES } from "./git_scripts.ts";
-import { CHOOSE_DIRECTORY } from "./scripts.ts";
-import { hasClone, outerShell, runForPath } from "./shell.ts";
+import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES } from "./scripts.ts";
+import { hasClone, outerShell, removeFormerOwners, runForPath } from "./shell.ts";
 
 /** The environment that every shell and command of a space starts with. */
 export interface SpaceEnvironment {
@@ -75,7 +73,11 @@ export class Environments {
   async #prepare(local: LocalSpace, { identity, secrets }: GitFiles): Promise<SpaceEnvironment> {
     const { space_id, repo, branch } = local.space, shell = outerShell(local);
     await removeFormerOwners(shell, local.space);
-    const runtimeDirectory = await runForPath(shell, [INSTALL_GIT_FILES, space_id, identity], secrets);
+    const runtimeDirectory = await runForPath(shell, INSTALL_GIT_FILES, {
+      operation: "install the Git configuration",
+      args: [space_id, identity],
+      input: [new TextEncoder().encode(secrets)],
+    });
     const directory = repo === "" ? undefined : await this.#repositoryDirectory(local);
     const variables = Object.entries({
       KNOT_SPACE_ID: space_id,
@@ -94,7 +96,11 @@ export class Environments {
     const mounts = await this.#deps.directoriesOf(local.space);
     const isPersistent = [...mounts.private, ...mounts.shared].some((mount) => directory.startsWith(`${mount}/`));
     if (isPersistent && posix.basename(directory) === name && await hasClone(shell, directory)) return directory;
-    return await runForPath(shell, [CHOOSE_DIRECTORY, name, ...mounts.private]) ??
-      await runForPath(shell, [CHOOSE_DIRECTORY, name, ...mounts.shared]);
+    const chooseOn = (mountPoints: readonly string[]) =>
+      runForPath(shell, CHOOSE_DIRECTORY, {
+        operation: "choose the repository's directory",
+        args: [name, ...mountPoints],
+      });
+    return await chooseOn(mounts.private) ?? await chooseOn(mounts.shared);
   }
 }

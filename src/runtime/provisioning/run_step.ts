@@ -1,12 +1,18 @@
 import type { Clock } from "../../base/mod.ts";
-import { feedInput, type LocalSpace } from "../connect/mod.ts";
-import { DEVCONTAINER_SCRIPT } from "../drivers/mod.ts";
+import type { LocalSpace } from "../connect/mod.ts";
+import {
+  awaitExit,
+  describeExit,
+  DEVCONTAINER_SCRIPT,
+  feedInput,
+  NoAnswerError,
+  scriptOutput,
+} from "../drivers/mod.ts";
 import { isDevContainerSpace, type SetupStep } from "../../model/spaces/mod.ts";
 import { splitRepositoryUrl } from "../../model/resources/mod.ts";
-import { CLONE_REPOSITORY, INSTALL_DOTFILES, INSTALL_GIT } from "./git_scripts.ts";
-import { KILL_STEP, RUN_STEP } from "./scripts.ts";
+import { CLONE_REPOSITORY, INSTALL_DOTFILES, INSTALL_GIT, KILL_STEP, RUN_STEP } from "./scripts.ts";
 import type { StepOutput } from "./setup_logs.ts";
-import { outerShell, runForOutput, type Shell } from "./shell.ts";
+import { HELPER_TIMEOUT_MS, outerShell, type Shell } from "./shell.ts";
 
 /** One execution of a setup step. */
 export interface StepRun {
@@ -38,38 +44,27 @@ export async function runStep(
     ...(step === "dotfiles" ? [`KNOT_DOTFILES=${splitRepositoryUrl(input).url}`] : []),
   ];
   const process = await shell({ command: ["sh", "-c", RUN_STEP, "knot-setup", step], environment });
-  let hasTimedOut = false;
-  const close = () => process.close();
-  const cancelTimer = clock.after(timeoutMs, () => {
-    hasTimedOut = true;
-    close();
-  });
-  signal.addEventListener("abort", close);
+  void feedInput(process, [new TextEncoder().encode(`${script}\n`)]);
   try {
-    signal.throwIfAborted();
-    void feedInput(process, [new TextEncoder().encode(`${script}\n`)]);
-    await output.capture(process.output);
-    signal.throwIfAborted();
-    if (!hasTimedOut) {
-      const code = await process.exitCode();
-      return code === 0 ? undefined : `failed with exit code ${code ?? "unknown"}`;
-    }
+    const exitCode = await awaitExit(process, { clock, timeoutMs, signal }, (chunks) => output.capture(chunks));
+    return exitCode === 0 ? undefined : describeExit(exitCode);
   } catch (error) {
-    if (signal.aborted) return "was interrupted because the space or its server stopped";
-    if (!hasTimedOut) throw error;
-  } finally {
-    cancelTimer();
-    signal.removeEventListener("abort", close);
-    close();
+    if (!(error instanceof NoAnswerError)) throw error;
+    if (error.ending === "cancelled") return "was interrupted because the space or its server stopped";
+    await killStep(local, step);
+    return error.phrase;
   }
-  await killStep(local, step);
-  return `timed out after ${timeoutMs / 1_000} s`;
 }
 
 /** Kills what is left of a step, including processes that ignore SIGHUP or have left their process group. */
 export async function killStep(local: LocalSpace, step: SetupStep): Promise<void> {
   const shells = isDevContainerSpace(local.space) ? [outerShell(local), local.exec] : [local.exec];
-  for (const shell of shells) await runForOutput(shell, [KILL_STEP, markerOf(local, step)]);
+  const options = {
+    operation: "end the step's processes",
+    args: [markerOf(local, step)],
+    timeoutMs: HELPER_TIMEOUT_MS,
+  };
+  for (const shell of shells) await scriptOutput(shell, KILL_STEP, options);
 }
 
 function scriptOf(step: SetupStep, input: string): string {

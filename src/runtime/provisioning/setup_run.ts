@@ -16,11 +16,17 @@ import {
 } from "../../model/spaces/mod.ts";
 import type { LocalSpace, LocalSpaces } from "../connect/mod.ts";
 import type { Environments } from "./environments.ts";
-import { removeFormerOwners } from "./former_owners.ts";
 import { type PlanInputs, planSetup } from "./plan.ts";
 import { killStep, runStep } from "./run_step.ts";
 import type { SetupLogs, StepOutput } from "./setup_logs.ts";
-import { hasClone, inspectDevContainer, outerShell, type Shell, shouldInstallGit } from "./shell.ts";
+import {
+  hasClone,
+  inspectDevContainer,
+  outerShell,
+  removeFormerOwners,
+  type Shell,
+  shouldInstallGit,
+} from "./shell.ts";
 import { awaitServices } from "./await_services.ts";
 
 /** The scripts depend on the clone and on each other, but can run after these steps have failed. */
@@ -105,11 +111,14 @@ export class SetupRun {
     }
     this.#state = { ...this.#state, directory: directory || previous.directory };
     if (previous.start === this.#state.start && previous.step !== "") await killStep(local, previous.step);
-    const observed = { inputs, isCloneMissing: directory !== "" && !await hasClone(outerShell(local), directory) };
+    const observed = {
+      inputs,
+      isCloneMissing: directory !== "" && !await hasClone(outerShell(local), directory, { signal }),
+    };
     const isNested = isDevContainerSpace(this.#space);
     const containerId = isNested ? await this.#startDevContainer(local, observed) : local.instance.id;
     if (containerId === undefined) return;
-    const installsGit = inputs.git !== "" && await shouldInstallGit(local.exec);
+    const installsGit = inputs.git !== "" && await shouldInstallGit(local.exec, { signal });
     await this.#runSteps({ ...observed, containerId, installsGit }, (step) => !isNested || !BUILD_STEPS.includes(step));
   }
 

@@ -1,13 +1,13 @@
 /** Runs the short scripts that inspect or prepare a space. */
-import { type DevContainer, DevContainerRegister } from "../../model/spaces/mod.ts";
-import { feedInput, launch, type LocalSpace } from "../connect/mod.ts";
-import { collectStdout, DEVCONTAINER_SCRIPT } from "../drivers/mod.ts";
-import { FIND_GIT_INSTALLER } from "./git_scripts.ts";
+import { type DevContainer, DevContainerRegister, type Space } from "../../model/spaces/mod.ts";
+import { launch, type LocalSpace } from "../connect/mod.ts";
+import { DEVCONTAINER_SCRIPT, runScript, type ScriptOptions, scriptTest } from "../drivers/mod.ts";
+import { REMOVE_FORMER_OWNERS } from "./scripts.ts";
 
 /** A space controls the output of its scripts, so only a plausible path is accepted. */
 const PATH = /^\/\P{C}{1,1024}$/u;
 /** The first command in a runner waits for its engine. */
-const HELPER_TIMEOUT_MS = 5 * 60_000;
+export const HELPER_TIMEOUT_MS = 5 * 60_000;
 
 /** Starts a process in a space. */
 export type Shell = LocalSpace["exec"];
@@ -25,34 +25,58 @@ export function outerShell({ driver, instance }: LocalSpace, environment: readon
     });
 }
 
-/** Runs a script with its arguments, and returns its stdout. */
-export async function runForOutput(shell: Shell, [script, ...args]: readonly string[], input = ""): Promise<string> {
-  const process = await shell({ command: ["sh", "-c", script, "knot-setup", ...args] });
-  void feedInput(process, input === "" ? [] : [new TextEncoder().encode(input)]);
-  return (await collectStdout(process, HELPER_TIMEOUT_MS)).trim();
-}
+/** The limits of a probe, which the caller can cancel. */
+type ProbeOptions = Pick<ScriptOptions, "signal">;
 
-/** Runs a script that prints a path. */
-export async function runForPath(...args: Parameters<typeof runForOutput>): Promise<string | undefined> {
-  return PATH.exec(await runForOutput(...args))?.[0];
+/** Runs a script that prints a path, or nothing if there is none. */
+export async function runForPath(shell: Shell, script: string, options: ScriptOptions): Promise<string | undefined> {
+  const { stdout } = await runScript(shell, script, { timeoutMs: HELPER_TIMEOUT_MS, ...options });
+  return PATH.exec(stdout.toString().trim())?.[0];
 }
 
 /** Checks whether a directory holds a Git repository. */
-export async function hasClone(shell: Shell, directory: string): Promise<boolean> {
-  return await runForPath(shell, ['[ -e "$1/.git" ] && printf %s "$1"', directory]) !== undefined;
+export function hasClone(shell: Shell, directory: string, options?: ProbeOptions): Promise<boolean> {
+  const operation = "check for the repository's clone";
+  return scriptTest(shell, '[ -e "$1/.git" ]', {
+    ...options,
+    operation,
+    args: [directory],
+    timeoutMs: HELPER_TIMEOUT_MS,
+  });
 }
 
 /** Checks whether a container lacks Git and is able to install it. */
-export async function shouldInstallGit(shell: Shell): Promise<boolean> {
-  return await runForPath(shell, [FIND_GIT_INSTALLER]) !== undefined;
+export function shouldInstallGit(shell: Shell, options: ProbeOptions): Promise<boolean> {
+  const condition =
+    '{ ! command -v git && [ "$(id -u)" = 0 ] && { command -v apt-get || command -v apk; }; } >/dev/null';
+  return scriptTest(shell, condition, { ...options, operation: "check for Git", timeoutMs: HELPER_TIMEOUT_MS });
 }
 
 /** Queries a runner for its dev container. Returns null if none is running. */
 export async function inspectDevContainer(runner: Shell): Promise<DevContainer | null> {
-  const summary = await runForOutput(runner, [`${DEVCONTAINER_SCRIPT} summary`]);
-  try {
-    return DevContainerRegister.parse(JSON.parse(summary));
-  } catch {
-    return null;
-  }
+  const operation = "inspect the dev container";
+  const { exitCode, stdout, stderr } = await runScript(runner, `${DEVCONTAINER_SCRIPT} summary`, {
+    operation,
+    timeoutMs: HELPER_TIMEOUT_MS,
+  });
+  if (exitCode === 0) return DevContainerRegister.parse(JSON.parse(stdout.toString()));
+  if (exitCode === 1 && stderr === "") return null; // A runner that knot 0.4 started.
+  throw new Error(`Cannot ${operation}: ${stderr || `exit code ${exitCode}`}`);
+}
+
+/**
+ * Removes what setup wrote to the volumes of a transferred space for its former owners. Idempotent. A file that cannot
+ * be removed is no error, because the new owner needs a shell to remove it.
+ */
+export async function removeFormerOwners(
+  shell: Shell,
+  { former_owners, setup }: Pick<Space, "former_owners" | "setup">,
+): Promise<void> {
+  const origins = former_owners.flatMap(({ user_id, dotfiles_repo }) => [user_id, dotfiles_repo]).filter(Boolean);
+  if (origins.length === 0) return;
+  await runScript(shell, REMOVE_FORMER_OWNERS, {
+    operation: "remove the former owner's files",
+    args: [setup.directory, ...origins],
+    timeoutMs: HELPER_TIMEOUT_MS,
+  });
 }

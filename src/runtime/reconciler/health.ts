@@ -1,6 +1,6 @@
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import { type CancelTimer, type Clock, printable } from "../../base/mod.ts";
-import { DriverError, type DriverInstance } from "../drivers/mod.ts";
+import { awaitExit, DriverError, type DriverInstance, NoAnswerError } from "../drivers/mod.ts";
 import type { Resources, Template } from "../../model/resources/mod.ts";
 import { type CheckResult, type HealthCommand, healthCommand } from "./health_command.ts";
 import type { Node } from "../../cluster/node/mod.ts";
@@ -111,31 +111,25 @@ export class HealthChecks {
   }
 }
 
-/** Runs a check once. Returns undefined if the driver failed, which says nothing about the space. */
+/** Runs a check once. Returns undefined if the driver or its connection failed, which says nothing about the space. */
 export async function runCheck(
   instance: DriverInstance,
   check: HealthCommand,
   { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },
 ): Promise<CheckResult | undefined> {
-  let cancelTimer = () => {};
   try {
-    const process = await instance.driver.exec(instance, { command: check.command });
-    let output = "", isTimedOut = false;
-    cancelTimer = clock.after(timeoutMs, () => {
-      isTimedOut = true;
-      process.close();
+    const process = await instance.driver.exec(instance, { command: check.command }), decoder = new TextDecoder();
+    let output = "";
+    const exitCode = await awaitExit(process, { clock, timeoutMs }, async (chunks) => {
+      for await (const { bytes } of chunks) {
+        if (output.length < OUTPUT_CHARACTERS_MAX) output += decoder.decode(bytes, { stream: true });
+      }
     });
-    const decoder = new TextDecoder();
-    for await (const { bytes } of process.output) {
-      if (output.length < OUTPUT_CHARACTERS_MAX) output += decoder.decode(bytes, { stream: true });
-    }
-    if (isTimedOut) return { kind: "failed", reason: `timed out after ${timeoutMs / 1000} s` };
-    return check.read(output, await process.exitCode());
+    return check.read(output, exitCode);
   } catch (error) {
+    if (error instanceof NoAnswerError && error.ending === "timed_out") return { kind: "failed", reason: error.phrase };
     const isMissing = error instanceof DriverError && /not found|no such file/i.test(error.message);
     return isMissing ? check.read("", 127) : undefined; // Some engines report this as an error rather than an exit code.
-  } finally {
-    cancelTimer();
   }
 }
 

@@ -1,5 +1,6 @@
 import type { Template } from "../../model/resources/mod.ts";
 import { healthTarget } from "../../model/templates/mod.ts";
+import { describeExit, wasKilled } from "../drivers/mod.ts";
 
 /** The result of one health check. */
 export type CheckResult =
@@ -13,7 +14,7 @@ export type CheckResult =
 export interface HealthCommand {
   readonly command: readonly string[];
   /** Interprets the command's output and exit code. */
-  readonly read: (output: string, exitCode: number | undefined) => CheckResult;
+  readonly read: (output: string, exitCode: number) => CheckResult;
 }
 
 /** Exit codes of a shell for a missing or non-executable command. */
@@ -50,7 +51,10 @@ export function healthCommand(
       if (port === undefined) return NO_TARGET;
       return {
         command: ["head", "-n", LISTENERS_MAX, "/proc/net/tcp", "/proc/net/tcp6"],
-        read: (output) => listener(output, Number(port)),
+        read: (output, code) =>
+          wasKilled(code)
+            ? { kind: "failed", reason: `the check ${describeExit(code)}` }
+            : listener(output, Number(port)),
       };
     }
     case "http": {
@@ -84,7 +88,7 @@ function listener(table: string, port: number): CheckResult {
   return isFound ? { kind: "passed" } : { kind: "failed", reason: `nothing listens on port ${port}` };
 }
 
-function resultOfExit(output: string, exitCode: number | undefined, missing: string): CheckResult {
+function resultOfExit(output: string, exitCode: number, missing: string): CheckResult {
   if (exitCode === 0) return { kind: "passed" };
   if (MISSING_CODES.includes(exitCode)) return { kind: "unchecked", reason: missing };
   return { kind: "failed", reason: output.trim().split("\n")[0] || `exit code ${exitCode}` };

@@ -17,6 +17,7 @@ const CASES: ReadonlyArray<readonly [type: string, config: string, output: strin
     ["tcp", "localhost:22", TABLE, 0, "passed"],
     ["tcp", "5432", TABLE, 0, "failed"],
     ["tcp", "8080", 'exec: "head": executable file not found in $PATH', 127, "unchecked"],
+    ["tcp", "8080", "", 137, "failed"],
     ["http", "http://localhost:8080/", "", 0, "passed"],
     ["http", "8080/health", "curl: (22) The requested URL returned error: 500", 22, "failed"],
     ["http", "8080", "", 127, "unchecked"],

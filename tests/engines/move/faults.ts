@@ -1,7 +1,8 @@
 /** Moves between real servers and engines, with a fault at a chosen moment. */
 
 import assert from "node:assert/strict";
-import { collectStdout, openEngine } from "../../../src/runtime/drivers/mod.ts";
+import { openEngine } from "../../../src/runtime/drivers/mod.ts";
+import { collectStdout } from "../../support/collect_stdout.ts";
 import { until, ZONES } from "../../support/mod.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
 import { type RealEngine, TEST_IMAGE } from "../../support/engines/real_engine.ts";

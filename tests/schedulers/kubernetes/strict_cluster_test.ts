@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { collectStdout } from "../../../src/runtime/drivers/mod.ts";
+import { collectStdout } from "../../support/collect_stdout.ts";
 import { until } from "../../support/mod.ts";
 import { IMAGE, openDriver, SANDBOX_DIR, schedulerCli } from "../sandbox.ts";
 import { TestSpace } from "../test_space.ts";

@@ -4,7 +4,9 @@ import { printable } from "../../../base/mod.ts";
 import { EndpointStream, StreamError } from "../../../channels/mod.ts";
 import type { Exec } from "../launch.ts";
 import { asSpaceUser } from "../space_user.ts";
-import { MAX_DIAGNOSTIC_LENGTH } from "./script.ts";
+
+/** Enough for an error message. The space controls the output. */
+const MAX_DIAGNOSTIC_LENGTH = 1000;
 
 const { input, output, control, lifeline } = BridgeDescriptor;
 /** The script's own exit code, and those of a runtime that finds no shell. */

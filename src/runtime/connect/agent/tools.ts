@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { createTarPacker } from "modern-tar";
 import { ConnectError, type LocalSpace } from "../connection.ts";
-import { runScript } from "./script.ts";
+import { runScript, scriptTest } from "../../drivers/mod.ts";
 
 /** Short enough for `/.knot/ID/ld.so` to replace the loader's path in an executable. */
 const ID_LENGTH = 12;
@@ -82,7 +82,8 @@ export async function directoryTool(toolName: string, root: string): Promise<Too
 /** Installs a tool unless the space has it, and returns its directory there. @throws {ConnectError | DriverError} */
 export async function ensureTool(space: ToolTarget, tool: Tool): Promise<string> {
   const directory = `/.knot/${tool.id}`;
-  if ((await runScript(space, `test -e ${directory}/${MARKER}`)).exitCode === 0) return directory;
+  const operation = `install knot's tools in space "${space.space.name}"`;
+  if (await scriptTest(space.exec, `[ -e ${directory}/${MARKER} ]`, { operation })) return directory;
   const pack = (prefix: string) => packTool(tool, { prefix, directory });
   if (space.driver.installTool) {
     await space.driver.installTool(space.instance, {
@@ -93,20 +94,22 @@ export async function ensureTool(space: ToolTarget, tool: Tool): Promise<string>
     });
     return directory;
   }
-  const { exitCode, output } = await runScript(space, "tar -x -o -f - -C /.knot", {
+  const { exitCode, stderr } = await runScript(space.exec, "tar -x -o -f - -C /.knot", {
+    operation,
     input: pack("."),
     timeoutMs: INSTALL_TIMEOUT_MS,
   });
   if (exitCode === 0) return directory;
   throw new ConnectError(
     "unavailable",
-    `Cannot install knot's tools in space "${space.space.name}": ${output || "tar failed"}`,
+    `Cannot ${operation}: ${stderr || "tar failed"}`,
   );
 }
 
 /** Returns the CPU architecture of a space as `uname -m` prints it, or the server's if the image lacks uname. */
 export async function architectureOf(space: Pick<LocalSpace, "exec">): Promise<string> {
-  const { output } = await runScript(space, "uname -m");
+  const { stdout } = await runScript(space.exec, "uname -m", { operation: "detect the CPU architecture" });
+  const output = stdout.toString().trim();
   return /^\w{1,32}$/.test(output) ? output : Deno.build.arch;
 }
 

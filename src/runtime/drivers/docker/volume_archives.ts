@@ -2,7 +2,7 @@
 
 import { z } from "zod";
 import { DriverError } from "../driver.ts";
-import { collectStdout } from "../process.ts";
+import { scriptOutput, scriptTest } from "../script.ts";
 import { type EngineClient, ignoreStatus } from "./client.ts";
 import type { Engine, VolumeTransfer } from "./engine.ts";
 import { commandCalls } from "./process.ts";
@@ -51,11 +51,10 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
         timeoutMs: TRANSFER_TIMEOUT_MS,
         signal: transfer.signal,
       });
-      const command = ["sh", "-c", `(sync -f ${MOUNT_POINT} || sync) && echo flushed`];
-      const output = await collectStdout(await commandCalls(client).run(id, { command }), SYNC_TIMEOUT_MS);
-      if (output.trim() !== "flushed") {
-        throw new DriverError("rejected", `Cannot ${operation}: "sync" failed or is missing from the image`);
-      }
+      await scriptOutput((command) => commandCalls(client).run(id, command), `sync -f ${MOUNT_POINT} || sync`, {
+        operation: `flush volume "${transfer.name}" with the image's "sync"`,
+        timeoutMs: SYNC_TIMEOUT_MS,
+      });
     },
   };
 }
@@ -66,9 +65,9 @@ async function runTar(
   id: string,
   { name, signal }: VolumeTransfer,
 ): Promise<AsyncIterable<Uint8Array>> {
-  const { run } = commandCalls(client);
-  if (await collectStdout(await run(id, { command: ["sh", "-c", "command -v tar"] })) === "") {
-    throw new DriverError("rejected", `Cannot read volume "${name}" from Podman: the image has no "tar"`);
+  const { run } = commandCalls(client), operation = `read volume "${name}"`;
+  if (!await scriptTest((command) => run(id, command), "command -v tar >/dev/null", { operation })) {
+    throw new DriverError("rejected", `Cannot ${operation} from Podman: the image has no "tar"`);
   }
   // GNU tar exits with 1 if a file of a running space changes while it is read.
   const script = 'tar -c -f - -C / "$0" || { [ $? = 1 ] && tar --version | grep -q GNU; }';
@@ -79,7 +78,7 @@ async function runTar(
       if (stream === "stdout") yield bytes;
     }
     const code = await process.exitCode();
-    if (code !== 0) throw new DriverError("transient", `Cannot read volume "${name}": tar exited with code ${code}`);
+    if (code !== 0) throw new DriverError("transient", `Cannot ${operation}: tar exited with code ${code}`);
   })();
 }
 

@@ -6,7 +6,7 @@
 import { posix } from "node:path";
 import { createTarDecoder, packTar, type TarHeader } from "modern-tar";
 import { TOOLS_VOLUME } from "../driver.ts";
-import { collectStdout } from "../process.ts";
+import { runScript } from "../script.ts";
 import type { ContainerDetails, Engine } from "./engine.ts";
 import { isRunner } from "./runner/container.ts";
 
@@ -62,8 +62,10 @@ async function chownAfterStart(engine: Engine, container: ContainerDetails): Pro
   const user = targets.length > 0 ? await resolveUser(engine, container) : undefined;
   if (user === undefined) return;
   const parents = mountParents(container, user).map((parent) => `${parent}/`);
-  const command = ["sh", "-c", CHOWN_SCRIPT, "knot-helper", `${user.uid}:${user.gid}`, ...targets, ...parents];
-  await engine.run(container.id, { command, user: "0" }).then(collectStdout).catch(() => {});
+  await runScript((command) => engine.run(container.id, { ...command, user: "0" }), CHOWN_SCRIPT, {
+    operation: "change the owner of the volumes",
+    args: [`${user.uid}:${user.gid}`, ...targets, ...parents],
+  }).catch(() => {});
 }
 
 /** Lists the directories between the user's home or a volume and a mount point below it, except those of the host. */

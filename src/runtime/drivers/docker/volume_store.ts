@@ -6,7 +6,7 @@ import {
   type WorkerSpec,
 } from "../driver.ts";
 import { type DiskUsage, parseDf } from "../disk_usage.ts";
-import { collectStdout } from "../process.ts";
+import { runScript } from "../script.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
 import type { Engine, VolumeTransfer } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
@@ -42,8 +42,11 @@ export class DockerVolumes implements DriverVolumes {
     if ((await this.#engine.info()).storage === undefined) return undefined;
     // Every worker mounts the volume with knot's tools, which is on the same disk as the others.
     await using worker = await this.startWorker({ purpose: "measure", workload, volumes: {}, access: "read", signal });
-    const command = ["df", "-Pk", TOOLS_MOUNT.target];
-    return parseDf(await collectStdout(await this.#engine.run(worker.instance.id, { command })));
+    const { stdout } = await runScript((command) => this.#engine.run(worker.instance.id, command), 'df -Pk "$1"', {
+      operation: "measure the free disk space",
+      args: [TOOLS_MOUNT.target],
+    });
+    return parseDf(stdout.toString());
   }
 
   async read(volume: VolumeAccess): Promise<ReadableStream<Uint8Array>> {

@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { DriverError, type DriverFiles, type InstanceRef, type Usage } from "../driver.ts";
-import { collectStdout, type Command, type Process } from "../process.ts";
+import type { Command, Process } from "../process.ts";
+import { runScript, scriptTest } from "../script.ts";
 
 const ERROR_LENGTH_MAX = 400;
 const TAR_RECORD_BYTES = 10_240;
@@ -33,11 +34,8 @@ export function filesOverExec(exec: Exec): DriverFiles {
     async write(instance, directory, archive) {
       await upload(await exec(instance, extractCommand(directory)), orEmptyArchive(archive), `write to "${directory}"`);
     },
-    async isDirectory(instance, path) {
-      const command = ["sh", "-c", `[ ! -d "$1" ] || echo`, "sh", path];
-      const output = await Array.fromAsync(checkedStdout(await exec(instance, { command }), `inspect "${path}"`));
-      return output.length > 0;
-    },
+    isDirectory: (instance, path) =>
+      scriptTest((command) => exec(instance, command), '[ -d "$1" ]', { operation: `inspect "${path}"`, args: [path] }),
   };
 }
 
@@ -140,7 +138,10 @@ async function* checkedStdout(process: Process, operation: string): AsyncGenerat
 
 /** Measures usage from the container's cgroup files, which needs no metrics server and no permission on nodes. */
 export async function usageOverExec(exec: Exec, instance: InstanceRef): Promise<Usage> {
-  return parseUsage(await collectStdout(await exec(instance, { command: ["sh", "-c", USAGE_SCRIPT] })));
+  const { stdout } = await runScript((command) => exec(instance, command), USAGE_SCRIPT, {
+    operation: "measure usage",
+  });
+  return parseUsage(stdout.toString());
 }
 
 /** Parses the output of the usage script. @throws {DriverError} if the space cannot read its cgroup */

@@ -12,7 +12,7 @@ import {
   readInterpreter,
   type Tool,
 } from "../../connect/mod.ts";
-import { collectStdout, type Command, type Driver, type Process, type WorkerSpec } from "../../drivers/mod.ts";
+import { type Command, type Driver, type Process, scriptOutput, type WorkerSpec } from "../../drivers/mod.ts";
 import {
   type RestoreMode,
   type SnapshotWorker,
@@ -141,8 +141,8 @@ async function restore(
 }
 
 async function remove(exec: (command: Command) => Promise<Process>, paths: readonly string[]): Promise<void> {
-  const process = await exec({ command: ["sh", "-c", 'rm -rf "$@" && echo removed', "sh", ...paths] });
-  if (await collectStdout(process, STALL_TIMEOUT_MS) === "") throw new Error("Cannot delete the restored files");
+  const options = { operation: "delete the restored files", args: paths, timeoutMs: STALL_TIMEOUT_MS };
+  await scriptOutput(exec, 'rm -rf "$@"', options);
 }
 
 interface Outcome {

@@ -120,7 +120,7 @@ write_editor_settings() {
 }
 
 has_container() {
-  read_target && inspect_target >/dev/null
+  read_target && inspect_target
 }
 
 rebuild() {
@@ -154,7 +154,7 @@ start() {
   config=$built_config
   if ! up --expect-existing-container || ! is_target_running; then
     echo "Warning: the configuration cannot be used. Starting the dev container as it was built."
-    project=$(inspect_target | jq -r '.Config.Labels["com.docker.compose.project"] // empty')
+    project=$(jq -r '.Config.Labels["com.docker.compose.project"] // empty' <<<"$inspected")
     [ -z "$project" ] || (cd / && docker compose --project-name "$project" start)
     docker start "$container"
   fi
@@ -193,10 +193,11 @@ lifecycle() {
   fi
 }
 
-# Prints nothing unless the dev container is running.
+# Prints "null" unless the dev container is running.
 summary() {
   rm -f $RESUMING
-  is_target_running && jq -c --argjson inspected "$(inspect_target | jq '{State}')" -f /opt/knot/summary.jq $RESULT
+  is_target_running || { echo null; return; }
+  jq -c --argjson inspected "$(jq '{State}' <<<"$inspected")" -f /opt/knot/summary.jq $RESULT
 }
 
 [ "$1" = summary ] || { mkdir -p "$workspace" && cd "$workspace"; }

@@ -15,13 +15,21 @@ read_target() {
     2>/dev/null <$STATE/target
 }
 
-# Prints the engine's description of $container. curl starts several times faster than the Docker CLI.
+# Sets $inspected to the engine's description of $container, and fails if the engine has no such container. Any other
+# failure ends the script: callers would replace the container, or run a command outside it.
 inspect_target() {
-  curl -qfs --noproxy '*' --unix-socket /run/docker.sock "http://localhost/containers/$container/json"
+  # curl starts several times faster than the Docker CLI.
+  inspected=$(curl -qs -w '%{http_code}' --noproxy '*' --unix-socket /run/docker.sock \
+    "http://localhost/containers/$container/json") || inspected=
+  case $inspected in
+  *200) inspected=${inspected%200} ;;
+  *404) return 1 ;;
+  *) echo "knot: Docker in the space does not answer. Try again, or restart the space" >&2 && exit 125 ;;
+  esac
 }
 
 is_target_running() {
-  read_target && [[ $(inspect_target) == *'"Running":true'* ]]
+  read_target && inspect_target && [[ $inspected == *'"Running":true'* ]]
 }
 
 # Appends the KEY=value entries that the server has wrapped to $entries: first the job's, then the command's.
