@@ -1,7 +1,7 @@
 import { Hono } from "hono";
 import product from "../../deno.json" with { type: "json" };
 import { apiRoutes } from "../server/api/mod.ts";
-import { logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
+import { type ErrorCode, logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
 import type { BackupSchedule } from "../ops/backup/mod.ts";
 import type { CertificateFiles } from "../ops/certificates/mod.ts";
 import { type KnotConfig, parseHostPort } from "../config/mod.ts";
@@ -65,7 +65,10 @@ export function serveRoutes(
 export function startupRoutes(transport: MixedTransport | undefined): Hono {
   return clusterRoute(transport).all(
     "*",
-    (c) => c.json({ error: "The server is starting" }, 503, { "Retry-After": "1" }),
+    (c) =>
+      c.json({ error: "The server is starting", code: "server_starting" satisfies ErrorCode }, 503, {
+        "Retry-After": "1",
+      }),
   );
 }
 

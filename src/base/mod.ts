@@ -12,6 +12,7 @@ export { connectTo } from "./connect_to.ts";
 export { directClient, isLoopback, proxyFor } from "./direct_client.ts";
 export { type DownloadOptions, downloadVerified } from "./download.ts";
 export { syncDirectory, writeDurableFile } from "./durable_file.ts";
+export { ERROR_CODES, type ErrorCode } from "./error_codes.ts";
 export { proposeIdentifier } from "./identifier.ts";
 export { pairingCode } from "./pairing_code.ts";
 export type { Env, Now } from "./env.ts";

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { PERMISSIONS } from "../../src/model/accounts/access/permission.ts";
 import { SCOPES } from "../../src/model/accounts/access/scopes.ts";
 import { listFiles, readText } from "./markdown.ts";
+import { ERROR_CODES } from "../../src/base/mod.ts";
 
 function matches(text: string, pattern: RegExp): string[] {
   return [...new Set(text.match(pattern))].sort();
@@ -25,4 +26,10 @@ Deno.test("the authentication page lists every permission and token scope", () =
     ...SCOPES.map((name) => `\`${name}\``),
   ];
   assert.deepEqual(expected.filter((text) => !page.includes(text)), []);
+});
+
+Deno.test("the API page lists every error code with its meaning", () => {
+  const page = readText("docs/api.md").replace(/ +/g, " ");
+  const rows = Object.entries(ERROR_CODES).map(([code, meaning]) => `| \`${code}\` | ${meaning} |`);
+  assert.deepEqual(rows.filter((row) => !page.includes(row)), []);
 });

@@ -18,6 +18,7 @@ interface Operation {
 
 /** The parts of an OpenAPI document that the client uses. */
 export interface ApiDocument {
+  readonly components?: { readonly schemas?: Readonly<Record<string, Schema>> };
   readonly paths?: Readonly<Record<string, Readonly<Record<string, Operation>>>>;
 }
 
@@ -97,7 +98,8 @@ export class RandomClient {
       return status;
     }
     const responseBody = await response.json();
-    const checker = this.#schemas.get(schema) ?? z.fromJSONSchema(schema);
+    const referenced = this.#document.components?.schemas?.[schema.$ref?.split("/").at(-1) ?? ""];
+    const checker = this.#schemas.get(schema) ?? z.fromJSONSchema(referenced ?? schema);
     this.#schemas.set(schema, checker);
     const { error } = checker.safeParse(responseBody);
     assert.equal(error, undefined, `${about} with ${JSON.stringify(responseBody).slice(0, 1_000)}: ${error?.message}`);

@@ -1,8 +1,15 @@
-import type { FieldErrors } from "../../base/mod.ts";
+import type { ErrorCode, FieldErrors } from "../../base/mod.ts";
 import type { WriteOutcome } from "../../cluster/node/mod.ts";
 
-/** The reason a request was rejected. Each `reason` is a user-facing message. */
-export type Rejection =
+/**
+ * The reason a request was rejected. `kind` selects the HTTP status, and each `reason` is a user-facing message. Set
+ * `code` where a program could react to the cause more precisely than the kind's default code allows.
+ *
+ * @example { kind: "wrong_state", code: "space_running", reason: "The space is running. Stop it first" }
+ */
+export type Rejection = RejectionKind & { readonly code?: ErrorCode };
+
+type RejectionKind =
   /** Validation failed for the listed fields. */
   | { readonly kind: "invalid"; readonly fields: FieldErrors }
   /** Another record has this unique name. */
@@ -26,6 +33,26 @@ export type Rejection =
   | { readonly kind: "unavailable"; readonly reason: string; readonly mayBeSaved?: true }
   /** The disk write failed. */
   | { readonly kind: "storage_failed"; readonly reason: string };
+
+const DEFAULT_CODES: Readonly<Record<Rejection["kind"], ErrorCode>> = {
+  invalid: "invalid_request",
+  name_taken: "name_taken",
+  not_found: "not_found",
+  changed: "concurrent_updates",
+  contested: "edit_conflict",
+  key_reused: "idempotency_key_reused",
+  forbidden: "permission_denied",
+  wrong_state: "wrong_state",
+  over_limit: "quota_exceeded",
+  rate_limited: "rate_limited",
+  unavailable: "unavailable",
+  storage_failed: "storage_failed",
+};
+
+/** Returns the code under which the API reports a rejection. */
+export function errorCodeOf({ kind, code }: Rejection): ErrorCode {
+  return code ?? DEFAULT_CODES[kind];
+}
 
 /** Replication status of a write: `copies` of the `members` live servers have it, including this one. */
 export interface Replicated {

@@ -7,7 +7,6 @@ import { OPERATOR } from "../../model/accounts/mod.ts";
 import { apiPath } from "../../model/resources/mod.ts";
 import { MESSAGE_PACK } from "./request/message_pack.ts";
 import { accessOf } from "./mod.ts";
-import { OTHER_ROUTES } from "./openapi/other_routes.ts";
 
 const packr = new Packr({ useRecords: false });
 
@@ -114,8 +113,8 @@ Deno.test("every route handles authentication, permissions, names, MessagePack a
       const isHandled = status < 300 || (isForEngines(path) && [400, 404, 409, 421, 423].includes(status));
       assert.ok(isHandled, `${route} ${JSON.stringify(variant)}: ${status}`);
     }
-    const described = OTHER_ROUTES[route.replace(/:(\w+)/g, "{$1}")];
-    const isStrict = hasBody && (described === undefined || described.body !== undefined) &&
+    const described = fixture.api.routes.find(({ name }) => name === route)!;
+    const isStrict = hasBody && described.body !== undefined &&
       !LENIENT_ROUTES.includes(route);
     if (isStrict) assert.equal(await statusOf({ as: await root(), body: [7] }), 400, `${route} with a bad body`);
   }

@@ -46,7 +46,7 @@ Deno.test("unsupported media types return 415, and malformed bodies 400", async 
   for (const bytes of hostile) assert.equal((await post(bytes, MESSAGE_PACK)).status, 400, `${bytes.slice(0, 5)}`);
   for (const text of ["[]", "7", "null", '"x"']) {
     const { status, body } = await post(text, "application/json; charset=utf-8");
-    assert.deepEqual([status, Object.keys(body)], [400, ["error", "fields"]], text);
+    assert.deepEqual([status, Object.keys(body)], [400, ["error", "code", "fields"]], text);
   }
 });
 
@@ -269,7 +269,7 @@ Deno.test("unknown routes under /api are 404 in JSON", async () => {
     const [method, path] of [["GET", "/api/nothing"], ["DELETE", "/api/users/a/b/c"], ["POST", "/api/"]]
   ) {
     const { status, body } = await fixture.send(method, path);
-    assert.deepEqual([status, body], [404, { error: "Route not found" }], `${method} ${path}`);
+    assert.deepEqual([status, body], [404, { error: "Route not found", code: "route_not_found" }], `${method} ${path}`);
   }
 });
 

@@ -1,6 +1,5 @@
 import { Hono } from "hono";
 import { Permission } from "../../model/accounts/mod.ts";
-import { apiPath } from "../../model/resources/mod.ts";
 import { respondError } from "./response/respond.ts";
 import { ApiError } from "./response/api_error.ts";
 import { auditLogRoutes } from "./status/audit_logs.ts";
@@ -10,13 +9,13 @@ import { collectionRoutes } from "./resources/collection_routes.ts";
 import { clusterInfoRoutes } from "./status/cluster_info.ts";
 import { deletedSpaceRoutes, unusedVolumeRoutes } from "./spaces/deleted_spaces.ts";
 import { eventRoutes } from "./resources/events.ts";
-import { assertAccessDeclared, createAuthMiddleware } from "./auth/auth_middleware.ts";
+import { createAuthMiddleware } from "./auth/auth_middleware.ts";
 import { healthRoutes } from "./status/health.ts";
 import { memberListVersion, memberRoutes } from "./status/members.ts";
-import { createMetrics, metricsRoutes } from "./metrics/metrics.ts";
+import { createMetrics, type Metrics, metricsRoutes } from "./metrics/metrics.ts";
 import { allowedMethods } from "./request/allowed_methods.ts";
-import { openApiRoutes } from "./openapi/openapi.ts";
-import type { ApiDeps, SignedIn } from "./deps.ts";
+import { withOpenApiRoute } from "./openapi/openapi.ts";
+import type { ApiDeps } from "./deps.ts";
 import { searchRoutes } from "./resources/search.ts";
 import { securityHeaders } from "./response/security_headers.ts";
 import { ServedVersions } from "./response/served_versions.ts";
@@ -25,9 +24,14 @@ import { serverRoutes } from "./status/servers.ts";
 import { sessionRoutes } from "./auth/sessions.ts";
 import { setupRoutes } from "./auth/setup.ts";
 import { spaceFileRoutes } from "./spaces/files.ts";
-import { streamRoutes } from "./streams/routes.ts";
+import { execRoutes } from "./streams/exec.ts";
+import { messageRoutes } from "./streams/messages.ts";
+import { Sockets } from "./streams/sockets.ts";
+import { terminalListRoutes } from "./streams/terminal_list.ts";
+import { tunnelRoutes } from "./streams/tunnels.ts";
+import { mountRoutes, type Route } from "./route.ts";
 import { templateRoutes } from "./resources/templates.ts";
-import { operationRoutes } from "./spaces/operations.ts";
+import { commandRoutes } from "./spaces/commands.ts";
 import { spaceMoveRoutes } from "./spaces/moves.ts";
 import { bulkRoutes } from "./spaces/bulk.ts";
 import { sharingRoutes } from "./spaces/sharing.ts";
@@ -46,75 +50,97 @@ export interface Api {
    * Serves `/api`, `/proxy`, the health probes and `/metrics`. Mount it first at "/", so that it counts all requests.
    */
   readonly app: Hono;
+  readonly routes: readonly Route[];
   /** Closes event streams and waiting reads, which would delay shutdown. */
   close(): void;
 }
 
+type DeclaredRoute = ReturnType<typeof declareRoutes>[number];
+
+/** The type of each route's JSON response, by the route's name: `ApiResponses["GET /api/spaces/:id"]`. */
+export type ApiResponses = {
+  [One in DeclaredRoute as string extends PathOf<One> ? never : One["name"]]: One extends Route<infer _Name, infer Body>
+    ? Body
+    : never;
+};
+
+/** `string` for the routes of resource kinds, whose names are computed. */
+type PathOf<One extends Route> = One["name"] extends `${string} /api/${infer Path}` ? Path : "";
+
+/** Lists every route. Whatever stays open after a request is registered in `closing`. */
+function declareRoutes(deps: ApiDeps, metrics: Metrics, closing: DisposableStack) {
+  const auth = createAuthMiddleware(deps);
+  const spaces = createAuthMiddleware(deps, Permission.UseSpaces);
+  const awaited = closing.adopt(new AwaitedRecords(deps), (awaited) => awaited.close());
+  const sockets = closing.adopt(new Sockets(), (sockets) => sockets.close());
+  const shared = { deps, served: new ServedVersions(), awaited };
+  const { users, templates, all } = deps.resources;
+  return [
+    ...metricsRoutes(metrics, createAuthMiddleware(deps, Permission.ViewClusterInfo)),
+    ...healthRoutes(deps, auth),
+    ...upstreamAgentRoutes(auth),
+    ...authRoutes(deps, auth),
+    ...setupRoutes(deps, auth),
+    ...serverInfoRoutes(deps, auth),
+    ...memberRoutes(deps, auth),
+    ...clusterInfoRoutes(deps, auth),
+    ...serverRoutes(deps, auth),
+    ...whoamiRoutes(deps, createAuthMiddleware(deps, Permission.ManageUsers)),
+    ...userRoutes(shared),
+    ...templateRoutes(shared),
+    ...all.filter(({ kind }) => kind !== users.kind && kind !== templates.kind)
+      .flatMap((collection) => collectionRoutes(collection, shared)),
+    ...deletedSpaceRoutes(deps, spaces),
+    ...unusedVolumeRoutes(deps, spaces),
+    ...commandRoutes(deps, spaces),
+    ...spaceMoveRoutes(deps, spaces),
+    ...volumeLossRoutes(deps, spaces),
+    ...snapshotRoutes(deps, spaces),
+    ...bulkRoutes(deps, spaces),
+    ...sharingRoutes(deps, spaces),
+    ...spaceRoutes(deps, spaces, shared.served),
+    ...spaceFileRoutes(deps, spaces),
+    ...terminalRoutes(deps, spaces, closing),
+    ...terminalListRoutes(deps, spaces),
+    ...tunnelRoutes(deps, spaces, sockets),
+    ...execRoutes(deps, spaces, sockets),
+    ...messageRoutes(deps, spaces, sockets),
+    ...sessionRoutes(deps, auth),
+    ...auditLogRoutes(deps, auth),
+    ...searchRoutes(deps, auth),
+    ...eventRoutes(deps, auth, closing),
+  ];
+}
+
 /** Creates the API. `app.fetch` needs the connection info from `Deno.serve` as its second argument. */
 export function apiRoutes(deps: ApiDeps): Api {
-  const auth = createAuthMiddleware(deps);
-  const awaited = new AwaitedRecords(deps);
-  const shared = { deps, served: new ServedVersions(), awaited };
-  const events = eventRoutes(deps, auth);
-  const streams = streamRoutes(deps, createAuthMiddleware(deps, Permission.UseSpaces));
-  const terminals = terminalRoutes(deps, createAuthMiddleware(deps, Permission.UseSpaces));
-  const app = new Hono({ getPath: normalizedPath });
-
+  const closing = new DisposableStack();
   const metrics = createMetrics(deps);
+  const routes = withOpenApiRoute(declareRoutes(deps, metrics, closing), deps.version);
+  const app = new Hono({ getPath: normalizedPath });
   app.use("*", metrics.count);
   app.use("/api/*", securityHeaders, memberListVersion(deps.node));
   app.use("/api/*", async (c, next) => {
     await next();
     if (c.req.method === "HEAD") await c.res.body?.cancel(); // An unread stream would stay open.
   });
-  app.route("/metrics", metricsRoutes(metrics, createAuthMiddleware(deps, Permission.ViewClusterInfo)));
-  app.route("/", healthRoutes(deps, auth));
-  app.route("/agents", upstreamAgentRoutes(auth));
-  app.route("/api/auth", authRoutes(deps, auth));
-  app.route("/api/setup", setupRoutes(deps, auth));
-  app.route("/api", serverInfoRoutes(deps, auth));
-  app.route("/api/members", memberRoutes(deps, auth));
-  app.route("/api/cluster-info", clusterInfoRoutes(deps, auth));
-  app.route("/api/servers", serverRoutes(deps, auth));
-  app.route("/api/users", whoamiRoutes(deps, createAuthMiddleware(deps, Permission.ManageUsers)));
-  const { users, templates } = deps.resources;
-  const own = new Map<unknown, Hono<SignedIn>>([
-    [users, userRoutes(shared)],
-    [templates, templateRoutes(shared)],
-  ]);
-  for (const collection of deps.resources.all) {
-    app.route(`/api/${apiPath(collection.kind)}`, own.get(collection) ?? collectionRoutes(collection, shared));
-  }
-  const spaces = createAuthMiddleware(deps, Permission.UseSpaces);
-  app.route("/api/spaces", deletedSpaceRoutes(deps, spaces));
-  app.route("/api/volumes", unusedVolumeRoutes(deps, spaces));
-  app.route("/api/spaces", operationRoutes(deps, spaces));
-  app.route("/api/spaces", spaceMoveRoutes(deps, spaces));
-  app.route("/api/spaces", volumeLossRoutes(deps, spaces));
-  app.route("/api", snapshotRoutes(deps, spaces));
-  app.route("/api/spaces", bulkRoutes(deps, spaces));
-  app.route("/api/spaces", sharingRoutes(deps, spaces));
-  app.route("/api/spaces", spaceRoutes(deps, spaces, shared.served));
-  app.route("/proxy/spaces", terminals.routes);
-  app.route("/api/spaces", spaceFileRoutes(deps, spaces));
-  app.route("/", streams.routes);
-  app.route("/api/sessions", sessionRoutes(deps, auth));
-  app.route("/api/audit-logs", auditLogRoutes(deps, auth));
-  app.route("/api/search", searchRoutes(deps, auth));
-  app.route("/api/events", events.routes);
-  app.route("/api/openapi.json", openApiRoutes(deps.version, auth));
-  assertAccessDeclared(app);
+  mountRoutes(app, routes);
 
   const methodsAt = allowedMethods(app);
   app.all("/api/*", (c) => {
     const methods = methodsAt(c.req.path);
-    if (methods.length === 0) return respondError(c, new ApiError(404, "Route not found"));
+    if (methods.length === 0) return respondError(c, new ApiError(404, "route_not_found", "Route not found"));
     c.header("Allow", methods.join(", "));
-    return respondError(c, new ApiError(405, `Method ${c.req.method} is not allowed: use ${methods.join(", ")}`));
+    return respondError(
+      c,
+      new ApiError(405, "method_not_allowed", `Method ${c.req.method} is not allowed: use ${methods.join(", ")}`),
+    );
   });
   // Pages have no WebSockets, and would reject the upgrade as a cross-site request.
   app.use("*", async (c, next) => {
-    if (c.req.header("Upgrade")?.toLowerCase() === "websocket") throw new ApiError(404, "Route not found");
+    if (c.req.header("Upgrade")?.toLowerCase() === "websocket") {
+      throw new ApiError(404, "route_not_found", "Route not found");
+    }
     await next();
   });
   app.onError((error, c) => {
@@ -125,15 +151,10 @@ export function apiRoutes(deps: ApiDeps): Api {
       error: String(error),
       stack: error.stack,
     });
-    return respondError(c, new ApiError(500, "Internal server error; see the server log for details"));
+    return respondError(
+      c,
+      new ApiError(500, "internal_error", "Internal server error; see the server log for details"),
+    );
   });
-  return {
-    app,
-    close() {
-      events.close();
-      terminals.close();
-      streams.close();
-      awaited.close();
-    },
-  };
+  return { app, routes, close: () => closing.dispose() };
 }

@@ -6,7 +6,7 @@ import { ClusterNode } from "../../cluster/node/mod.ts";
 import { faultyStore, type StoreFaults } from "../../../tests/fakes/faulty_store.ts";
 import { type MemoryStore, memoryStore } from "../../../tests/fakes/memory_store.ts";
 import { createResources } from "../../model/resources/mod.ts";
-import { apiRoutes } from "./mod.ts";
+import { checkedApi } from "../../../tests/support/in_process/checked_api.ts";
 
 /** Starts the API with real components, except for disk and sockets. */
 async function startedServer(store: MemoryStore, dataDir: string) {
@@ -40,7 +40,7 @@ async function startedServer(store: MemoryStore, dataDir: string) {
   });
   const resources = createResources({ ...shared, accounts, zone: "au", timezone: "UTC" });
   const spaces = idleSpaces({ ...shared, resources, accounts: accounts });
-  const api = apiRoutes({ ...shared, accounts, resources, spaces, version: "0", zone: "au", url });
+  const api = checkedApi({ ...shared, accounts, resources, spaces, version: "0", zone: "au", url });
   await node.start();
   const send = async (method: string, path: string, body?: unknown, headers: Record<string, string> = {}) => {
     const response = await api.app.request(path, {

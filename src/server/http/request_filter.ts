@@ -1,4 +1,5 @@
 import { BlockList, isIP } from "node:net";
+import type { ErrorCode } from "../../base/mod.ts";
 
 /** A check that runs on every request before routing. */
 export interface RequestFilter {
@@ -51,7 +52,9 @@ export function createRequestFilter(
     enter(request, socketPeer) {
       const host = request.headers.get("Host");
       if (host !== null && !HOST.test(host)) {
-        return Response.json({ error: "Invalid Host header" }, { status: 400 });
+        return Response.json({ error: "Invalid Host header", code: "invalid_request" satisfies ErrorCode }, {
+          status: 400,
+        });
       }
       const peer = plainAddress(socketPeer);
       const forwarded = request.headers.get("X-Forwarded-For");

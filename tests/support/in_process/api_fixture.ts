@@ -1,8 +1,9 @@
-import { type Api, type ApiDeps, apiRoutes } from "../../../src/server/api/mod.ts";
+import type { Api, ApiDeps } from "../../../src/server/api/mod.ts";
 import { OPERATOR } from "../../../src/model/accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../../../src/cluster/records/mod.ts";
 import { type AccountsFixture, accountsFixture } from "./accounts_fixture.ts";
 import { idleSpaces } from "../../fakes/idle_spaces.ts";
+import { checkedApi } from "./checked_api.ts";
 
 /** A parsed response. */
 export interface TestResponse {
@@ -41,7 +42,7 @@ export async function apiFixture(
 ): Promise<ApiFixture> {
   const fixture = await accountsFixture({ ready, config });
   const { node, clock, log, accounts, resources } = fixture;
-  const api = apiRoutes({
+  const api = checkedApi({
     node,
     accounts,
     resources,

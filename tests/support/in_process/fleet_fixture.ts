@@ -3,9 +3,9 @@ import { type Ran, runIn } from "../../../src/cli/run_fixture.ts";
 import type { Io } from "../../../src/cli/io/io.ts";
 import { OPERATOR, Permission } from "../../../src/model/accounts/mod.ts";
 import { findSpace, isUpdating, type Space, statusOf } from "../../../src/model/spaces/mod.ts";
-import { apiRoutes } from "../../../src/server/api/mod.ts";
 import { until } from "../../../tools/local_cluster/deadline.ts";
 import { uiFixture } from "./ui_fixture.ts";
+import { checkedApi } from "./checked_api.ts";
 
 const URL = "http://127.0.0.1:3000";
 const DEADLINE_MS = 120_000;
@@ -28,7 +28,7 @@ export function fleetJob(image = "box:1") {
 export async function fleetFixture(template: Record<string, unknown> = {}) {
   const fixture = await uiFixture({ runsSpaces: true });
   const { node, clock, engine, resources, spaces: { service } } = fixture;
-  const api = apiRoutes({ ...fixture, version: "1.2.3", zone: "au", url: URL });
+  const api = checkedApi({ ...fixture, version: "1.2.3", zone: "au", url: URL });
   const team = await fixture.group("team");
   const roles = [await fixture.role("dev", [Permission.UseSpaces, Permission.ShareSpaces, Permission.TransferSpaces])];
   await fixture.user("ann", { roles, groups: [team] });

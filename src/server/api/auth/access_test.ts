@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
-import { Hono } from "hono";
 import { type ApiFixture, apiFixture } from "../../../../tests/support/in_process/api_fixture.ts";
 import { memberStatus } from "../../../../tests/support/in_process/ui_fixture.ts";
 import { OPERATOR, PERMISSIONS } from "../../../model/accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../../../cluster/records/mod.ts";
-import { type Access, assertAccessDeclared } from "./auth_middleware.ts";
+import type { Access } from "./auth_middleware.ts";
 import { accessOf } from "../mod.ts";
 
 /** The complete list of public routes. */
@@ -158,7 +157,7 @@ Deno.test("only public routes serve unauthenticated clients", async () => {
     for (const as of [undefined, "", "wrong", "x".repeat(43)]) {
       const { status, body: result } = await fixture.send(route.method, path, { as, body });
       assert.equal(status, 401, `${route.name} as ${as}`);
-      assert.deepEqual(Object.keys(result), ["error"]);
+      assert.deepEqual(Object.keys(result), ["error", "code"]);
     }
     const cookie = { cookie: "__KNOT_WEBUI_SESSION=wrong" };
     assert.equal((await fixture.send(route.method, path, { body, headers: cookie })).status, 401, route.name);
@@ -328,10 +327,4 @@ Deno.test("a request in flight has no effect once its user is deactivated", asyn
   await writer.close();
   assert.equal((await result).status, 401);
   assert.equal(fixture.node.count("group"), 0);
-});
-
-Deno.test("assertAccessDeclared() rejects a route without access", () => {
-  const app = new Hono();
-  app.get("/api/secret", (c) => c.text("secret"));
-  assert.throws(() => assertAccessDeclared(app), /GET \/api\/secret/);
 });

@@ -1,4 +1,4 @@
-import type { Context, Hono, MiddlewareHandler } from "hono";
+import type { Context, MiddlewareHandler } from "hono";
 import {
   missingScopeMessage,
   permissionName,
@@ -7,7 +7,6 @@ import {
   STALE_ACCESS_MESSAGE,
   withinScopes,
 } from "../../../model/accounts/mod.ts";
-import { assert } from "../../../base/mod.ts";
 import { ApiError } from "../response/api_error.ts";
 import { callerOf, isCrossSite, sessionCookie, sessionHeader } from "../../http/mod.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
@@ -40,20 +39,9 @@ export function accessOf(handler: object): Access | undefined {
   return declared.get(handler);
 }
 
-/**
- * Verifies at startup that every route declares an access rule.
- *
- * @throws {AssertionError} if one does not
- */
-export function assertAccessDeclared(app: Pick<Hono, "routes">): void {
-  const open = new Map<string, boolean>();
-  for (const { method, path, handler } of app.routes) {
-    if (method === "ALL") continue; // Middleware and the 404 handler.
-    const route = `${method} ${path}`;
-    open.set(route, (open.get(route) ?? false) || declared.has(handler));
-  }
-  for (const [route, hasAccess] of open) assert(hasAccess, `Cannot serve ${route}: the route declares no access`);
-}
+/** Allows unauthenticated requests. */
+export const OPEN_ACCESS: MiddlewareHandler<SignedIn> = (_c, next) => next();
+declared.set(OPEN_ACCESS, { kind: "open" });
 
 /** Creates auth middleware that rejects requests with 401, 403 or 503. Scoped tokens need the scope of `used`. */
 export function createAuthMiddleware(deps: ApiDeps, used?: PermissionNumber) {
@@ -66,7 +54,7 @@ export function createAuthMiddleware(deps: ApiDeps, used?: PermissionNumber) {
         forEveryToken: access.kind === "signed_in" && access.forEveryToken,
       };
       const principal = withinScopes(caller, request);
-      if (principal === undefined) throw new ApiError(403, missingScopeMessage(caller, request));
+      if (principal === undefined) throw new ApiError(403, "scope_missing", missingScopeMessage(caller, request));
       decide(c, principal);
       c.set("principal", principal);
     };
@@ -85,14 +73,11 @@ export function createAuthMiddleware(deps: ApiDeps, used?: PermissionNumber) {
   };
   const demand = (principal: Principal, permission: PermissionNumber) => {
     if (!principal.can(permission)) {
-      throw new ApiError(403, `This action requires the ${permissionName(permission)} permission`);
+      throw new ApiError(403, "permission_denied", `This action requires the ${permissionName(permission)} permission`);
     }
   };
-  /** Allows unauthenticated requests. */
-  const open: MiddlewareHandler = (_c, next) => next();
-  declared.set(open, { kind: "open" });
   return {
-    open,
+    open: OPEN_ACCESS,
     /** Requires authentication. */
     signedIn: ({ forEveryToken = false } = {}) => auth({ kind: "signed_in", forEveryToken }, () => {}),
     /** Requires a permission. */
@@ -130,25 +115,28 @@ function authenticate(c: Context, deps: ApiDeps): Principal {
   const principal = deps.accounts.authenticator.authenticate(credentials);
   if (!principal && deps.accounts.authenticator.isUnverifiable(credentials)) throw staleAccessError();
   const suspension = principal ? undefined : deps.accounts.authenticator.suspension(credentials);
-  if (suspension !== undefined) throw new ApiError(401, suspension, { fields: { single_sign_on: "has expired" } });
+  if (suspension !== undefined) {
+    throw new ApiError(401, "sso_expired", suspension, { fields: { single_sign_on: "has expired" } });
+  }
   if (!principal) throw unauthenticatedError(deps);
   if (credentials.sessionToken !== undefined && isCrossSite(c.req.raw, deps.url)) {
-    throw new ApiError(403, "Cross-site request rejected");
+    throw new ApiError(403, "cross_site_request", "Cross-site request rejected");
   }
   return principal;
 }
 
 /** Creates the 503 response to a request whose authorization depends on a stale record. */
 export function staleAccessError(): ApiError {
-  return new ApiError(503, STALE_ACCESS_MESSAGE, { retryAfterSeconds: 5 });
+  return new ApiError(503, "stale_access", STALE_ACCESS_MESSAGE, { retryAfterSeconds: 5 });
 }
 
 /** Returns 401, or 503 if the server has no data yet, so that clients retry instead of signing out. */
 function unauthenticatedError({ node }: ApiDeps): ApiError {
   const { readiness } = node.status();
   if (readiness.kind === "ready") {
-    return new ApiError(401, "Authentication required: send a session cookie or a bearer token");
+    return new ApiError(401, "unauthenticated", "Authentication required: send a session cookie or a bearer token");
   }
-  const reason = readiness.kind === "joining" ? "is still joining its cluster" : "has not been set up yet";
-  return new ApiError(503, `This server ${reason}`, { retryAfterSeconds: 2 });
+  return readiness.kind === "joining"
+    ? new ApiError(503, "server_joining", "This server is still joining its cluster", { retryAfterSeconds: 2 })
+    : new ApiError(503, "setup_required", "This server has not been set up yet", { retryAfterSeconds: 2 });
 }

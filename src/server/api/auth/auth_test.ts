@@ -41,7 +41,10 @@ Deno.test("all failed sign-ins get the same response", async () => {
   ];
   for (const body of tries) {
     const { status, body: response } = await fixture.send("POST", "/api/auth", { body });
-    assert.deepEqual([status, response], [401, { error: "invalid email, password or TOTP code" }]);
+    assert.deepEqual([status, response], [401, {
+      error: "invalid email, password or TOTP code",
+      code: "invalid_credentials",
+    }]);
   }
   assert.equal((await fixture.send("POST", "/api/auth", { body: { email: 7 } })).status, 400);
 });

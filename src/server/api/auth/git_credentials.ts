@@ -1,30 +1,37 @@
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
+import { z } from "zod";
 import { hasScopedToken } from "../../../model/accounts/mod.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
 import { readBody } from "../request/body.ts";
 import { ApiError } from "../response/api_error.ts";
-import { rejectionError } from "../response/rejection_error.ts";
-import { respond, respondOk } from "../response/respond.ts";
+import { respondUpdated } from "../response/respond.ts";
 import type { AuthMiddleware } from "./auth_middleware.ts";
+import { route } from "../route.ts";
+import { GitCredentialInput, GitCredentialSummary } from "../../../model/resources/mod.ts";
 
 /** Builds the routes for the caller's HTTPS Git credentials. No route returns a token. */
-export function gitCredentialRoutes({ resources: { gitCredentials } }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+export function gitCredentialRoutes({ resources: { gitCredentials } }: ApiDeps, auth: AuthMiddleware) {
   const caller = ({ var: { principal } }: Context<SignedIn>) => {
-    if (hasScopedToken(principal)) throw new ApiError(403, "Git credentials require a token without scopes");
+    if (hasScopedToken(principal)) {
+      throw new ApiError(403, "scope_missing", "Git credentials require a token without scopes");
+    }
     return principal;
   };
-  const signedIn = auth.signedIn();
-  const routes = new Hono<SignedIn>();
-  routes.get("/", signedIn, (c) => respond(c, { credentials: gitCredentials.list(caller(c).userId) }));
-  routes.post("/", signedIn, async (c) => {
-    const outcome = await gitCredentials.set(caller(c), await readBody(c));
-    if (outcome.kind !== "updated") throw rejectionError(outcome, "Git credential");
-    return respondOk(c, outcome);
-  });
-  routes.delete("/:id", signedIn, async (c) => {
-    const outcome = await gitCredentials.remove(caller(c), c.req.param("id"));
-    if (outcome.kind !== "updated") throw rejectionError(outcome, "Git credential");
-    return respondOk(c, outcome);
-  });
-  return routes;
+  const access = auth.signedIn();
+  return [
+    route("GET /api/users/whoami/git-credentials", {
+      access,
+      summary: "List the caller's HTTPS Git credentials, without their tokens",
+      response: z.object({ credentials: z.array(GitCredentialSummary) }),
+    }, (c) => ({ credentials: gitCredentials.list(caller(c).userId) })),
+    route("POST /api/users/whoami/git-credentials", {
+      access,
+      summary: "Store or replace the caller's credential for a Git host",
+      body: GitCredentialInput,
+    }, async (c) => respondUpdated(c, await gitCredentials.set(caller(c), await readBody(c)), "Git credential")),
+    route("DELETE /api/users/whoami/git-credentials/:id", {
+      access,
+      summary: "Remove a Git credential, whose ID is its host",
+    }, async (c) => respondUpdated(c, await gitCredentials.remove(caller(c), c.req.param("id")), "Git credential")),
+  ];
 }

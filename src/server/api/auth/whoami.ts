@@ -1,4 +1,5 @@
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
+import { z } from "zod";
 import { hasScopedToken } from "../../../model/accounts/mod.ts";
 import type { GitKeyOutcome, User } from "../../../model/resources/mod.ts";
 import { respond, respondOk, setCopiesHeader } from "../response/respond.ts";
@@ -7,25 +8,32 @@ import { readBody } from "../request/body.ts";
 import type { AuthMiddleware } from "./auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
 import { rejectionError } from "../response/rejection_error.ts";
-import { createSerializer } from "../response/serializer.ts";
-import { extraUserFields } from "../resources/users.ts";
+import { createSerializer, responseSchema } from "../response/serializer.ts";
+import { extraUserFields, extraUserSchema } from "../resources/users.ts";
 import { gitCredentialRoutes } from "./git_credentials.ts";
+import { route } from "../route.ts";
 
 const ONE = { isListed: false };
+const text = z.string();
+const GitKey = z.object({ public_key: text });
+const ServicePassword = z.object({ service_password: text });
+const Starred = z.object({ starred: z.array(text) });
 
 /** Routes for the current user. Scoped tokens may also call `GET /api/users/whoami`, but receive no secrets. */
-export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware) {
   const { users, gitKeys } = deps.resources;
   const own = (c: Context<SignedIn>) => {
     const user = users.get(c.var.principal, c.var.principal.userId);
-    if (!user) throw new ApiError(401, "Authentication required: your user no longer exists");
+    if (!user) throw new ApiError(401, "unauthenticated", "Authentication required: your user no longer exists");
     return user;
   };
   /** Updates the fields in `names`, of which the first is required. */
   const change = async (c: Context<SignedIn>, names: readonly [string, ...string[]]) => {
     const body = Object(await readBody(c, users.kind.bodyBytesMax));
     if (!Object.hasOwn(body, names[0])) {
-      throw new ApiError(400, `Invalid user: ${names[0]} is required`, { fields: { [names[0]]: "is required" } });
+      throw new ApiError(400, "invalid_request", `Invalid user: ${names[0]} is required`, {
+        fields: { [names[0]]: "is required" },
+      });
     }
     const given = Object.fromEntries(
       names.filter((name) => Object.hasOwn(body, name)).map((name) => [name, body[name]]),
@@ -35,42 +43,81 @@ export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn
     return outcome;
   };
 
-  const signedIn = auth.signedIn();
-  const fieldsOf = createSerializer<User>(users.kind);
-  const moreOf = extraUserFields(deps);
-  const routes = new Hono<SignedIn>();
-  routes.get("/whoami", auth.signedIn({ forEveryToken: true }), (c) => {
-    const user = own(c);
-    return respond(c, { ...fieldsOf(user, ONE), ...moreOf(user, c.var.principal, ONE) });
-  });
-  routes.put("/whoami/ssh-public-key", signedIn, async (c) => {
-    return respondOk(c, await change(c, ["ssh_public_key", "github_username"]));
-  });
-  routes.put("/whoami/ssh-private-key", signedIn, async (c) => respondOk(c, await change(c, ["ssh_private_key"])));
   const gitKey = async (c: Context<SignedIn>, operation: () => Promise<GitKeyOutcome>) => {
     // Reading counts as a change too, because it generates the key at first use.
-    if (hasScopedToken(c.var.principal)) throw new ApiError(403, "The Git key requires a token without scopes");
+    if (hasScopedToken(c.var.principal)) {
+      throw new ApiError(403, "scope_missing", "The Git key requires a token without scopes");
+    }
     const outcome = await operation();
     if (outcome.kind !== "key") throw rejectionError(outcome, "user");
-    return respond(c, { public_key: outcome.publicKey });
+    return { public_key: outcome.publicKey };
   };
-  routes.get("/whoami/git-key", signedIn, (c) => gitKey(c, () => gitKeys.publicKey(own(c).id)));
-  routes.post("/whoami/git-key", signedIn, (c) => gitKey(c, () => gitKeys.rotate(c.var.principal)));
-  routes.on(["GET", "POST"], "/whoami/service-password", signedIn, async (c) => {
+  const servicePassword = async (c: Context<SignedIn>) => {
     const { principal } = c.var, { access } = deps.accounts;
-    if (hasScopedToken(principal)) throw new ApiError(403, "The service password requires a token without scopes");
+    if (hasScopedToken(principal)) {
+      throw new ApiError(403, "scope_missing", "The service password requires a token without scopes");
+    }
     if (c.req.method === "POST") {
       const outcome = await access.generateServicePassword(principal);
       if (outcome.kind !== "updated") throw rejectionError(outcome, "user");
       setCopiesHeader(c, outcome);
     }
-    return respond(c, { service_password: access.secrets(principal)?.service_password ?? "" });
-  });
-  routes.route("/whoami/git-credentials", gitCredentialRoutes(deps, auth));
-  routes.get("/preferences/nav", signedIn, (c) => respond(c, { starred: own(c).starred }));
-  routes.put("/preferences/nav", signedIn, async (c) => {
-    setCopiesHeader(c, await change(c, ["starred"]));
-    return respond(c, { starred: own(c).starred });
-  });
-  return routes;
+    return { service_password: access.secrets(principal)?.service_password ?? "" };
+  };
+
+  const access = auth.signedIn();
+  const fieldsOf = createSerializer<User>(users.kind);
+  const moreOf = extraUserFields(deps);
+  return [
+    route("GET /api/users/whoami", {
+      access: auth.signedIn({ forEveryToken: true }),
+      summary: "Get the current user",
+      response: responseSchema<User & { user_id: string }>(users.kind, { ...ONE, more: extraUserSchema(ONE) }),
+    }, (c) => respond(c, { ...fieldsOf(own(c), ONE), ...moreOf(own(c), c.var.principal, ONE) })),
+    route("PUT /api/users/whoami/ssh-public-key", {
+      access,
+      summary: "Set the current user's SSH public keys",
+      body: z.object({ ssh_public_key: text, github_username: text.optional() }),
+    }, async (c) => respondOk(c, await change(c, ["ssh_public_key", "github_username"]))),
+    route("PUT /api/users/whoami/ssh-private-key", {
+      access,
+      summary: "Set the current user's SSH private key",
+      body: z.object({ ssh_private_key: text }),
+    }, async (c) => respondOk(c, await change(c, ["ssh_private_key"]))),
+    route("GET /api/users/whoami/git-key", {
+      access,
+      summary: "Get the public key that the caller's spaces use for Git",
+      response: GitKey,
+    }, (c) => gitKey(c, () => gitKeys.publicKey(own(c).id))),
+    route("POST /api/users/whoami/git-key", {
+      access,
+      summary: "Replace the caller's Git key",
+      response: GitKey,
+    }, (c) => gitKey(c, () => gitKeys.rotate(c.var.principal))),
+    route("GET /api/users/whoami/service-password", {
+      access,
+      summary: "Get the caller's service password, which is empty if they have none",
+      response: ServicePassword,
+    }, servicePassword),
+    route("POST /api/users/whoami/service-password", {
+      access,
+      summary: "Replace the caller's service password with a random one",
+      response: ServicePassword,
+    }, servicePassword),
+    ...gitCredentialRoutes(deps, auth),
+    route("GET /api/users/preferences/nav", {
+      access,
+      summary: "Get the current user's starred pages",
+      response: Starred,
+    }, (c) => ({ starred: own(c).starred })),
+    route("PUT /api/users/preferences/nav", {
+      access,
+      summary: "Set the current user's starred pages",
+      body: Starred,
+      response: Starred,
+    }, async (c) => {
+      setCopiesHeader(c, await change(c, ["starred"]));
+      return { starred: own(c).starred };
+    }),
+  ];
 }

@@ -1,16 +1,17 @@
-import { Hono, type MiddlewareHandler } from "hono";
+import type { MiddlewareHandler } from "hono";
 import { Counter, Gauge, Registry } from "prom-client";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { isGone, type MemberStatus, PROBLEM_KINDS } from "../../../cluster/node/mod.ts";
 import { RECORD_KINDS } from "../../../cluster/records/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import { addLinkMetrics } from "./link_metrics.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
 import { addWebPortMetrics } from "./web_port_metrics.ts";
 import { addOperationGauges } from "./operation_metrics.ts";
 import { addSecurityMetrics } from "./security_metrics.ts";
 import { addSpaceMetrics } from "./space_metrics.ts";
 import { addSnapshotMetrics } from "./snapshot_metrics.ts";
+import { route } from "../route.ts";
 
 /** Known methods. Arbitrary ones would cause unbounded label cardinality. */
 const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
@@ -55,12 +56,12 @@ export function createMetrics(deps: ApiDeps): Metrics {
 }
 
 /** `GET /metrics`, in the text format of Prometheus 0.0.4. */
-export function metricsRoutes({ registry }: Metrics, auth: AuthMiddleware): Hono<SignedIn> {
-  const routes = new Hono<SignedIn>();
-  routes.get("/", auth.permit(Permission.ViewClusterInfo), async (c) => {
-    return c.body(await registry.metrics(), 200, { "Content-Type": registry.contentType });
-  });
-  return routes;
+export function metricsRoutes({ registry }: Metrics, auth: AuthMiddleware) {
+  return [route("GET /metrics", {
+    access: auth.permit(Permission.ViewClusterInfo),
+    summary: "Get Prometheus metrics",
+    media: "text/plain",
+  }, async (c) => c.body(await registry.metrics(), 200, { "Content-Type": registry.contentType }))];
 }
 
 function addProcessGauges(registry: Registry, { node, version, zone, clock }: ApiDeps): void {

@@ -1,35 +1,28 @@
-import { Hono } from "hono";
 import { z } from "zod";
 import { createDocument, type ZodOpenApiPathsObject } from "zod-openapi";
-import { apiPath, idName, inputSchema, type Kind, KINDS } from "../../../model/resources/mod.ts";
-import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import { OTHER_ROUTES, type RouteDescription } from "./other_routes.ts";
-import type { SignedIn } from "../deps.ts";
-import { responseSchema } from "../response/serializer.ts";
-import { extraUserSchema } from "../resources/users.ts";
+import { OPEN_ACCESS } from "../auth/auth_middleware.ts";
+import { ErrorBody } from "../response/api_error.ts";
+import { type Route, route } from "../route.ts";
 
-const error = z.object({
-  error: z.string(),
-  fields: z.record(z.string(), z.string()).optional().meta({ description: "Validation errors by field" }),
-});
-
-/** `GET /api/openapi.json`: the OpenAPI 3.1 document. */
-export function openApiRoutes(version: string, auth: AuthMiddleware): Hono<SignedIn> {
-  const routes = new Hono<SignedIn>();
+/** Adds `GET /api/openapi.json`, which describes the given routes and itself. */
+export function withOpenApiRoute(others: readonly Route[], version: string): readonly Route[] {
   let document: object | undefined;
-  routes.get("/", auth.open, (c) => c.json(document ??= openApi(version)));
+  const routes: readonly Route[] = [
+    ...others,
+    route("GET /api/openapi.json", {
+      access: OPEN_ACCESS,
+      summary: "Get the OpenAPI document",
+      response: z.looseObject({ openapi: z.string() }),
+    }, (c) => c.json(document ??= openApi(routes, version))),
+  ];
   return routes;
 }
 
-/** Builds the OpenAPI document. */
-export function openApi(version: string): ReturnType<typeof createDocument> {
+/** Builds the OpenAPI 3.1 document. */
+function openApi(routes: readonly Route[], version: string): ReturnType<typeof createDocument> {
   const paths: ZodOpenApiPathsObject = {};
-  for (
-    const [route, described] of [OTHER_ROUTES, ...Object.values(KINDS).map(routesOf)].flatMap(
-      Object.entries<RouteDescription>,
-    )
-  ) {
-    const [method, path] = route.split(" ");
+  for (const described of routes) {
+    const [method, path] = described.name.replace(/:(\w+)/g, "{$1}").split(" ");
     paths[path] = { ...paths[path], [method.toLowerCase()]: operation(path, described) };
   }
   return createDocument({
@@ -49,45 +42,9 @@ export function openApi(version: string): ReturnType<typeof createDocument> {
   });
 }
 
-/** Describes a kind's CRUD routes. */
-function routesOf(kind: Kind): Readonly<Record<string, RouteDescription>> {
-  const { many, one, permission } = kind;
-  const path = `/api/${apiPath(kind)}`;
-  const shown = (context: { isListed: boolean }) =>
-    responseSchema(kind, { ...context, more: kind === KINDS.users ? extraUserSchema(context) : {} });
-  const list = z.array(shown({ isListed: true }));
-  const body = inputSchema(kind, "create");
-  const write = ["wait", "copies"];
-  const isOwned = permission === undefined;
-  const page = { count: z.number(), [many]: list, next_cursor: z.string().optional() };
-  return {
-    [`GET ${path}`]: {
-      summary: `List ${many}`,
-      query: isOwned ? ["user_id"] : ["limit", "cursor", ...(kind === KINDS.users ? ["state"] : [])],
-      response: isOwned ? list : z.object(page),
-    },
-    [`POST ${path}`]: {
-      summary: `Create a ${one}`,
-      query: write,
-      body,
-      statuses: [201],
-      response: z.object({ status: z.boolean(), [idName(kind)]: z.string() }),
-    },
-    ...(isOwned ? {} : {
-      [`GET ${path}/{id}`]: {
-        summary: `Get a ${one} by ID or name`,
-        query: ["wait"],
-        response: shown({ isListed: false }),
-      },
-    }),
-    [`PUT ${path}/{id}`]: { summary: `Update a ${one}`, query: write, body: inputSchema(kind, "edit") },
-    [`DELETE ${path}/{id}`]: { summary: `Delete a ${one}`, query: write },
-  };
-}
-
 function operation(
   path: string,
-  { summary, isOpen, body, query = [], response, media, statuses = [200] }: RouteDescription,
+  { summary, access, body, query = [], response, media, statuses = [200] }: Route,
 ) {
   const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => name);
   const shape = (fields: readonly string[], type: z.ZodType) =>
@@ -98,13 +55,13 @@ function operation(
   return {
     summary,
     requestParams: { path: shape(names, z.string()), query: shape(query, z.string().optional()) },
-    ...(isOpen && { security: [] }),
+    ...(access === OPEN_ACCESS && { security: [] }),
     ...(body && { requestBody: { required: true, content: { "application/json": { schema: body } } } }),
     responses: {
       ...Object.fromEntries(
         statuses.map((status) => [status, { description: "Success", ...(content && { content }) }]),
       ),
-      default: { description: "Error", content: { "application/json": { schema: error } } },
+      default: { description: "Error", content: { "application/json": { schema: ErrorBody } } },
     },
   };
 }

@@ -38,7 +38,7 @@ export class AwaitedRecords {
     if (found !== undefined || waitMs <= 0 || signal.aborted) return found;
     if (this.#closed) throw stopping();
     if (this.#waiting.size >= WAITING_MAX) {
-      throw new ApiError(503, "Too many requests are waiting for replication", { retryAfterSeconds: 1 });
+      throw new ApiError(503, "overloaded", "Too many requests are waiting for replication", { retryAfterSeconds: 1 });
     }
     const { promise, resolve, reject } = Promise.withResolvers<T | undefined>();
     const waiting: Waiting = {
@@ -95,5 +95,5 @@ export class AwaitedRecords {
 }
 
 function stopping(): ApiError {
-  return new ApiError(503, "The server is stopping", { retryAfterSeconds: 2 });
+  return new ApiError(503, "server_stopping", "The server is stopping", { retryAfterSeconds: 2 });
 }

@@ -31,10 +31,14 @@ export async function readBody(
   const type = mediaType(c);
   if (type === "" && await isEmpty(c)) return {}; // `curl -X POST` sends neither.
   if (type !== "application/json" && type !== MESSAGE_PACK) {
-    throw new ApiError(415, "Unsupported content type: use application/json or application/msgpack");
+    throw new ApiError(
+      415,
+      "unsupported_media_type",
+      "Unsupported content type: use application/json or application/msgpack",
+    );
   }
   const body = type === MESSAGE_PACK ? await messagePackOf(c, bytesMax, binaryField) : await jsonOf(c, bytesMax);
-  if (isTooDeep(body)) throw new ApiError(400, "Request body is nested too deeply");
+  if (isTooDeep(body)) throw new ApiError(400, "malformed_body", "Request body is nested too deeply");
   return withJsonNames(body);
 }
 
@@ -58,19 +62,19 @@ async function messagePackOf(c: Context, bytesMax: number, binaryField: string |
   const value = parsed("MessagePack", () => unpackMessage(bytes, binaryField));
   // The parser silently replaces invalid UTF-8 with U+FFFD.
   if (!isTooDeep(value) && !bytes.includes("\ufffd") && hasLostText(value)) {
-    throw new ApiError(400, "Request body contains a string that is not UTF-8");
+    throw new ApiError(400, "malformed_body", "Request body contains a string that is not UTF-8");
   }
   return value;
 }
 
-const TOO_MANY_VALUES = new ApiError(413, `Request body has more than ${BODY_VALUES_MAX} values`);
+const TOO_MANY_VALUES = new ApiError(413, "body_too_large", `Request body has more than ${BODY_VALUES_MAX} values`);
 
 function parsed<T>(format: string, parse: () => T): T {
   try {
     return parse();
   } catch (error) { // Parser errors quote the input, so do not pass them on.
     if (error instanceof TextEncodingError) throw notText(error);
-    throw new ApiError(400, `Request body is not valid ${format}`);
+    throw new ApiError(400, "malformed_body", `Request body is not valid ${format}`);
   }
 }
 
@@ -83,6 +87,7 @@ function hasLostText(value: unknown): boolean {
 function notText({ message }: TextEncodingError): ApiError {
   return new ApiError(
     400,
+    "malformed_body",
     `Cannot read the request: ${message.replace(/^it is/, "the body is").replace("save", "send")}`,
   );
 }
@@ -96,9 +101,9 @@ function notText({ message }: TextEncodingError): ApiError {
 export async function readText(c: Context, charactersMax: number): Promise<string> {
   const isPlain = /^(application|text)\/(x-)?yaml$|^text\/plain$/.test(mediaType(c));
   const body = isPlain ? await plainTextOf(c) : await readBody(c, LONG_BODY_BYTES_MAX);
-  if (typeof body !== "string") throw new ApiError(400, "Request body must be a string");
+  if (typeof body !== "string") throw new ApiError(400, "invalid_request", "Request body must be a string");
   if (body.length <= charactersMax) return body;
-  throw new ApiError(413, `Request body has more than ${charactersMax} characters`);
+  throw new ApiError(413, "body_too_large", `Request body has more than ${charactersMax} characters`);
 }
 
 async function plainTextOf(c: Context): Promise<string> {
@@ -128,11 +133,11 @@ async function* chunksOf(c: Context, bytesMax: number): AsyncGenerator<Uint8Arra
   for await (const part of parts) {
     switch (part) {
       case "too_long":
-        throw new ApiError(413, `Request body has more than ${bytesMax} bytes`);
+        throw new ApiError(413, "body_too_large", `Request body has more than ${bytesMax} bytes`);
       case "late":
-        throw new ApiError(408, `Request body was not received within ${withinMs / 1000} s`);
+        throw new ApiError(408, "body_timeout", `Request body was not received within ${withinMs / 1000} s`);
       case "broken_off": // The client has disconnected.
-        throw new ApiError(400, "Request body is incomplete");
+        throw new ApiError(400, "malformed_body", "Request body is incomplete");
       default:
         yield part;
         bytesOfTurn += part.length;

@@ -28,5 +28,5 @@ export function editBaseOf(
     const read = version === item.version ? item : served.find(item.id, version);
     if (read) return { ...read };
   }
-  throw new ApiError(412, "The version in If-Match has expired: fetch the record again and retry");
+  throw new ApiError(412, "version_expired", "The version in If-Match has expired: fetch the record again and retry");
 }

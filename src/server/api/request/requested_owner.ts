@@ -15,11 +15,15 @@ export function requestedOwner(c: Context<SignedIn>, { resources, accounts }: Ap
   const id = resources.users.get(principal, requested)?.id;
   if (id === principal.userId) return undefined;
   if (!principal.can(Permission.ManageUsers)) {
-    throw new ApiError(403, `This action requires the ${permissionName(Permission.ManageUsers)} permission`);
+    throw new ApiError(
+      403,
+      "permission_denied",
+      `This action requires the ${permissionName(Permission.ManageUsers)} permission`,
+    );
   }
-  if (id === undefined) throw new ApiError(404, "No user found with this ID or name");
+  if (id === undefined) throw new ApiError(404, "not_found", "No user found with this ID or name");
   if (!accounts.access.mayChange(principal, id)) {
-    throw new ApiError(403, "You cannot manage a user who has a permission that you lack");
+    throw new ApiError(403, "permission_denied", "You cannot manage a user who has a permission that you lack");
   }
   return id;
 }

@@ -10,6 +10,9 @@ const COPIES_MAX = 1_000;
 /** Maximum length of an idempotency key. */
 const KEY_CHARACTERS_MAX = 255;
 
+/** The query parameters that {@link writeOptions} reads. */
+export const WRITE_QUERY = ["wait", "copies"];
+
 /**
  * Parses `?wait=1s&copies=all|majority|N`, which delays the response until that many servers have the write or the time
  * is up. If only one is given, the other defaults to 1 s or all.
@@ -37,7 +40,7 @@ export function readWaitMs(c: Context): number {
 export function idempotencyKey(c: Context): string {
   const key = (c.req.header("Idempotency-Key") ?? "").replace(/^"(.*)"$/, "$1"); // Many clients leave the quotes out.
   if (key.length <= KEY_CHARACTERS_MAX) return key;
-  throw new ApiError(400, `Idempotency-Key has more than ${KEY_CHARACTERS_MAX} characters`);
+  throw new ApiError(400, "invalid_request", `Idempotency-Key has more than ${KEY_CHARACTERS_MAX} characters`);
 }
 
 function waitMs(text: string | undefined): number {
@@ -46,6 +49,7 @@ function waitMs(text: string | undefined): number {
   if (!match) {
     throw new ApiError(
       400,
+      "invalid_request",
       `Invalid wait time "${text}": use a duration such as 500ms or 1s (capped at ${WAIT_MS_MAX / 1_000}s)`,
       {
         fields: { wait: "must be a duration such as 500ms or 1s" },
@@ -60,7 +64,12 @@ function parseCopies(text: string | undefined): WriteOptions["copies"] {
   if (text === "majority") return "majority";
   const count = Number(text);
   if (/^\d+$/.test(text) && count >= 1 && count <= COPIES_MAX) return count;
-  throw new ApiError(400, `Invalid number of copies "${text}": use all, majority or a positive integer`, {
-    fields: { copies: "must be all, majority or a positive integer" },
-  });
+  throw new ApiError(
+    400,
+    "invalid_request",
+    `Invalid number of copies "${text}": use all, majority or a positive integer`,
+    {
+      fields: { copies: "must be all, majority or a positive integer" },
+    },
+  );
 }

@@ -1,26 +1,30 @@
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
+import { z } from "zod";
 import { OPERATOR, type Principal } from "../../../model/accounts/mod.ts";
 import {
+  apiPath,
   BODY_BYTES_MAX,
   type Collection,
   idName,
+  inputSchema,
   type Kind,
   longTextLength,
   type ResourceMetadata,
 } from "../../../model/resources/mod.ts";
-import { respond, respondCreated, respondList, respondOk } from "../response/respond.ts";
+import { respond, respondCreated, respondList, respondOk, respondUpdated } from "../response/respond.ts";
 import { ApiError } from "../response/api_error.ts";
 import type { AwaitedRecords } from "../request/awaited_records.ts";
 import { readBody } from "../request/body.ts";
 import { editBaseOf, etag } from "../request/conditional.ts";
 import { type AuthMiddleware, createAuthMiddleware, staleAccessError } from "../auth/auth_middleware.ts";
 import { requestedOwner } from "../request/requested_owner.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
 import { rejectionError } from "../response/rejection_error.ts";
 import type { ServedVersions } from "../response/served_versions.ts";
-import { createSerializer, type ExtraFields } from "../response/serializer.ts";
+import { createSerializer, type ExtraFields, responseSchema } from "../response/serializer.ts";
 import { reviewKeys, sendWarnings } from "../response/warnings.ts";
-import { idempotencyKey, readWaitMs, writeOptions } from "../request/write_options.ts";
+import { idempotencyKey, readWaitMs, WRITE_QUERY, writeOptions } from "../request/write_options.ts";
+import { route } from "../route.ts";
 
 /** Maximum page size. */
 const LIMIT_MAX = 1_000;
@@ -38,8 +42,10 @@ export interface CollectionRouteDeps {
 export interface CollectionHooks<T> {
   /** Called once per response, so lookups can be shared between records. */
   readonly more?: () => ExtraFields<T>;
-  /** Builds a list filter from the query string. */
-  readonly where?: (c: Context) => ((item: T) => boolean) | undefined;
+  /** Returns the schema of the fields that `more` adds. */
+  readonly moreSchema?: (context: { readonly isListed: boolean }) => z.ZodRawShape;
+  /** The query parameters that filter the list, and a function that builds the filter from them. */
+  readonly filter?: { readonly query: readonly string[]; where(c: Context): ((item: T) => boolean) | undefined };
   /** Returns warnings about a record that was just saved. */
   readonly warnings?: (item: T) => Promise<readonly string[]>;
 }
@@ -48,8 +54,8 @@ export interface CollectionHooks<T> {
 export function collectionRoutes<T extends ResourceMetadata>(
   collection: Collection<T>,
   { deps, served, awaited }: CollectionRouteDeps,
-  { more, where, warnings }: CollectionHooks<T> = {},
-): Hono<SignedIn> {
+  { more, moreSchema, filter, warnings }: CollectionHooks<T> = {},
+) {
   const { kind } = collection;
   const { permission, many } = kind;
   const one = kind.api?.one ?? kind.one;
@@ -61,16 +67,26 @@ export function collectionRoutes<T extends ResourceMetadata>(
       moreOf ? { ...fieldsOf(item, context), ...moreOf(item, principal, context) } : fieldsOf(item, context);
   };
   const missing = () =>
-    deps.node.isStale(kind.records[0]) ? staleAccessError() : new ApiError(404, `No ${one} found with this ID or name`);
+    deps.node.isStale(kind.records[0])
+      ? staleAccessError()
+      : new ApiError(404, "not_found", `No ${one} found with this ID or name`);
   const warn = async (c: Context, id: string, ignored: readonly string[]) => {
     const item = warnings && collection.get(OPERATOR, id);
     sendWarnings(c, [...ignored, ...(item && await warnings?.(item) || [])]);
   };
-  const routes = new Hono<SignedIn>();
+  const path = `/api/${apiPath(kind)}` as const;
+  const schema = (context: { isListed: boolean }) => responseSchema(kind, { ...context, more: moreSchema?.(context) });
+  const items = z.array(schema({ isListed: true }));
+  const page = z.object({ count: z.number(), [many]: items, next_cursor: z.string().optional() });
 
-  routes.get("/", access.list, async (c) => {
+  const list = route(`GET ${path}`, {
+    access: access.list,
+    summary: `List ${many}`,
+    query: permission === undefined ? ["user_id"] : ["limit", "cursor", ...filter?.query ?? []],
+    response: (permission === undefined ? items : page) as z.ZodType,
+  }, async (c) => {
     const { principal } = c.var;
-    const matches = where?.(c);
+    const matches = filter?.where(c);
     const limit = limitOf(c);
     const listed = shown(principal, { isListed: true });
     if (permission === undefined) {
@@ -86,7 +102,14 @@ export function collectionRoutes<T extends ResourceMetadata>(
     return respond(c, { count: matching, [many]: items.map(listed), ...(next !== undefined && { next_cursor: next }) });
   });
 
-  routes.post("/", access.create, async (c) => {
+  const create = route(`POST ${path}`, {
+    access: access.create,
+    summary: `Create a ${kind.one}`,
+    query: WRITE_QUERY,
+    body: inputSchema(kind, "create"),
+    statuses: [201],
+    response: z.object({ status: z.boolean(), [idName(kind)]: z.string() }),
+  }, async (c) => {
     const write = writeOptions(c);
     const input = await readBody(c, kind.bodyBytesMax);
     const ignored = reviewKeys(kind, input);
@@ -97,29 +120,37 @@ export function collectionRoutes<T extends ResourceMetadata>(
     return respondCreated(c, idName(kind), outcome);
   });
 
-  if (permission !== undefined) {
-    routes.get("/:id", access.read, async (c) => {
-      const { principal } = c.var;
-      const lookup = () => collection.get(principal, c.req.param("id"));
-      const waitMs = readWaitMs(c);
-      let item = lookup();
-      if (item === undefined && waitMs > 0) {
-        await awaited.wait(lookup, { waitMs, signal: c.req.raw.signal });
-        c.var.reauthorize();
-        item = collection.get(c.var.principal, c.req.param("id"));
-      }
-      if (item === undefined) throw missing();
-      // Cache the unredacted record, since other callers may see more fields.
-      served.remember(collection.get(OPERATOR, item.id) ?? item);
-      c.header("ETag", etag(item.version));
-      return respond(c, shown(principal, { isListed: false })(item));
-    });
-  }
+  const read = route(`GET ${path}/:id`, {
+    access: access.read,
+    summary: `Get a ${kind.one} by ID or name`,
+    query: ["wait"],
+    response: schema({ isListed: false }),
+  }, async (c) => {
+    const { principal } = c.var;
+    const lookup = () => collection.get(principal, idIn(c));
+    const waitMs = readWaitMs(c);
+    let item = lookup();
+    if (item === undefined && waitMs > 0) {
+      await awaited.wait(lookup, { waitMs, signal: c.req.raw.signal });
+      c.var.reauthorize();
+      item = collection.get(c.var.principal, idIn(c));
+    }
+    if (item === undefined) throw missing();
+    // Cache the unredacted record, since other callers may see more fields.
+    served.remember(collection.get(OPERATOR, item.id) ?? item);
+    c.header("ETag", etag(item.version));
+    return respond(c, shown(principal, { isListed: false })(item));
+  });
 
-  routes.put("/:id", access.change, async (c) => {
+  const update = route(`PUT ${path}/:id`, {
+    access: access.change,
+    summary: `Update a ${kind.one}`,
+    query: WRITE_QUERY,
+    body: inputSchema(kind, "edit"),
+  }, async (c) => {
     const { principal } = c.var;
     const write = writeOptions(c);
-    const { id } = c.req.param();
+    const id = idIn(c);
     const item = collection.get(principal, id);
     if (item === undefined) throw missing();
     const bytesMax = Math.max(kind.bodyBytesMax, BODY_BYTES_MAX + ESCAPED_BYTES * longTextLength(kind, item));
@@ -135,12 +166,20 @@ export function collectionRoutes<T extends ResourceMetadata>(
     return respondOk(c, outcome);
   });
 
-  routes.delete("/:id", access.delete, async (c) => {
-    const outcome = await collection.delete(c.var.principal, c.req.param("id"), { write: writeOptions(c) });
-    if (outcome.kind !== "deleted") throw rejectionError(outcome, one);
-    return respondOk(c, outcome);
-  });
-  return routes;
+  const remove = route(
+    `DELETE ${path}/:id`,
+    {
+      access: access.delete,
+      summary: `Delete a ${kind.one}`,
+      query: WRITE_QUERY,
+    },
+    async (c) => respondUpdated(c, await collection.delete(c.var.principal, idIn(c), { write: writeOptions(c) }), one),
+  );
+  return [list, create, ...permission === undefined ? [] : [read], update, remove];
+}
+
+function idIn(c: Context): string {
+  return c.req.param("id") ?? "";
 }
 
 /** Returns the auth middleware for each CRUD route. */
@@ -165,7 +204,7 @@ export function limitOf(c: Context): number | undefined {
   const text = c.req.query("limit") ?? "";
   if (text === "") return undefined;
   if (/^[1-9]\d{0,8}$/.test(text)) return Math.min(Number(text), LIMIT_MAX);
-  throw new ApiError(400, "Invalid request: limit must be a positive integer", {
+  throw new ApiError(400, "invalid_request", "Invalid request: limit must be a positive integer", {
     fields: { limit: "must be a positive integer" },
   });
 }

@@ -1,11 +1,11 @@
-import { Hono } from "hono";
 import { Permission, type Principal } from "../../../model/accounts/mod.ts";
 import type { RecordChange } from "../../../cluster/node/mod.ts";
 import { apiPath, type Collection } from "../../../model/resources/mod.ts";
 import { ApiError } from "../response/api_error.ts";
 import { EventStream } from "../response/event_stream.ts";
 import { type AuthMiddleware, credentialsOf } from "../auth/auth_middleware.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
+import { route } from "../route.ts";
 
 /** Maximum streams per server. Each costs a socket and a few kilobytes. */
 const STREAMS_MAX = 1_000;
@@ -19,14 +19,18 @@ const BATCH_RECORDS_MAX = 1_000;
 const KEEP_ALIVE_MS = 15_000;
 
 /** `GET /api/events`: streams `{type, payload: {id}}` events, such as `users:changed`, for visible records. */
-export function eventRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: Hono<SignedIn>; close(): void } {
+export function eventRoutes(deps: ApiDeps, auth: AuthMiddleware, closing: DisposableStack) {
   const streams = new Map<EventStream, string>();
-  const routes = new Hono<SignedIn>();
-  routes.get("/", auth.signedIn(), async (c) => {
+  closing.defer(() => [...streams.keys()].forEach((stream) => stream.close()));
+  return [route("GET /api/events", {
+    access: auth.signedIn(),
+    summary: "Stream change events",
+    media: "text/event-stream",
+  }, async (c) => {
     const { principal } = c.var;
     const own = [...streams.values()].filter((userId) => userId === principal.userId).length;
     if (streams.size >= STREAMS_MAX || own >= STREAMS_OF_USER_MAX) {
-      throw new ApiError(503, "Too many event streams are open", { retryAfterSeconds: 10 });
+      throw new ApiError(503, "overloaded", "Too many event streams are open", { retryAfterSeconds: 10 });
     }
     const credentials = credentialsOf(c);
     const feed = new Feed(
@@ -39,11 +43,7 @@ export function eventRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: Hono
     c.header("Content-Type", "text/event-stream; charset=utf-8");
     c.header("X-Accel-Buffering", "no"); // Disable nginx response buffering.
     return c.body(feed.stream.body);
-  });
-  return {
-    routes,
-    close: () => [...streams.keys()].forEach((stream) => stream.close()),
-  };
+  })];
 }
 
 /** One client's event subscription. Re-authenticates for each batch, because permissions may change. */

@@ -1,9 +1,9 @@
-import { Hono } from "hono";
+import { z } from "zod";
 import { type Kind, type ResourceMetadata, valueOf } from "../../../model/resources/mod.ts";
-import { respond } from "../response/respond.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
 import { searchSpaces } from "../spaces/list.ts";
+import { route } from "../route.ts";
 
 /** Maximum results per kind, as in upstream. */
 const HITS_MAX = 5;
@@ -11,9 +11,15 @@ const HITS_MAX = 5;
 const QUERY_CHARACTERS_MAX = 256;
 
 /** `GET /api/search?q=`: searches visible records. Kinds without results are omitted. */
-export function searchRoutes({ resources, spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
-  const routes = new Hono<SignedIn>();
-  routes.get("/", auth.signedIn(), async (c) => {
+export function searchRoutes({ resources, spaces }: ApiDeps, auth: AuthMiddleware) {
+  const hits = z.array(z.object({ id: z.string(), name: z.string(), description: z.string().optional() })).optional();
+  const byKind = Object.fromEntries(resources.all.map(({ kind }) => [kind.many, hits]));
+  return [route("GET /api/search", {
+    access: auth.signedIn(),
+    summary: "Search records",
+    query: ["q"],
+    response: z.object({ query: z.string(), ...byKind, spaces: hits }),
+  }, async (c) => {
     const { principal } = c.var;
     const query = (c.req.query("q") ?? "").trim().slice(0, QUERY_CHARACTERS_MAX);
     const found: Record<string, object[]> = {};
@@ -25,9 +31,8 @@ export function searchRoutes({ resources, spaces }: ApiDeps, auth: AuthMiddlewar
     }
     const hits = query === "" ? [] : searchSpaces(spaces.service.list(principal), query).slice(0, HITS_MAX);
     if (hits.length > 0) found.spaces = hits.map(({ space_id: id, name, description }) => ({ id, name, description }));
-    return respond(c, { query, ...found });
-  });
-  return routes;
+    return { query, ...found };
+  })];
 }
 
 function hitOf({ nameField, searched: [field] = [] }: Kind, item: ResourceMetadata) {

@@ -1,16 +1,16 @@
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
 import { z } from "zod";
 import { formatRfc3339 } from "../../../base/mod.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
 import type { User } from "../../../model/resources/mod.ts";
-import { respond, respondOk } from "../response/respond.ts";
+import { respondUpdated } from "../response/respond.ts";
 import { ApiError } from "../response/api_error.ts";
 import { readBody } from "../request/body.ts";
 import { type CollectionRouteDeps, collectionRoutes } from "./collection_routes.ts";
 import { createAuthMiddleware } from "../auth/auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
-import { rejectionError } from "../response/rejection_error.ts";
 import type { ExtraFields } from "../response/serializer.ts";
+import { route } from "../route.ts";
 
 /** Serializes usage across all zones. `used_tunnels` exists for upstream's clients and is always 0. */
 function usageBody({ spaces, running, computeUnits, storageUnits }: Usage) {
@@ -25,14 +25,20 @@ function usageBody({ spaces, running, computeUnits, storageUnits }: Usage) {
 
 type Usage = ReturnType<ApiDeps["spaces"]["service"]["quotaOf"]>["used"];
 
-const USE_NUMBERS = [
-  "number_spaces",
-  "number_spaces_deployed",
-  "number_spaces_deployed_in_zone",
-  "used_compute_units",
-  "used_storage_units",
-  "used_tunnels",
-];
+const number = z.number();
+const UsageBody = z.object({
+  number_spaces: number,
+  number_spaces_deployed: number,
+  used_compute_units: number,
+  used_storage_units: number,
+  used_tunnels: number,
+});
+const QuotaBody = UsageBody.extend({
+  max_spaces: number,
+  compute_units: number,
+  storage_units: number,
+  max_tunnels: number,
+});
 
 const NO_SECRETS = { service_password: "", ssh_private_key: "" };
 
@@ -42,7 +48,8 @@ export function extraUserSchema({ isListed }: { isListed: boolean }): z.ZodRawSh
   return {
     current: z.boolean(),
     sso_expires_at: z.string().optional(),
-    ...Object.fromEntries(USE_NUMBERS.map((name) => [name, z.number()])),
+    ...UsageBody.shape,
+    number_spaces_deployed_in_zone: number,
     ...Object.fromEntries(texts.map((name) => [name, z.string()])),
   };
 }
@@ -51,34 +58,54 @@ export function extraUserSchema({ isListed }: { isListed: boolean }): z.ZodRawSh
 const ResetRequest = z.object({ current_password: z.string().optional().catch(undefined) }).catch({});
 
 /** Routes under `/api/users`. */
-export function userRoutes(shared: CollectionRouteDeps): Hono<SignedIn> {
+export function userRoutes(shared: CollectionRouteDeps) {
   const { deps } = shared;
   const { accounts: { access }, resources: { users } } = deps;
   const own = createAuthMiddleware(deps, Permission.ManageUsers).selfOrPermit(Permission.ManageUsers);
-  const routes = collectionRoutes(users, shared, { more: () => extraUserFields(deps), where: stateFilter });
   const named = (c: Context<SignedIn>): User => {
     const user = users.get(c.var.principal, c.req.param("id") ?? "");
-    if (!user) throw new ApiError(404, "No user found with this ID or name");
+    if (!user) throw new ApiError(404, "not_found", "No user found with this ID or name");
     return user;
   };
-  routes.get("/:id/permissions", own, (c) => respond(c, { permissions: access.permissions(named(c).id) }));
-  routes.get("/:id/has-permission", own, (c) => {
-    const number = c.req.query("permission") ?? "";
-    if (!/^\d{1,5}$/.test(number)) {
-      throw new ApiError(400, "A permission number is required, such as ?permission=0", {
-        fields: { permission: "must be a number" },
-      });
-    }
-    return respond(c, { has_permission: access.permissions(named(c).id).includes(Number(number)) });
-  });
-  routes.post("/:id/reset-totp", own, async (c) => {
-    const { current_password } = ResetRequest.parse(await readBody(c));
-    const outcome = await access.resetTotp(c.var.principal, named(c).id, current_password);
-    if (outcome.kind !== "updated") throw rejectionError(outcome, "user");
-    return respondOk(c, outcome);
-  });
-  routes.get("/:id/quota", own, (c) => respond(c, quotaOf(deps, named(c))));
-  return routes;
+  return [
+    ...collectionRoutes(users, shared, {
+      more: () => extraUserFields(deps),
+      moreSchema: extraUserSchema,
+      filter: { query: ["state"], where: stateFilter },
+    }),
+    route("GET /api/users/:id/permissions", {
+      access: own,
+      summary: "List a user's permissions",
+      response: z.object({ permissions: z.array(number) }),
+    }, (c) => ({ permissions: access.permissions(named(c).id) })),
+    route("GET /api/users/:id/has-permission", {
+      access: own,
+      summary: "Check whether a user has a permission",
+      query: ["permission"],
+      response: z.object({ has_permission: z.boolean() }),
+    }, (c) => {
+      const permission = c.req.query("permission") ?? "";
+      if (!/^\d{1,5}$/.test(permission)) {
+        throw new ApiError(400, "invalid_request", "A permission number is required, such as ?permission=0", {
+          fields: { permission: "must be a number" },
+        });
+      }
+      return { has_permission: access.permissions(named(c).id).includes(Number(permission)) };
+    }),
+    route("POST /api/users/:id/reset-totp", {
+      access: own,
+      summary: "Reset a user's two-factor authentication",
+      body: z.object({ current_password: z.string().optional() }),
+    }, async (c) => {
+      const { current_password } = ResetRequest.parse(await readBody(c));
+      return respondUpdated(c, await access.resetTotp(c.var.principal, named(c).id, current_password), "user");
+    }),
+    route("GET /api/users/:id/quota", {
+      access: own,
+      summary: "Get a user's quota, including group quotas",
+      response: QuotaBody,
+    }, (c) => quotaOf(deps, named(c))),
+  ];
 }
 
 /** Adds identity and usage fields and, in the owner's detail response, their secrets. */
@@ -109,7 +136,7 @@ function stateFilter(c: Context): ((user: User) => boolean) | undefined {
   const state = c.req.query("state") ?? "";
   if (state === "" || state === "all") return undefined;
   if (state === "active" || state === "inactive") return ({ active }) => active === (state === "active");
-  throw new ApiError(400, "Cannot list users: state must be active, inactive or all", {
+  throw new ApiError(400, "invalid_request", "Cannot list users: state must be active, inactive or all", {
     fields: { state: "must be active, inactive or all" },
   });
 }

@@ -1,9 +1,10 @@
 import type { Context } from "hono";
 import type { ContentfulStatusCode } from "hono/utils/http-status";
-import type { Replicated } from "../../../model/accounts/mod.ts";
+import type { DeleteOutcome, Replicated, UpdateOutcome } from "../../../model/accounts/mod.ts";
 import { forEachYielding } from "../../../base/mod.ts";
 import type { ApiError } from "./api_error.ts";
 import { MESSAGE_PACK, packMessage } from "../request/message_pack.ts";
+import { rejectionError } from "./rejection_error.ts";
 
 /** Shorter lists are serialized in one step. */
 const LONG_LIST = 200;
@@ -55,14 +56,20 @@ export function respondOk(c: Context, outcome: Replicated): Response {
   return c.body(null, 200);
 }
 
+/** Responds to an update or deletion like {@link respondOk}, or throws its rejection. `subject` is a noun: "space". */
+export function respondUpdated(c: Context, outcome: UpdateOutcome | DeleteOutcome, subject: string): Response {
+  if (outcome.kind !== "updated" && outcome.kind !== "deleted") throw rejectionError(outcome, subject);
+  return respondOk(c, outcome);
+}
+
 /** Sets `Knot-Copies`: `2/3` means that two of three live servers, including this one, have the change. */
 export function setCopiesHeader(c: Context, { copies, members }: Replicated): void {
   c.header("Knot-Copies", `${copies}/${members}`);
 }
 
-/** Responds with `{"error": message, "fields"?}`. */
+/** Responds with an error's status, headers and body. */
 export function respondError(c: Context, error: ApiError): Response {
   if (error.retryAfterSeconds !== undefined) c.header("Retry-After", String(error.retryAfterSeconds));
   if (error.server) c.header("Knot-Server", error.server);
-  return respond(c, { error: error.message, ...(error.fields && { fields: error.fields }) }, error.status);
+  return respond(c, error.body, error.status);
 }

@@ -26,14 +26,17 @@ function fieldsShown<T extends ResourceMetadata>(kind: Kind, context: { readonly
 }
 
 /** Returns the response schema. It declares only types, because stored values may predate the validation rules. */
-export function responseSchema(kind: Kind, { isListed, more = {} }: { isListed: boolean; more?: z.ZodRawShape }) {
+export function responseSchema<T>(
+  kind: Kind,
+  { isListed, more = {} }: { isListed: boolean; more?: z.ZodRawShape },
+): z.ZodType<T> {
   const fields = Object.entries(kind.fields).map(([name, field]) => [name, typeOf(field)] as const);
   const common = { created_at: z.string(), updated_at: z.string(), in_conflict: z.boolean() };
   const restricted = hasAllowlists(kind.records[0]) && { applies_to_nobody: z.boolean().optional() };
   const all = { ...Object.fromEntries(fields), ...kind.computed, ...common, ...restricted };
   const left = leftOut(kind, { isListed });
   const logged = Object.fromEntries(Object.entries(all).filter(([name]) => !left.has(name)));
-  return z.object({ [idName(kind)]: z.string(), ...logged, ...more });
+  return z.object({ [idName(kind)]: z.string(), ...logged, ...more }) as z.ZodType as z.ZodType<T>;
 }
 
 function leftOut({ omitted = [], unlisted = [] }: Kind, { isListed }: { isListed: boolean }): ReadonlySet<string> {

@@ -1,9 +1,21 @@
+import { z } from "zod";
 import { listPorts, type SpacePort } from "../../proxy/mod.ts";
 import { type Space, statusOf } from "../../../model/spaces/mod.ts";
 import type { ApiDeps } from "../deps.ts";
 
-/** Returns the fields of a space's representation that say who can reach it, and how. */
-export function accessFields(deps: ApiDeps, space: Space): Record<string, unknown> {
+/** The fields of a space's representation that say who can reach it, and how. */
+export const AccessFields = z.object({
+  shares: z.array(z.string()),
+  shared_groups: z.array(z.string()),
+  has_ssh: z.boolean(),
+  has_code_server: z.boolean(),
+  code_server_url: z.string(),
+  tcp_ports: z.record(z.string(), z.string()),
+  http_ports: z.record(z.string(), z.string()),
+});
+
+/** Returns a space's {@link AccessFields}. */
+export function accessFields(deps: ApiDeps, space: Space): z.output<typeof AccessFields> {
   const { node, spaces, webProxy } = deps;
   const isRunning = statusOf(space) === "running";
   const template = node.get("template", space.template_id)?.fields ?? {};

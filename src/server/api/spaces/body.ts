@@ -1,3 +1,4 @@
+import { z } from "zod";
 import { formatRfc3339 } from "../../../base/mod.ts";
 import {
   detailsOf,
@@ -5,6 +6,7 @@ import {
   encodeSetup,
   formerHostnameOf,
   fullDiskWarning,
+  HOST_STATES,
   hostStateOf,
   idleStatusOf,
   isUpdating,
@@ -12,13 +14,106 @@ import {
   reasonOf,
   removedHostAdvice,
   servicesOf,
+  ServiceStatus,
   setupOf,
   type Space,
   statusOf,
 } from "../../../model/spaces/mod.ts";
 import type { ApiDeps } from "../deps.ts";
-import { accessFields } from "./access_fields.ts";
-import { volumeLossBody } from "./volume_loss.ts";
+import { AccessFields, accessFields } from "./access_fields.ts";
+import { VolumeLossBody, volumeLossBody } from "./volume_loss.ts";
+import { SnapshotSummary } from "../../../runtime/snapshots/mod.ts";
+import type { Immutable } from "../route.ts";
+
+const text = z.string(), yesNo = z.boolean(), number = z.number();
+
+/** A custom field of a template, with a space's value. */
+export const CustomField = z.object({ name: text, value: text });
+
+/** Fields of upstream's response for features that knot does not have. They are always empty. */
+const UnusedFields = z.object({
+  pool_id: text,
+  pool_name: text,
+  depends_on: z.array(text),
+  has_http_vnc: yesNo,
+  has_vscode_tunnel: yesNo,
+  vscode_tunnel_name: text,
+  stack: text,
+  stack_prefix: text,
+  resource_usage: z.null(),
+  alt_names: z.array(text),
+  is_deleting: yesNo,
+});
+
+const CommonBody = z.object({
+  space_id: text,
+  name: text,
+  description: text,
+  note: text,
+  template_id: text,
+  template_name: text,
+  user_id: text,
+  username: text,
+  zone: text,
+  platform: text,
+  icon_url: text,
+  node_hostname: text,
+  is_remote: yesNo,
+  is_deployed: yesNo,
+  is_pending: yesNo,
+  has_terminal: yesNo,
+  has_state: yesNo,
+  healthy: yesNo,
+  health_known: yesNo,
+  started_at: text,
+  idle_stop_at: text.nullable(),
+  last_used_at: text.nullable(),
+  repo: text,
+  branch: text,
+  setup: z.object({ status: text, step: text, devcontainer_step: text.optional(), error: text, directory: text }),
+  devcontainer: z.object({
+    container_id: text,
+    started_at: text,
+    directory: text,
+    ports: z.array(z.object({ port: number, name: text, protocol: text })),
+    extensions: z.array(text),
+  }).nullable(),
+  custom_fields: z.array(CustomField),
+  state: text,
+  reason: text,
+  host_state: z.enum(HOST_STATES).describe('Unless it is "reachable", `state` is the last one that the host reported'),
+  host_warning: text.describe("Names the host's disk if that is full"),
+  update_available: yesNo,
+  update_required: yesNo,
+  is_updating: yesNo,
+  update_failed: text.describe("Why the last update failed. The space keeps its previous container"),
+  services: z.array(ServiceStatus),
+  published_ports: z.array(z.object({ host_ip: text, host_port: number, container_port: number, protocol: text })),
+  volume_loss: VolumeLossBody,
+  quota_warning: text,
+  ...AccessFields.shape,
+  ...SnapshotSummary.shape,
+  ...UnusedFields.shape,
+});
+
+/** A space in a list response. */
+export const ListedSpaceBody = CommonBody.extend({
+  template_has_ssh: yesNo,
+  template_has_terminal: yesNo,
+  template_has_code_server: yesNo,
+  template_has_vscode_tunnel: yesNo,
+});
+
+/** A space in a detail response. */
+export const SpaceBody = CommonBody.extend({
+  shell: text,
+  has_ever_started: yesNo,
+  volume_data: z.record(text, z.object({ id: text, type: text })),
+  created_at: text,
+  created_at_formatted: text,
+  startup_script_id: text,
+  node_id: text,
+});
 
 /** Returns the flags from which upstream clients derive a space's state. */
 function flagsOf(space: Space) {
@@ -31,16 +126,18 @@ function flagsOf(space: Space) {
 }
 
 /** Serializes a space for a list response. */
-export function listBody(deps: ApiDeps, space: Space) {
+export function listBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof ListedSpaceBody>> {
   const template = deps.node.get("template", space.template_id)?.fields ?? {};
-  const features = ["ssh", "terminal", "code_server", "vscode_tunnel"];
   return {
     ...commonBody(deps, space),
-    ...Object.fromEntries(features.map((feature) => [`template_has_${feature}`, template[`with_${feature}`] === true])),
+    template_has_ssh: template.with_ssh === true,
+    template_has_terminal: template.with_terminal === true,
+    template_has_code_server: template.with_code_server === true,
+    template_has_vscode_tunnel: template.with_vscode_tunnel === true,
   };
 }
 
-function commonBody(deps: ApiDeps, space: Space) {
+function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof CommonBody>> {
   const { node, resources, spaces, zone } = deps;
   const template = node.get("template", space.template_id)?.fields ?? {};
   const member = node.status().members.find(({ id }) => id === space.node_id);
@@ -91,10 +188,8 @@ function commonBody(deps: ApiDeps, space: Space) {
     state: statusOf(space, isReached),
     reason: (!isReached && removedHostAdvice(node, space)) || reasonOf(space) ||
       (isReached ? "" : "The space's server is unreachable."),
-    /** Unless it is `reachable`, `state` is the last one that the host reported. */
     host_state: hostState,
     host_warning: fullDiskWarning(member),
-    /** Why the last update failed. The space keeps its previous container. */
     update_failed: space.state?.update_failed ?? "",
     update_required: spaces.service.isUpdateRequired(space),
     is_updating: isUpdating(space),
@@ -108,7 +203,7 @@ function commonBody(deps: ApiDeps, space: Space) {
 }
 
 /** Serializes a space for a detail response. */
-export function spaceBody(deps: ApiDeps, space: Space) {
+export function spaceBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof SpaceBody>> {
   return {
     ...commonBody(deps, space),
     shell: space.shell,

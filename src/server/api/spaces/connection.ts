@@ -6,16 +6,22 @@ import { ApiError } from "../response/api_error.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
 import { spaceIn } from "./spaces.ts";
 
-/** A stopped space is 400, as in upstream knot. */
-const STATUSES = {
-  not_found: 404,
-  forbidden: 403,
-  not_running: 400,
-  rejected: 400,
-  misdirected: 421,
-  connection_refused: 503,
-  unavailable: 503,
-  closed: 503,
+/** The media type of newline-delimited JSON. */
+export const JSON_LINES = "application/x-ndjson";
+
+/**
+ * The status and code of each connection failure. Hosts of every release report these same failures over their links. A
+ * stopped space is 400, as in upstream knot.
+ */
+const FAILURES = {
+  not_found: [404, "not_found"],
+  forbidden: [403, "permission_denied"],
+  not_running: [400, "space_not_running"],
+  rejected: [400, "rejected_by_space"],
+  misdirected: [421, "wrong_server"],
+  connection_refused: [503, "connection_refused"],
+  unavailable: [503, "space_unreachable"],
+  closed: [503, "space_unreachable"],
 } as const;
 
 /**
@@ -41,9 +47,14 @@ export async function withConnection<T>(
     const { hostname = space.node_id, apiEndpoint: server = "" } = deps.node.status().members.find(({ id }) =>
       id === space.node_id
     )?.metadata ?? {};
-    throw new ApiError(421, `This space runs on "${hostname}". Send the request to ${server || "that server"}`, {
-      server,
-    });
+    throw new ApiError(
+      421,
+      "wrong_server",
+      `This space runs on "${hostname}". Send the request to ${server || "that server"}`,
+      {
+        server,
+      },
+    );
   }
 }
 
@@ -60,8 +71,13 @@ export function callSpace<T>(
 /** Rethrows an error, converting connection and driver failures to API errors. */
 export function throwAsApiError(error: unknown): never {
   if (!(error instanceof ConnectError || error instanceof DriverError)) throw error;
-  const { code, message } = ConnectError.from(error);
-  throw new ApiError(STATUSES[code], message);
+  throw connectionError(error);
+}
+
+/** Converts any failure of a connection to a space. Its `body` also reports failures after a response has begun. */
+export function connectionError(error: unknown): ApiError {
+  const failure = ConnectError.from(error), [status, code] = FAILURES[failure.code];
+  return new ApiError(status, code, failure.message);
 }
 
 /** Streams a response body, and closes the connection when the body ends, fails or is cancelled. */
@@ -92,7 +108,7 @@ export function streamResponse(
   return c.body(body, 200, headers);
 }
 
-/** Responds with one JSON object per line (NDJSON). A failure becomes the last line: `{"error": message}`. */
+/** Responds with one JSON object per line (NDJSON). A failure becomes the last line: `{"error", "code"}`. */
 export function streamLines(c: Context, connection: SpaceConnection, items: AsyncIterable<object>): Response {
   const encoder = new TextEncoder();
   const encode = (value: object) => encoder.encode(`${JSON.stringify(value)}\n`);
@@ -100,8 +116,8 @@ export function streamLines(c: Context, connection: SpaceConnection, items: Asyn
     try {
       for await (const item of items) yield encode(item);
     } catch (error) {
-      yield encode({ error: ConnectError.from(error).message });
+      yield encode(connectionError(error).body);
     }
   }
-  return streamResponse(c, connection, lines(), { "Content-Type": "application/x-ndjson", "X-Accel-Buffering": "no" });
+  return streamResponse(c, connection, lines(), { "Content-Type": JSON_LINES, "X-Accel-Buffering": "no" });
 }

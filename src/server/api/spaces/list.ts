@@ -52,5 +52,7 @@ function encodeCursor({ name, space_id }: SortKey): string {
 function decodeCursor(cursor: string): SortKey {
   const [name, space_id] = Buffer.from(cursor, "base64url").toString().split("\n");
   if (space_id !== undefined) return { name, space_id };
-  throw new ApiError(400, "Cannot list spaces: the cursor is invalid", { fields: { cursor: "must be a next_cursor" } });
+  throw new ApiError(400, "invalid_request", "Cannot list spaces: the cursor is invalid", {
+    fields: { cursor: "must be a next_cursor" },
+  });
 }

@@ -1,7 +1,6 @@
-import { Hono } from "hono";
 import { READY_FILE } from "../../../runtime/connect/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import type { SignedIn } from "../deps.ts";
+import { route } from "../route.ts";
 
 /** knot reaches into spaces from their host, so the download only has to mark the user as created and keep running. */
 const SCRIPT = `#!/bin/sh
@@ -18,14 +17,16 @@ while :; do sleep 86400 & wait $!; done
 const EXECUTABLE = { attrs: 0o100755 << 16, os: 3 };
 
 /** Serves the archive that the entrypoint of upstream's images downloads and runs as the main process. */
-export function upstreamAgentRoutes(auth: AuthMiddleware): Hono<SignedIn> {
-  const routes = new Hono<SignedIn>();
-  for (const architecture of ["amd64", "arm64"]) {
-    routes.get(`/knot_agent_linux_${architecture}.zip`, auth.open, async (c) => {
+export function upstreamAgentRoutes(auth: AuthMiddleware) {
+  return (["amd64", "arm64"] as const).map((architecture) =>
+    route(`GET /agents/knot_agent_linux_${architecture}.zip`, {
+      access: auth.open,
+      summary: "The archive that upstream's images run at startup",
+      media: "application/zip",
+    }, async (c) => {
       const { strToU8, zipSync } = await import("fflate");
       const archive = new Uint8Array(zipSync({ knot: [strToU8(SCRIPT), EXECUTABLE] }));
       return c.body(archive, 200, { "Content-Type": "application/zip" });
-    });
-  }
-  return routes;
+    })
+  );
 }

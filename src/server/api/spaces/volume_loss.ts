@@ -1,12 +1,11 @@
-import { Hono } from "hono";
 import { z } from "zod";
 import { formatRfc3339 } from "../../../base/mod.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { describeVolumeLoss, type Space, volumeLossOf } from "../../../model/spaces/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
-import { rejectionError } from "../response/rejection_error.ts";
-import { respondOk } from "../response/respond.ts";
+import type { ApiDeps } from "../deps.ts";
+import { respondUpdated } from "../response/respond.ts";
+import { route } from "../route.ts";
 
 /** The `volume_loss` field of a space. */
 export const VolumeLossBody = z.object({
@@ -17,14 +16,6 @@ export const VolumeLossBody = z.object({
   message: z.string(),
 }).nullable();
 
-/** The OpenAPI descriptions of {@link volumeLossRoutes}. */
-export const VOLUME_LOSS_ROUTES = {
-  "DELETE /api/spaces/{id}/volume-loss": {
-    summary: "Dismiss the report of volumes that were removed outside knot, which lets snapshots be pruned again",
-    query: ["loss_id"],
-  },
-};
-
 /** Serializes a space's report of lost volumes. Null if there is none, or it was dismissed. */
 export function volumeLossBody(space: Space): z.output<typeof VolumeLossBody> {
   const loss = volumeLossOf(space);
@@ -34,12 +25,14 @@ export function volumeLossBody(space: Space): z.output<typeof VolumeLossBody> {
 }
 
 /** Creates the route that dismisses a loss, under `/api/spaces`. */
-export function volumeLossRoutes({ spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
-  const use = auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
-  return new Hono<SignedIn>().delete("/:id/volume-loss", use, async (c) => {
+export function volumeLossRoutes({ spaces }: ApiDeps, auth: AuthMiddleware) {
+  return [route("DELETE /api/spaces/:id/volume-loss", {
+    access: auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] }),
+    summary: "Dismiss the report of volumes that were removed outside knot, which lets snapshots be pruned again",
+    query: ["loss_id"],
+  }, async (c) => {
     const { principal } = c.var, space = spaces.service.get(principal, c.req.param("id"));
     const outcome = space && await spaces.volumeLosses.dismiss(principal, space, c.req.query("loss_id"));
-    if (outcome?.kind !== "updated") throw rejectionError(outcome ?? { kind: "not_found" }, "space");
-    return respondOk(c, outcome);
-  });
+    return respondUpdated(c, outcome ?? { kind: "not_found" }, "space");
+  })];
 }

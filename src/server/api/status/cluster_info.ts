@@ -1,10 +1,10 @@
-import { Hono } from "hono";
+import { z } from "zod";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
 import { isGone, keyFingerprints, type MemberStatus, type Node, problemJson } from "../../../cluster/node/mod.ts";
 import { isCordoned, type Space } from "../../../model/spaces/mod.ts";
-import { respond } from "../response/respond.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
+import { route } from "../route.ts";
 
 /** Upstream's state names, which have no equivalent of "left". */
 const STATES: Readonly<Record<MemberStatus["state"], string>> = {
@@ -20,27 +20,37 @@ const STATES: Readonly<Record<MemberStatus["state"], string>> = {
  * takes up to 3 s and reveals one-way partitions and blocked TCP ports. `GET /api/cluster-info/problems`: what an
  * operator should fix.
  */
-export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
-  const routes = new Hono<SignedIn>();
-  routes.get("/", auth.permit(Permission.ViewClusterInfo), async (c) => {
-    const seenBy = isEnabled(c.req.query("opinions")) ? await viewsOfEach(node) : undefined;
-    const spacesByServer = Map.groupBy(spaces.service.list(OPERATOR), (space) => space.node_id);
-    const members = node.status().members.map((member) =>
-      memberBody(member, {
-        spaces: spacesByServer.get(member.id) ?? [],
-        isCordoned: isCordoned(node, member.id),
-        nowMs: clock.wallMs(),
-        seenBy: seenBy && (seenBy.get(member.id) ?? {}),
-      })
-    );
-    return respond(c, members.sort((a, b) => a.address < b.address ? -1 : a.address > b.address ? 1 : 0));
-  });
-  routes.get(
-    "/problems",
-    auth.permit(Permission.ViewClusterInfo),
-    (c) => respond(c, { problems: node.status().problems.map(problemJson) }),
-  );
-  return routes;
+export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMiddleware) {
+  const text = z.string();
+  return [
+    route("GET /api/cluster-info", {
+      access: auth.permit(Permission.ViewClusterInfo),
+      summary: "List cluster members",
+      query: ["opinions"],
+      response: z.array(z.object({ id: text, address: text, state: text, metadata: z.record(text, text) })),
+    }, async (c) => {
+      const seenBy = isEnabled(c.req.query("opinions")) ? await viewsOfEach(node) : undefined;
+      const spacesByServer = Map.groupBy(spaces.service.list(OPERATOR), (space) => space.node_id);
+      const members = node.status().members.map((member) =>
+        memberBody(member, {
+          spaces: spacesByServer.get(member.id) ?? [],
+          isCordoned: isCordoned(node, member.id),
+          nowMs: clock.wallMs(),
+          seenBy: seenBy && (seenBy.get(member.id) ?? {}),
+        })
+      );
+      return members.sort((a, b) => a.address < b.address ? -1 : a.address > b.address ? 1 : 0);
+    }),
+    route("GET /api/cluster-info/problems", {
+      access: auth.permit(Permission.ViewClusterInfo),
+      summary: "List the cluster's problems, errors first",
+      response: z.object({
+        problems: z.array(
+          z.object({ code: text, severity: text, node_id: text, server: text, message: text, remedy: text }),
+        ),
+      }),
+    }, () => ({ problems: node.status().problems.map(problemJson) })),
+  ];
 }
 
 /** Serializes a member. `metadata` has only string values and omits unknown ones. */
@@ -83,7 +93,9 @@ function memberBody(
     uptime_seconds: advertised && !isGone(member) ? secondsSince(advertised.startedAtMs, nowMs) : undefined,
     seen_by: seenBy && JSON.stringify(seenBy),
   };
-  const metadata = Object.fromEntries(Object.entries(known).filter(([, value]) => value !== undefined));
+  const metadata = Object.fromEntries(
+    Object.entries(known).filter((entry): entry is [string, string] => entry[1] !== undefined),
+  );
   return { id: member.id, address: advertised?.address ?? "", state: STATES[member.state] ?? "Unknown", metadata };
 }
 

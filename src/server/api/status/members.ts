@@ -1,7 +1,7 @@
 /** Lets clients discover the other members and verify them before sending a token. */
 import { Buffer } from "node:buffer";
 import { createPublicKey, type KeyObject, sign } from "node:crypto";
-import { Hono, type MiddlewareHandler } from "hono";
+import type { MiddlewareHandler } from "hono";
 import { z } from "zod";
 import { memberProofMessage, systemEntropy } from "../../../base/mod.ts";
 import { hasCapability, isGone, type Node } from "../../../cluster/node/mod.ts";
@@ -9,66 +9,56 @@ import { ClusterSecret } from "../../../model/accounts/mod.ts";
 import { shortHash } from "../../../model/spaces/mod.ts";
 import { ed25519Key } from "../../ssh_protocol/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
 import { ApiError } from "../response/api_error.ts";
-import { respond } from "../response/respond.ts";
+import { route } from "../route.ts";
 
 const VERSION_HEADER = "Knot-Members";
 
 const Identity = z.object({ cluster: z.string(), public_key: z.string() });
 const Member = z.object({ node_id: z.string(), url: z.string(), alive: z.boolean() });
 
-/** OpenAPI descriptions of {@link memberRoutes}. */
-export const MEMBER_ROUTES = {
-  "GET /api/members": {
-    summary: "List the servers that a client can fail over to, and optionally the host of a space",
-    query: ["space"],
-    response: Identity.extend({
-      version: z.string(),
-      zone: z.string(),
-      members: z.array(Member),
-      host_id: z.string().optional(),
-    }),
-  },
-  "GET /api/members/proof": {
-    summary: "Sign a nonce and this server's URL, to prove membership of the cluster",
-    isOpen: true,
-    query: ["nonce"],
-    response: Identity.extend({ signature: z.string() }),
-  },
-} as const;
-
 /** Builds `/api/members` and `/api/members/proof`. */
-export function memberRoutes({ node, spaces, url, zone }: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
-  const routes = new Hono<SignedIn>();
+export function memberRoutes({ node, spaces, url, zone }: ApiDeps, auth: AuthMiddleware) {
   const signingKey = (): KeyObject => {
-    const seed = node.status().readiness.kind === "ready" ? seedOf(node) : undefined;
-    if (seed === undefined) throw new ApiError(503, "This server is not ready", { retryAfterSeconds: 2 });
+    const { kind } = node.status().readiness, seed = kind === "ready" ? seedOf(node) : undefined;
+    const code = kind === "joining" ? "server_joining" : kind === "ready" ? "unavailable" : "setup_required";
+    if (seed === undefined) throw new ApiError(503, code, "This server is not ready", { retryAfterSeconds: 2 });
     return ed25519Key(seed);
   };
   const identity = (key: KeyObject) => ({
     cluster: shortHash(node.status().clusterId ?? ""),
-    public_key: createPublicKey(key).export({ format: "jwk" }).x,
+    public_key: createPublicKey(key).export({ format: "jwk" }).x!,
   });
 
-  routes.get("/", auth.signedIn({ forEveryToken: true }), async (c) => {
-    await secretOf(node).ensure();
-    const space = c.req.query("space");
-    const hostId = space && spaces.service.get(c.var.principal, space)?.node_id;
-    return respond(c, {
-      ...listMembers(node),
-      ...identity(signingKey()),
-      zone,
-      ...hostId && { host_id: hostId },
-    });
-  });
-
-  routes.get("/proof", auth.open, (c) => {
-    const message = memberProofMessage({ nonce: c.req.query("nonce") ?? "", origin: new URL(url).origin });
-    const key = signingKey();
-    return respond(c, { ...identity(key), signature: sign(null, message, key).toString("base64url") });
-  });
-  return routes;
+  return [
+    route("GET /api/members", {
+      access: auth.signedIn({ forEveryToken: true }),
+      summary: "List the servers that a client can fail over to, and optionally the host of a space",
+      query: ["space"],
+      response: Identity.extend({
+        version: z.string(),
+        zone: z.string(),
+        members: z.array(Member),
+        host_id: z.string().optional(),
+      }),
+    }, async (c) => {
+      await secretOf(node).ensure();
+      const space = c.req.query("space");
+      const hostId = space && spaces.service.get(c.var.principal, space)?.node_id;
+      return { ...listMembers(node), ...identity(signingKey()), zone, ...hostId && { host_id: hostId } };
+    }),
+    route("GET /api/members/proof", {
+      access: auth.open,
+      summary: "Sign a nonce and this server's URL, to prove membership of the cluster",
+      query: ["nonce"],
+      response: Identity.extend({ signature: z.string() }),
+    }, (c) => {
+      const message = memberProofMessage({ nonce: c.req.query("nonce") ?? "", origin: new URL(url).origin });
+      const key = signingKey();
+      return { ...identity(key), signature: sign(null, message, key).toString("base64url") };
+    }),
+  ];
 }
 
 /** Reports the member list's version to clients that send theirs, so that they fetch the list only when it changes. */

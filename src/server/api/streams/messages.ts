@@ -1,6 +1,6 @@
 /** The text WebSockets behind upstream's `knot space logs`, `run` and `copy`. */
 import { Buffer } from "node:buffer";
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
 import { z } from "zod";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { check, type Clock, withTimeout } from "../../../base/mod.ts";
@@ -11,8 +11,9 @@ import type { ConnectAction } from "../../../model/spaces/mod.ts";
 import { BODY_VALUES_MAX, JsonChunks } from "../request/body_values.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
-import { withConnection } from "../spaces/connection.ts";
-import type { Sockets } from "./sockets.ts";
+import { connectionError, withConnection } from "../spaces/connection.ts";
+import { type Sockets, webSocket } from "./sockets.ts";
+import { route } from "../route.ts";
 
 /** Ends a command's output, or the past lines of a log. */
 const END = "\0";
@@ -36,7 +37,7 @@ const CopyRequest = z.discriminatedUnion("direction", [
 type Protocol = (socket: ByteStream, space: SpaceConnection, clock: Clock) => Promise<void>;
 
 /** Builds the routes. */
-export function messageRoutes(deps: ApiDeps, auth: AuthMiddleware, sockets: Sockets): Hono<SignedIn> {
+export function messageRoutes(deps: ApiDeps, auth: AuthMiddleware, sockets: Sockets) {
   const serve = (action: ConnectAction, protocol: Protocol) => (c: Context<SignedIn>) =>
     withConnection(
       c,
@@ -45,10 +46,20 @@ export function messageRoutes(deps: ApiDeps, auth: AuthMiddleware, sockets: Sock
       (connection) =>
         sockets.upgrade(c, { connection, text: true }, (socket) => protocol(socket, connection, deps.clock)),
     );
-  return new Hono<SignedIn>()
-    .get("/logs/:id/stream", auth.permit(Permission.ViewLogs), serve("logs", streamLogs))
-    .get("/space-io/:id/run", auth.permit(Permission.RunCommands, { secret: true }), serve("exec", runCommand))
-    .get("/space-io/:id/copy", auth.permit(Permission.CopyFiles, { secret: true }), serve("files", copyFile));
+  return [
+    route("GET /logs/:id/stream", {
+      access: auth.permit(Permission.ViewLogs),
+      ...webSocket("Stream a space's log"),
+    }, serve("logs", streamLogs)),
+    route("GET /space-io/:id/run", {
+      access: auth.permit(Permission.RunCommands, { secret: true }),
+      ...webSocket("Run a shell line in a space"),
+    }, serve("exec", runCommand)),
+    route("GET /space-io/:id/copy", {
+      access: auth.permit(Permission.CopyFiles, { secret: true }),
+      ...webSocket("Copy one file to or from a space"),
+    }, serve("files", copyFile)),
+  ];
 }
 
 /** Sends the past lines, END, and then new lines. */
@@ -105,7 +116,7 @@ async function copyFile(socket: ByteStream, space: SpaceConnection): Promise<voi
     await writeFile(space, { path: request.dest_path, workdir, content });
     return { success: true, message: `Copied ${content.length} bytes` };
   };
-  const response = await copy().catch((error) => ({ success: false, error: StreamError.from(error).message }));
+  const response = await copy().catch((error) => ({ success: false, ...connectionError(error).body }));
   await send(socket, JSON.stringify(response));
 }
 

@@ -8,6 +8,11 @@ import { ApiError } from "../response/api_error.ts";
 /** Clients are pinged at half of this, which keeps reverse proxies from closing a quiet connection. */
 const IDLE_TIMEOUT_S = 100;
 
+/** Describes a route that upgrades to a WebSocket. */
+export function webSocket(summary: string): { summary: string; statuses: number[] } {
+  return { summary: `${summary} (WebSocket)`, statuses: [101] };
+}
+
 /** Options of {@link Sockets.upgrade}. */
 export interface UpgradeOptions {
   /** Closed with the socket. Closing it, as revoking access does, closes the socket. */
@@ -51,6 +56,6 @@ export function upgradeRequest(request: Request, options: Deno.UpgradeWebSocketO
     flushAfterBursts(upgrade.socket, systemClock);
     return upgrade;
   } catch (error) {
-    throw new ApiError(400, `Invalid WebSocket handshake: ${(error as Error).message}`);
+    throw new ApiError(400, "invalid_handshake", `Invalid WebSocket handshake: ${(error as Error).message}`);
   }
 }

@@ -1,15 +1,22 @@
-import { Hono } from "hono";
+import { z } from "zod";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { statusOf } from "../../../model/spaces/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
-import { respond } from "../response/respond.ts";
+import type { ApiDeps } from "../deps.ts";
 import { callSpace } from "../spaces/connection.ts";
 import { spaceIn } from "../spaces/spaces.ts";
+import { route } from "../route.ts";
+
+const text = z.string();
+const Terminal = z.object({ name: text, shell: text, job: text, created_at: text, detached_at: text.nullable() });
 
 /** Builds the route behind `knot spaces terminals`. */
-export function terminalListRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
-  return new Hono<SignedIn>().get("/api/spaces/:id/terminals", auth.permit(Permission.UseWebTerminal), async (c) => {
+export function terminalListRoutes(deps: ApiDeps, auth: AuthMiddleware) {
+  return [route("GET /api/spaces/:id/terminals", {
+    access: auth.permit(Permission.UseWebTerminal),
+    summary: "List the caller's terminals in a space",
+    response: z.object({ count: z.number(), terminals: z.array(Terminal) }),
+  }, async (c) => {
     const isRunning = statusOf(spaceIn(c, deps)) === "running";
     const found = isRunning ? await callSpace(c, deps, "usage", (connection) => connection.terminals()) : [];
     const timeBefore = (ms: number) => new Date(deps.clock.wallMs() - ms).toISOString();
@@ -20,6 +27,6 @@ export function terminalListRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<Si
       created_at: timeBefore(ageMs),
       detached_at: detachedMs === undefined ? null : timeBefore(detachedMs),
     }));
-    return respond(c, { count: terminals.length, terminals });
-  });
+    return { count: terminals.length, terminals };
+  })];
 }

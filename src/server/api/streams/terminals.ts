@@ -1,4 +1,4 @@
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
 import { DIMENSION_MAX } from "../../../../static/terminal_protocol.js";
 import { Permission } from "../../../model/accounts/mod.ts";
 import type { TerminalRequest } from "../../../runtime/connect/mod.ts";
@@ -6,11 +6,12 @@ import { SHELLS, statusOf } from "../../../model/spaces/mod.ts";
 import { respond } from "../response/respond.ts";
 import { ApiError } from "../response/api_error.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
 import { withConnection } from "../spaces/connection.ts";
-import { upgradeRequest } from "./sockets.ts";
+import { upgradeRequest, webSocket } from "./sockets.ts";
 import { TerminalSocket } from "./terminal_socket.ts";
 import { spaceIn } from "../spaces/spaces.ts";
+import { route } from "../route.ts";
 
 /** Clients are pinged at half this time, which keeps proxies from closing a quiet connection. */
 const IDLE_TIMEOUT_S = 30;
@@ -20,10 +21,14 @@ const WRITER_CHARACTERS_MAX = 32;
 const DEFAULT_SIZE = { columns: 80, rows: 24 };
 
 /** `GET /proxy/spaces/{id}/terminal/{shell}`: the WebSocket that `static/terminal_protocol.js` describes. */
-export function terminalRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: Hono<SignedIn>; close(): void } {
+export function terminalRoutes(deps: ApiDeps, auth: AuthMiddleware, closing: DisposableStack) {
   const sockets = new Set<TerminalSocket>();
-  const routes = new Hono<SignedIn>();
-  routes.get("/:id/terminal/:shell", auth.permit(Permission.UseWebTerminal, { secret: true }), (c) => {
+  closing.defer(() => sockets.forEach((socket) => socket.close()));
+  return [route("GET /proxy/spaces/:id/terminal/:shell", {
+    access: auth.permit(Permission.UseWebTerminal, { secret: true }),
+    ...webSocket("Open a terminal"),
+    query: ["name", "writer", "from", "cols", "rows"],
+  }, (c) => {
     const request = parseRequest(c);
     return withConnection(c, deps, "terminal", (connection) => {
       const space = spaceIn(c, deps);
@@ -31,7 +36,7 @@ export function terminalRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: H
       // Resumable clients can wait for a start. Upstream's clients expect 404.
       if (status !== "running" && (status !== "starting" || request.name === undefined)) {
         const remedy = status === "starting" ? "Try again once it has started" : "Start it first";
-        throw new ApiError(404, `Space "${space.name}" is not running. ${remedy}`);
+        throw new ApiError(404, "space_not_running", `Space "${space.name}" is not running. ${remedy}`);
       }
       // A client cannot see why an upgrade failed, so it repeats the request without one.
       if (c.req.header("Upgrade")?.toLowerCase() !== "websocket") {
@@ -44,15 +49,18 @@ export function terminalRoutes(deps: ApiDeps, auth: AuthMiddleware): { routes: H
       connection.closed.addEventListener("abort", () => sockets.delete(terminal));
       return response;
     });
-  });
-  return { routes, close: () => sockets.forEach((socket) => socket.close()) };
+  })];
 }
 
 function parseRequest(c: Context): TerminalRequest {
   const requested = c.req.param("shell");
   const shell = SHELLS.find((name) => name === requested);
   if (shell === undefined && requested !== PREFERRED_SHELL) {
-    throw new ApiError(404, `Unknown shell "${requested}": use ${SHELLS.join(", ")} or ${PREFERRED_SHELL}`);
+    throw new ApiError(
+      404,
+      "invalid_request",
+      `Unknown shell "${requested}": use ${SHELLS.join(", ")} or ${PREFERRED_SHELL}`,
+    );
   }
   return {
     shell,

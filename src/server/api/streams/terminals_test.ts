@@ -4,7 +4,7 @@ import { idleSpaces } from "../../../../tests/fakes/idle_spaces.ts";
 import { runningSpace, simulatedEngine } from "../../../../tests/fakes/running_space.ts";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
 import { SESSION_COOKIE } from "../../http/mod.ts";
-import { apiRoutes } from "../mod.ts";
+import { checkedApi } from "../../../../tests/support/in_process/checked_api.ts";
 
 /** A raw client of the terminal protocol. */
 class Client {
@@ -52,7 +52,7 @@ async function fixture() {
   const role = await accounts.role("developer", [Permission.UseSpaces, Permission.UseWebTerminal]);
   const userId = await accounts.user("ann", { roles: [role] });
   const spaceId = await runningSpace({ node, resources, spaces, engine }, { userId });
-  const api = apiRoutes({
+  const api = checkedApi({
     node,
     accounts: accounts.accounts,
     resources,

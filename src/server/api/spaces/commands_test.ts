@@ -4,7 +4,7 @@ import { idleSpaces } from "../../../../tests/fakes/idle_spaces.ts";
 import { runningSpace, simulatedEngine } from "../../../../tests/fakes/running_space.ts";
 import type { SimulatedEngine } from "../../../../tests/fakes/simulated_engine.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
-import { apiRoutes } from "../mod.ts";
+import { checkedApi } from "../../../../tests/support/in_process/checked_api.ts";
 
 const SECOND_MS = 1_000;
 
@@ -25,7 +25,7 @@ async function withSpace(use: (context: SpaceFixture) => Promise<void>): Promise
   const userId = await fixture.user("ann", { roles: [role] });
   await runningSpace({ node, resources, spaces, engine }, { userId });
   const deps = { node, accounts, resources, spaces, version: "1", zone: "au", url: "http://127.0.0.1", clock, log };
-  const api = apiRoutes(deps);
+  const api = checkedApi(deps);
   const { sessionToken } = await fixture.signIn("ann");
   const headers = { Authorization: `Bearer ${sessionToken}`, "Content-Type": "application/octet-stream" };
   const send = async (path: string, init: RequestInit = {}) => {
@@ -51,7 +51,7 @@ Deno.test("command and log streams end when the permission is removed", () =>
     await node.write([{ op: "update", kind: "user", id: userId, fields: {}, sets: { roles: [] } }]);
     await clock.advance(2 * SECOND_MS);
     for (const response of await responses) {
-      assert.match(response, /^{"error":"Your access to this space has ended"}$/m);
+      assert.match(response, /^{"error":"Your access to this space has ended","code":"permission_denied"}$/m);
     }
   }));
 
@@ -70,6 +70,7 @@ Deno.test("exec in a stopped space returns 400", () =>
     const response = await send("exec?command=ls", { method: "POST" });
     assert.deepEqual([response.status, await response.json()], [400, {
       error: 'Space "web-shop" is not running. Start it first',
+      code: "space_not_running",
     }]);
   }));
 

@@ -1,17 +1,17 @@
 import { Buffer } from "node:buffer";
-import { type Context, Hono } from "hono";
+import type { Context } from "hono";
 import { z } from "zod";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { check } from "../../../base/mod.ts";
 import { feedInput, programOrShellLine, runCommand } from "../../../runtime/connect/mod.ts";
 import type { Process } from "../../../runtime/drivers/mod.ts";
-import { respond } from "../response/respond.ts";
 import { ApiError } from "../response/api_error.ts";
 import { mediaType, readBody } from "../request/body.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
-import { callSpace, streamLines, streamResponse, withConnection } from "./connection.ts";
+import { callSpace, JSON_LINES, streamLines, streamResponse, withConnection } from "./connection.ts";
 import { servicesOf } from "../../../model/spaces/mod.ts";
+import { route } from "../route.ts";
 
 const TAR = { "Content-Type": "application/x-tar" };
 const COMMAND_SECONDS = 60, COMMAND_SECONDS_MAX = 3_600;
@@ -20,7 +20,7 @@ const COMMAND_SECONDS = 60, COMMAND_SECONDS_MAX = 3_600;
 const line = z.string().max(128 * 1024 - 1);
 const EXEC_BODY_BYTES_MAX = 256 * 1024;
 /** Request body of `run-command`. */
-export const RunRequest = z.object({
+const RunRequest = z.object({
   command: line.min(1),
   args: z.array(line).max(1_000).nullish(),
   timeout: z.number().min(0).max(COMMAND_SECONDS_MAX).nullish(),
@@ -36,22 +36,60 @@ export const ExecRequest = z.object({
   input: z.base64().default(""),
 });
 
-/** Routes under `/api/spaces/{id}` for logs, usage, commands and files. */
-export function operationRoutes(deps: ApiDeps, auth: AuthMiddleware): Hono<SignedIn> {
+const UsageBody = z.object({
+  cpu_percent: z.number(),
+  memory_used_bytes: z.number(),
+  memory_limit_bytes: z.number(),
+  disk_used_bytes: z.number(),
+  disk_limit_bytes: z.number(),
+});
+
+/** Routes under `/api/spaces/{id}` for logs, usage, commands and archives. */
+export function commandRoutes(deps: ApiDeps, auth: AuthMiddleware) {
   const run = auth.permit(Permission.RunCommands);
   const copy = auth.permit(Permission.CopyFiles, { secret: true });
-  return new Hono<SignedIn>()
-    .get("/:id/logs", auth.permit(Permission.ViewLogs), (c) => getLogs(c, deps))
-    .get(
-      "/:id/usage/current",
-      auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] }),
-      (c) => getUsage(c, deps),
-    )
-    .post("/:id/run-command", run, (c) => postRunCommand(c, deps))
-    .post("/:id/exec", run, (c) => postExec(c, deps))
-    .get("/:id/files", copy, (c) => getFiles(c, deps))
-    .put("/:id/files", copy, (c) => putFiles(c, deps))
-    .get("/:id/volumes", copy, (c) => getVolumes(c, deps));
+  return [
+    route("GET /api/spaces/:id/logs", {
+      access: auth.permit(Permission.ViewLogs),
+      summary: "Get a space's logs",
+      query: ["tail", "follow", "source", "service"],
+      media: JSON_LINES,
+    }, (c) => getLogs(c, deps)),
+    route("GET /api/spaces/:id/usage/current", {
+      access: auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] }),
+      summary: "Get a space's resource usage",
+      response: UsageBody,
+    }, (c) => getUsage(c, deps)),
+    route("POST /api/spaces/:id/run-command", {
+      access: run,
+      summary: "Run a command and wait for it to exit",
+      body: RunRequest,
+      response: z.object({ success: z.boolean(), output: z.string(), error: z.string() }),
+    }, (c) => postRunCommand(c, deps)),
+    route("POST /api/spaces/:id/exec", {
+      access: run,
+      summary: "Run a command and stream its output",
+      query: ["command", "workdir", "service"],
+      body: ExecRequest,
+      media: JSON_LINES,
+    }, (c) => postExec(c, deps)),
+    route("GET /api/spaces/:id/files", {
+      access: copy,
+      summary: "Download files as a tar archive",
+      query: ["path"],
+      media: TAR["Content-Type"],
+    }, (c) => getFiles(c, deps)),
+    route("PUT /api/spaces/:id/files", {
+      access: copy,
+      summary: "Upload and extract a tar archive",
+      query: ["path", "owner"],
+    }, (c) => putFiles(c, deps)),
+    route("GET /api/spaces/:id/volumes", {
+      access: copy,
+      summary: "Export a space's volumes",
+      media: TAR["Content-Type"],
+    }, (c) => getVolumes(c, deps)),
+  ];
 }
 
 function getLogs(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
@@ -68,18 +106,18 @@ function getLogs(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   );
 }
 
-async function getUsage(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
+async function getUsage(c: Context<SignedIn>, deps: ApiDeps): Promise<z.output<typeof UsageBody>> {
   const usage = await callSpace(c, deps, "usage", (connection) => connection.usage());
-  return respond(c, {
+  return {
     cpu_percent: usage.cpuPercent,
     memory_used_bytes: usage.memoryBytes,
     memory_limit_bytes: usage.memoryLimitBytes,
     disk_used_bytes: 0,
     disk_limit_bytes: 0,
-  });
+  };
 }
 
-async function postRunCommand(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
+async function postRunCommand(c: Context<SignedIn>, deps: ApiDeps) {
   const { command, args, timeout, workdir, service } = checked(RunRequest, await readBody(c));
   const request = {
     command: args?.length ? [command, ...args] : programOrShellLine(command),
@@ -87,7 +125,7 @@ async function postRunCommand(c: Context<SignedIn>, deps: ApiDeps): Promise<Resp
     service: service ?? undefined,
   };
   const options = { clock: deps.clock, timeoutMs: (timeout || COMMAND_SECONDS) * 1_000, signal: c.req.raw.signal };
-  return respond(c, { ...await callSpace(c, deps, "exec", (connection) => runCommand(connection, request, options)) });
+  return await callSpace(c, deps, "exec", (connection) => runCommand(connection, request, options));
 }
 
 async function postExec(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
@@ -143,7 +181,7 @@ function getVolumes(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
 function pathIn(c: Context): string {
   const path = c.req.query("path") ?? "";
   if (path.startsWith("/") && !path.includes("\0")) return path;
-  throw new ApiError(400, "An absolute path is required, such as ?path=/home", {
+  throw new ApiError(400, "invalid_request", "An absolute path is required, such as ?path=/home", {
     fields: { path: "must be an absolute path" },
   });
 }
@@ -151,5 +189,5 @@ function pathIn(c: Context): string {
 function checked<T>(schema: z.ZodType<T>, input: unknown): T {
   const result = check(schema, input);
   if (result.ok) return result.value;
-  throw new ApiError(400, "Invalid request", { fields: result.fields });
+  throw new ApiError(400, "invalid_request", "Invalid request", { fields: result.fields });
 }
