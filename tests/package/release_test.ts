@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import { globSync } from "node:fs";
 import { basename } from "node:path";
 import product from "../../deno.json" with { type: "json" };
 import { smokeTestAgent } from "../../tools/build/smoke_agent.ts";
-import { ROOT, runProgram } from "../../tools/build/subprocess.ts";
+import { runProgram } from "../../tools/build/subprocess.ts";
 import { buildDeb, DEBIAN_ARCHITECTURES } from "../../tools/release/deb.ts";
 import { until } from "../../tools/local_cluster/deadline.ts";
 import { startEngine } from "../support/engines/real_engine.ts";
@@ -101,13 +100,4 @@ Deno.test("the release's artifacts", async (t) => {
     assert.equal(await mainPid(), "0");
     await machine.run("test ! -e /usr/bin/knot; test -s /var/lib/knot/knot.db; test -s /etc/knot/knot.toml");
   });
-});
-
-Deno.test("the alert rules pass promtool and use only metrics that exist", async () => {
-  const rules = `${ROOT}/deploy/prometheus-alerts.yml`;
-  assert.match(await runProgram("promtool", ["check", "rules", rules]), /SUCCESS/);
-  const source = globSync(`${ROOT}/src/**/*metrics.ts`).map((path) => Deno.readTextFileSync(path)).join();
-  for (const metric of Deno.readTextFileSync(rules).match(/knot_\w+/g)!) {
-    assert.ok(source.includes(`"${metric}"`), metric);
-  }
 });

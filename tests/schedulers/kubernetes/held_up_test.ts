@@ -1,4 +1,4 @@
-/** Spaces that Kubernetes holds up, through real servers. This waits for timeouts, so it needs KNOT_SOAK=1. */
+/** Spaces that Kubernetes holds up, through real servers. The test waits for real timeouts. */
 import assert from "node:assert/strict";
 import { untilService } from "../../support/engines/service_suite.ts";
 import { DEADLINE_MS, HostedSpace } from "../../support/engines/space_host.ts";
@@ -12,7 +12,7 @@ const JOB = `services:
   unpulled: { image: localhost/absent:1, pull: never }
   hungry: { image: ${IMAGE}, command: [sh, -c, "tail /dev/zero; sleep 1; exit 4"], memory: 32M }`;
 
-Deno.test("kubernetes: a space that is held up", { ignore: !Deno.env.has("KNOT_SOAK") }, async (t) => {
+Deno.test("kubernetes: a space that is held up", async (t) => {
   const overlay = `${SANDBOX_DIR}/pool-overlay.yaml`;
   await Deno.writeTextFile(overlay, "spec: { nodeSelector: { pool: typo } }");
   await using zone = await Zone.start(["--kubernetes-pod-overlay", overlay]);

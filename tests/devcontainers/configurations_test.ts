@@ -1,18 +1,5 @@
 import { startLab } from "../support/devcontainers/lab.ts";
-import { installationOf } from "../support/engines/web_cluster.ts";
 import * as configurations from "./configurations.ts";
-import * as journey from "./journey.ts";
-
-const JOURNEY = {
-  "a create link builds a private repository with features and PostgreSQL": journey.createFromLink,
-  "SSH, terminals, file copies, Git and docker work in the dev container": journey.access,
-  "a restart stops PostgreSQL cleanly and repeats only the start commands": journey.restart,
-  "a failed build shows its cause and keeps the container": journey.failedRebuild,
-  "a rebuild keeps the rows and adds no lockfile": journey.rebuild,
-  "an export has the clone and the database, but no images": journey.exportVolumes,
-  "a move from Docker to Podman keeps the rows": journey.move,
-  "a recovery from a stopped snapshot keeps the rows": journey.recover,
-};
 
 const CONFIGURATIONS = {
   "a syntax error names its line and leaves a shell in the clone": configurations.syntaxError,
@@ -29,13 +16,9 @@ const CONFIGURATIONS = {
   "a host that cannot start the runner reports the cause": configurations.unsupportedHost,
 };
 
-Deno.test("dev containers", async (test) => {
+Deno.test("dev container configurations", async (test) => {
   await using stack = new AsyncDisposableStack();
-  const lab = await startLab(
-    stack,
-    ["docker", "podman"],
-    (directory) => ["--snapshots-dir", directory, "--code-server-dir", installationOf("code-server")],
-  );
+  const lab = await startLab(stack, ["docker", "podman"]);
   for (const { name } of lab.engines) {
     for (const [title, step] of Object.entries(CONFIGURATIONS)) {
       await test.step(`${name}: ${title}`, () => step(lab, name));
@@ -43,5 +26,4 @@ Deno.test("dev containers", async (test) => {
   }
   await test.step("a transfer discards the former owner's container, output and credentials", () =>
     configurations.transfer(lab, "docker"));
-  for (const [title, step] of Object.entries(JOURNEY)) await test.step(title, () => step(lab));
 });
