@@ -1,11 +1,19 @@
-import { printable, safeOrigin } from "../../base/mod.ts";
+import { type ErrorCode, printable, safeOrigin } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { bearer, RESPONSE_TIMEOUT_MS, sendRequest, wasNeverSent } from "./request.ts";
 import type { Connection } from "./connection.ts";
 import { failoverOf, type Reply } from "./failover.ts";
+import type { ApiResponses } from "../../server/api/mod.ts";
+import { errorCodeOf, type ErrorResponse } from "./error_code.ts";
 
-/** Record fields by their API names. */
+/**
+ * The JSON response of a route, derived from the schema that the server declares for it. The type describes this
+ * release: an older server omits the fields that were added since.
+ */
+export type ResponseOf<Name extends keyof ApiResponses> = ApiResponses[Name];
+
+/** The fields of a record whose kind is known only at run time, by their API names. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 /** One request to the API. */
@@ -37,24 +45,51 @@ export interface Call {
   readonly signal?: AbortSignal;
 }
 
+/** The parameters in a route's name: `{ id, port }` for `PUT /api/spaces/:id/ports/:port`. */
+type PathParameters<Name> = Name extends `${string}:${infer Parameter}/${infer Rest}`
+  ? Record<Parameter, string> & PathParameters<Rest>
+  : Name extends `${string}:${infer Parameter}` ? Record<Parameter, string>
+  : unknown;
+
+/** A request to a declared route: its path parameters, its query, and the options of a {@link Call}. */
+export type RouteCall<Name> = PathParameters<Name> & Omit<Call, "method" | "path"> & {
+  /** Undefined values are omitted. */
+  readonly query?: Readonly<Record<string, string | undefined>>;
+};
+
 /** An error response of the API. */
 export class ApiFailure extends CommandFailure {
-  readonly status: number;
-  /** False for the error pages of proxies and captive portals. */
-  readonly isJson: boolean;
-
-  constructor({ status, headers }: Response, lines: readonly string[]) {
+  constructor(
+    readonly status: number,
+    /** Undefined for the error pages of proxies and captive portals, and for some errors of servers before 0.5. */
+    readonly code: ErrorCode | undefined,
+    lines: readonly string[],
+  ) {
     super(lines);
-    this.status = status;
-    this.isJson = headers.get("Content-Type")?.includes("json") ?? false;
   }
+}
+
+/** Checks whether an error is an API error with one of the codes. */
+export function hasCode(error: unknown, ...codes: readonly ErrorCode[]): error is ApiFailure {
+  return error instanceof ApiFailure && codes.some((code) => code === error.code);
+}
+
+/** Checks whether a request failed because the server's release lacks the route. */
+export function isUnknownRoute(error: unknown): boolean {
+  return hasCode(error, "route_not_found", "method_not_allowed");
 }
 
 /** A REST API client. */
 export interface Remote {
+  /**
+   * Calls a route and returns its JSON response.
+   *
+   * @example const { ports } = await remote.request("GET /api/spaces/:id/ports", { id: name, errorPrefix });
+   */
+  request<Name extends keyof ApiResponses>(name: Name, call: RouteCall<Name>): Promise<ResponseOf<Name>>;
   /** Sends a request. Throws a `CommandFailure` for any error response. */
   call(call: Call): Promise<Response>;
-  /** Sends a request and parses the JSON response. */
+  /** Like `request`, for the routes of resource kinds, whose paths are computed. */
   read<T = Fields>(call: Call): Promise<T>;
   /** Like `read`, but also returns the status and headers. */
   readWithResponse<T = Fields>(call: Call): Promise<{ readonly body: T; readonly response: Response }>;
@@ -94,8 +129,7 @@ export function remoteOf(io: Io, fixed?: Endpoint): Remote {
     if (response.status === 421 && failover && pinnedServer === undefined && host !== undefined) {
       return await sendChecked(request, await failover.verified(host));
     }
-    const lines = await errorLines(response, { server, hasToken: token !== undefined, errorPrefix, notFoundHint });
-    throw new ApiFailure(response, lines);
+    throw await failureOf(response, { server, hasToken: token !== undefined, errorPrefix, notFoundHint });
   };
   const call = async (request: Call) => {
     const { bytes, errorPrefix } = request;
@@ -114,11 +148,23 @@ export function remoteOf(io: Io, fixed?: Endpoint): Remote {
       );
     }
   };
+  const read = async <T>(request: Call) => (await readWithResponse<T>(request)).body;
   return {
     call,
-    read: async <T>(request: Call) => (await readWithResponse<T>(request)).body,
+    read,
     readWithResponse,
+    request: (name, options) => read({ ...options, ...resolveRoute(name, options) }),
   };
+}
+
+/** Fills in a route's path parameters and query. */
+function resolveRoute(name: string, options: RouteCall<string>): Pick<Call, "method" | "path"> {
+  const [method, pattern] = name.split(" ");
+  const path = pattern.replace(/:(\w+)/g, (_, parameter) => encodeURIComponent(Reflect.get(options, parameter)));
+  const query = Object.entries(options.query ?? {}).flatMap(([key, value]) =>
+    value === undefined ? [] : [[key, value]]
+  );
+  return { method: method as Call["method"], path: query.length > 0 ? `${path}?${new URLSearchParams(query)}` : path };
 }
 
 /**
@@ -170,25 +216,28 @@ interface ErrorContext {
 }
 
 /** Converts an error response to a failure with one line per invalid field. */
-async function errorLines(
+async function failureOf(
   response: Response,
   { server, hasToken, errorPrefix, notFoundHint }: ErrorContext,
-): Promise<string[]> {
+): Promise<ApiFailure> {
   const { status, headers } = response;
-  const { error, fields } = await response.json().catch(() => ({})) as { error?: unknown; fields?: object };
-  if (typeof error !== "string") return [`${errorPrefix}: ${server} returned ${status}. Is this a knot server?`];
-  if (status === 401 && hasToken && !Object.hasOwn(fields ?? {}, "single_sign_on")) {
-    return [`${errorPrefix}: ${server} no longer accepts the token. Run knot connect ${server}`];
+  const body: ErrorResponse | undefined = await response.json().catch(() => undefined);
+  if (typeof body?.error !== "string") {
+    return new ApiFailure(status, undefined, [`${errorPrefix}: ${server} returned ${status}. Is this a knot server?`]);
+  }
+  const code = errorCodeOf(status, body), { error, fields } = body;
+  const failure = (...causes: string[]) =>
+    new ApiFailure(status, code, causes.map((cause) => printable(`${errorPrefix}: ${cause}`)));
+  if (code === "unauthenticated" && hasToken) {
+    return failure(`${server} no longer accepts the token. Run knot connect ${server}`);
   }
   if (status === 400 && fields) {
-    return Object.entries(fields).map(([field, reason]) =>
-      printable(`${errorPrefix}: ${field} ${reason}${remedyFor(field)}`)
-    );
+    return failure(...Object.entries(fields).map(([field, reason]) => `${field} ${reason}${remedyFor(field)}`));
   }
-  const conflicts = status === 412 && fields ? ` (${Object.keys(fields).join(", ")})` : "";
+  const conflicts = code === "edit_conflict" && fields ? ` (${Object.keys(fields).join(", ")})` : "";
   const wait = headers.get("Retry-After");
   const hint = status === 404 && notFoundHint ? `. ${notFoundHint}` : wait ? `. Try again in ${wait} s` : "";
-  return [printable(`${errorPrefix}: ${error}${conflicts}${hint}`)];
+  return failure(`${error}${conflicts}${hint}`);
 }
 
 /** Returns a hint for `current_password`, which users rarely expect. */

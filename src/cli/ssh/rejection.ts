@@ -10,7 +10,7 @@ export async function rejectionOf(io: Io, path: string): Promise<string | undefi
   try {
     await remoteOf(io).read({ path, errorPrefix: ACCESS_ENDED });
   } catch (error) {
-    if (!(error instanceof ApiFailure) || !error.isJson) return undefined;
+    if (!(error instanceof ApiFailure) || error.code === undefined) return undefined;
     if (error.status === 404) return ACCESS_ENDED; // The space is deleted, or no longer shared.
     if ([401, 403].includes(error.status)) return error.message;
   }
