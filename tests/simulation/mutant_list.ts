@@ -83,8 +83,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: "agreement without equal digests",
     patches: [{
       file: "src/cluster/replication/replication.ts",
-      pattern: /const kinds = this\.#differing\(status\);/,
-      replacement: "const kinds = this.#differing(status).slice(1);",
+      pattern: /kinds = \[\.\.\.differing\.keys\(\)\];/,
+      replacement: "kinds = [...differing.keys()].slice(1);",
     }],
   },
   {

@@ -28,6 +28,7 @@ export function tracedMessenger(
       messenger.send(to, channel, message);
     },
     disconnect: (id) => messenger.disconnect(id),
+    closeStreams: (id, silentMs) => messenger.closeStreams(id, silentMs),
     disconnectOthers: (members) => messenger.disconnectOthers(members),
     close: () => messenger.close(),
   };

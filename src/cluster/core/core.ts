@@ -22,6 +22,8 @@ import { MemberNames } from "./member_names.ts";
 import type { Finding } from "./problem_kinds.ts";
 import { Problems } from "./problems.ts";
 import { type MemberStatus, ownConnectivity, peerConnectivity, type Readiness } from "./member_status.ts";
+import { SilentStreams } from "./silent_streams.ts";
+import { Stalls } from "./stalls.ts";
 import { Timers } from "./timers.ts";
 
 /** A timer this late means that the process was paused or starved, so missing responses are not the peers' fault. */
@@ -66,6 +68,8 @@ export class Core implements MembershipObserver {
   readonly #peers: ConfiguredPeers;
   readonly #replication: Replication;
   readonly #problems: Problems;
+  readonly #silentStreams: SilentStreams;
+  readonly #stalls: Stalls;
   readonly #names = new MemberNames();
   readonly #freeMemoryMib = new Map<NodeId, number | undefined>();
   #effects: Effect[] = [];
@@ -81,6 +85,8 @@ export class Core implements MembershipObserver {
     this.#env = this.#createEnv();
     this.membership = new Membership(nodeId, this.#env, config, options, this);
     this.#problems = new Problems(nodeId, this.#env, this.membership);
+    this.#silentStreams = new SilentStreams(this.#env, this.membership);
+    this.#stalls = new Stalls(this.#env);
     this.#replication = new Replication(this.#env, this.membership, { ...options, ...stored });
     this.#peers = new ConfiguredPeers(nodeId, options.peers, this.membership.members, this.#env, config, (address) => {
       if (!this.#isLeaving) this.membership.exchange({ address }, { answer: true });
@@ -188,8 +194,11 @@ export class Core implements MembershipObserver {
   }
 
   /** Lists the problems that the protocol has observed on a member. */
-  #findingsAbout({ id, metadata }: Member): Finding[] {
+  #findingsAbout({ id, state, metadata }: Member): Finding[] {
     const findings = this.#problems.of(id);
+    // Only a member's own status reassesses its stall, and none arrives from one that is down or relayed.
+    const isHeardFrom = isLive(state) && this.membership.contact(id).path !== "relayed";
+    if (isHeardFrom || this.#silentStreams.isRecurring(id)) findings.push(...this.#stalls.of(id));
     if (this.#replication.joining.isForeign(metadata)) {
       findings.unshift({ code: "foreign_cluster", detail: "belongs to another cluster" });
     }
@@ -218,9 +227,17 @@ export class Core implements MembershipObserver {
         return this.#problems.recordImpostor(event.id, event.address);
       case "disconnected":
         this.membership.contact(event.id).hasStream = false;
+        this.#silentStreams.disconnected(event.id);
         return this.#replication.disconnected(event.id);
+      case "silent": {
+        const { id } = event.stream;
+        if (!this.#silentStreams.silent(event.stream, event.silentMs)) return;
+        return this.#replication.redialed(id, { isRecurring: this.#silentStreams.isRecurring(id) });
+      }
+      case "receiving":
+        return this.#silentStreams.confirm(event.stream);
       case "progress":
-        return this.#replication.transferred(event.id, event.direction);
+        return this.#replication.transferred(event.id, event.transfer);
       case "write":
         return this.#replication.write(event);
       case "committed":
@@ -353,6 +370,19 @@ export class Core implements MembershipObserver {
     this.#freeMemoryMib.set(id, status.freeMemoryMib);
     if (!this.#replication.peers.takesPackets(id)) this.#problems.checkAddress(id);
     this.#replication.statusReceived(id, status);
+    this.#checkForStall(id, status);
+  }
+
+  #checkForStall(id: NodeId, { diskRefuses }: Status): void {
+    const stuckMs = this.#replication.syncs.stuckMs(id, this.#now.monotonicMs);
+    if (stuckMs === undefined) this.#silentStreams.forget(id);
+    // An unwritable disk stops replication too, but it is a problem of its own.
+    const evidence = stuckMs === undefined || diskRefuses || this.#isDiskUnwritable ? undefined : {
+      stuckMs,
+      keepsFallingSilent: this.#silentStreams.isRecurring(id),
+      isUnreachable: this.#problems.isUnreachable(id),
+    };
+    this.#stalls.update(id, this.membership.members.get(id)?.metadata?.address, evidence);
   }
 
   /** See {@link MembershipObserver}. */

@@ -13,6 +13,7 @@ import {
   type DiskHealth,
   REPLICATION_MESSAGES,
   type ReplicationEffect,
+  type Transfer,
   type WriteOptions,
 } from "../replication/mod.ts";
 import { message, type MessagesOf } from "../../codec/mod.ts";
@@ -47,8 +48,12 @@ export type Event =
   | { readonly kind: "own_address"; readonly address: string }
   /** A peer was rejected for using a member's ID with a different key pair. */
   | { readonly kind: "impostor"; readonly id: NodeId; readonly address: string }
-  /** Part of a comparison's data has been transferred from or to this member. */
-  | { readonly kind: "progress"; readonly id: NodeId; readonly direction: "received" | "sent" }
+  /** Part of a large message has been transferred from or to this member. */
+  | { readonly kind: "progress"; readonly id: NodeId; readonly transfer: Transfer }
+  /** A stream has delivered nothing for `silentMs` although a response is due. Repeated every second. */
+  | { readonly kind: "silent"; readonly stream: Destination & { id: NodeId }; readonly silentMs: number }
+  /** A message has been arriving on a stream for a while, and its sender may be waiting for a sign of life. */
+  | { readonly kind: "receiving"; readonly stream: Destination & { id: NodeId } }
   /** A stream to this member ended. */
   | { readonly kind: "disconnected"; readonly id: NodeId }
   | {
@@ -80,6 +85,8 @@ export type Effect =
   | ReplicationEffect
   /** Close all connections to a member that is down or removed. */
   | { readonly kind: "disconnect"; readonly id: NodeId; readonly mayBeAlive: boolean }
+  /** Close the streams to a member that have delivered nothing for `silentMs`. */
+  | { readonly kind: "close_streams"; readonly id: NodeId; readonly silentMs: number }
   /** A response to `ask_views`. */
   | { readonly kind: "views"; readonly from: NodeId; readonly request: number; readonly views: readonly PeerView[] }
   | {

@@ -32,6 +32,12 @@ export const PROBLEM_KINDS = {
     headline: "does not accept connections",
     remedy: "Open its cluster port for TCP, and check its server.cluster.advertise_addr.",
   },
+  replication_stalled: {
+    severity: "error",
+    headline: "is not replicating with this server",
+    remedy: "Repair the network path between the two servers. Until then, each may serve outdated records and " +
+      'permissions. See "Replication stalls" in docs/troubleshooting.md.',
+  },
   foreign_cluster: {
     severity: "error",
     headline: "is in contact with another cluster",

@@ -51,6 +51,7 @@ export class LinkEndpoint {
     return {
       start: () => messenger.start(),
       send: (...args) => messenger.send(...args),
+      closeStreams: (id, silentMs) => messenger.closeStreams(id, silentMs),
       disconnectOthers: (members) => messenger.disconnectOthers(members),
       close: () => messenger.close(),
       disconnect: (id, options = { mayBeAlive: false }) => {

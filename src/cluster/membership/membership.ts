@@ -140,6 +140,11 @@ export class Membership {
     if (address !== undefined) this.#ping({ id, address }, this.#prober.sequence(), channel);
   }
 
+  /** Pings a peer over one particular stream. */
+  pingOver(stream: Destination & { id: NodeId }): void {
+    this.#ping(stream, this.#prober.sequence(), "stream");
+  }
+
   /** Announces a graceful stop or permanent departure. This server then neither suspects nor refutes. */
   leave({ permanently }: { permanently: boolean }): void {
     this.#state.leave(permanently ? "left" : "leaving");
@@ -179,7 +184,7 @@ export class Membership {
         return this.#statusReceived(from, message.status, replyTo, channel);
       case "ack":
         this.#state.receive(message.updates, from);
-        this.#offerStream(from, message.updates);
+        this.#offerStream(from, message.updates, channel);
         if (!this.#relay.acked(message.sequence, from)) this.#prober.acked(message.sequence, from);
         return this.#statusReceived(from, message.status, replyTo, channel);
       case "ping_req":
@@ -276,10 +281,13 @@ export class Membership {
     this.exchange({ id: from, address: member.metadata.address }, { answer: true });
   }
 
-  /** Opens a stream to a member that responds but suspects this server: it may be unable to reach us through NAT. */
-  #offerStream(from: NodeId, updates: readonly MemberUpdate[]): void {
+  /**
+   * Opens or tests the stream to a member that responds but suspects this server. The member may be unable to reach
+   * this server through NAT, and may have closed the stream without this server noticing.
+   */
+  #offerStream(from: NodeId, updates: readonly MemberUpdate[], channel: Channel): void {
     const isAccused = updates.some(({ id, state }) => id === this.self && (state === "suspect" || state === "dead"));
-    if (isAccused && !this.#state.isLeaving && !this.contact(from).hasStream) this.ping(from, "stream");
+    if (isAccused && channel === "packet" && !this.#state.isLeaving) this.ping(from, "stream");
   }
 
   #announceLeave(): void {

@@ -15,9 +15,12 @@ import {
   type StreamFailure,
   type StreamSession,
 } from "../wire/mod.ts";
+import { SilenceTimer } from "./silence_timer.ts";
 
 /** Time after which a handshake is abandoned in favor of a new attempt. */
 const HANDSHAKE_TIMEOUT_MS = 10_000;
+/** Interval at which the receiver of a slowly arriving message sends a sign of life. */
+const CONFIRM_PROGRESS_MS = 1_500;
 /** Upper bound of the encryption overhead of the largest message. */
 const FRAMING_BYTES_MAX = 64 * 1024;
 /** Limits of the queue during a handshake. Further messages are dropped, which gossip tolerates. */
@@ -37,9 +40,14 @@ const OTHER_TRANSPORT: Rejection = {
 
 /** Callbacks from a connection to its owner. */
 export interface ConnectionEvents {
-  message(connection: Connection, bytes: Uint8Array): void;
-  /** Part of a comparison's data has been transferred. */
-  progress(connection: Connection, direction: "received" | "sent"): void;
+  /** Handles a message. Returns false if it is no evidence that the peer receives what this end sends. */
+  message(connection: Connection, bytes: Uint8Array): boolean;
+  /** Part of a large message has been transferred. */
+  progress(connection: Connection, direction: "received" | "sent", bulkClass: BulkClass): void;
+  /** Nothing has arrived for `silentMs` although a response is due. Called every second. */
+  silent(connection: Connection, silentMs: number): void;
+  /** Data keeps arriving, but nothing has been sent back for a while. */
+  receiving(connection: Connection): void;
   /** The peer has authenticated. */
   established(connection: Connection): void;
   /** Called once. `rejection` is set if the peer sent invalid data. */
@@ -59,7 +67,7 @@ export class Connection {
     write: (frame) => {
       if (!this.#write(frame)) this.close(); // A dropped fragment would corrupt its message.
     },
-    progress: (direction) => this.#events.progress(this, direction),
+    progress: (direction, bulkClass) => this.#events.progress(this, direction, bulkClass),
   });
   #queue: Array<[Uint8Array, BulkClass | undefined]> = [];
   #queuedBytes = 0;
@@ -77,9 +85,12 @@ export class Connection {
   isPersistent = false;
   /** Monotonic milliseconds of the last message in either direction. */
   lastUsedMs: number;
-  /** Monotonic time of the first write since data was last received, if any. */
-  #unansweredSinceMs: number | undefined;
-  #bufferedBytesBefore = 0;
+  /** Monotonic milliseconds at which the handshake completed. */
+  establishedMs = Infinity;
+  readonly silence: SilenceTimer;
+  #expectsResponse = false;
+  /** Monotonic time since which parts of a message have been arriving, while nothing was sent. */
+  #unconfirmedSinceMs: number | undefined;
 
   constructor(
     /** The initiator is the side that dialed. */
@@ -96,6 +107,10 @@ export class Connection {
     this.#events = events;
     this.#clock = clock;
     this.lastUsedMs = clock.monotonicMs();
+    this.silence = new SilenceTimer(clock, {
+      bufferedBytes: () => this.#stream!.bufferedBytes,
+      silent: (silentMs) => events.silent(this, silentMs),
+    });
   }
 
   get isWebsocket(): boolean {
@@ -119,18 +134,6 @@ export class Connection {
   /** The authenticated peer, once established. */
   get peer(): Peer | undefined {
     return this.#peer;
-  }
-
-  /**
-   * Returns how long the peer has been silent since a write. A draining write buffer counts as activity, because a
-   * large message may take minutes on a slow link.
-   */
-  silentMs(): number {
-    if (this.#unansweredSinceMs === undefined) return 0;
-    const bufferedBytes = this.#stream?.bufferedBytes ?? 0;
-    if (bufferedBytes < this.#bufferedBytesBefore) this.#unansweredSinceMs = this.#clock.monotonicMs();
-    this.#bufferedBytesBefore = bufferedBytes;
-    return this.#clock.monotonicMs() - this.#unansweredSinceMs;
   }
 
   get remote(): string | undefined {
@@ -160,6 +163,18 @@ export class Connection {
     this.#queuedBytes += message.length;
   }
 
+  /** Reports silence from now on, or from the end of the handshake, until data arrives. */
+  expectResponse(): void {
+    if (!this.#established) this.#expectsResponse = true;
+    else if (!this.#closed) this.silence.start();
+  }
+
+  /** Closes the connection without waiting for the transport, so that the next message dials a new one. */
+  abandon(): void {
+    this.close();
+    this.#ended("the peer is silent");
+  }
+
   close(): void {
     if (this.#stream !== undefined) this.#stream.close();
     else this.#ended("closed");
@@ -168,7 +183,7 @@ export class Connection {
   /** Returns false if the write queue is full, in which case the message is dropped like a packet. */
   #write(message: Uint8Array): boolean {
     if (this.#stream!.bufferedBytes + message.length + FRAMING_BYTES_MAX > WRITE_QUEUE_BYTES_MAX) return false;
-    this.#unansweredSinceMs ??= this.#clock.monotonicMs();
+    this.#unconfirmedSinceMs = undefined;
     try {
       this.#stream!.write(this.#session.seal(message));
     } catch (error) {
@@ -183,7 +198,7 @@ export class Connection {
       for (const frame of frames) {
         this.lastUsedMs = this.#clock.monotonicMs();
         const message = this.#bulk.receive(frame);
-        if (message !== undefined) this.#events.message(this, message);
+        if (message === undefined || this.#events.message(this, message)) this.silence.received();
       }
     } catch (error) {
       if (!(error instanceof FormatError)) throw error;
@@ -194,20 +209,30 @@ export class Connection {
 
   #data(chunk: Uint8Array): void {
     if (this.#closed || this.#rejection !== undefined) return;
-    this.#unansweredSinceMs = undefined;
     const isFirst = !this.#hasReceived;
     this.#hasReceived = true;
     const { write, messages, established, failure } = this.#session.receive(chunk);
     for (const bytes of write) this.#stream!.write(bytes);
     if (established && !this.#established) this.#establish();
     this.#receive(messages);
+    if (messages.length > 0) this.#unconfirmedSinceMs = undefined;
+    else if (this.#established) this.#partReceived();
     if (failure === undefined) return;
     const isForeign = isFirst && (looksLikeHttp(chunk) || looksLikeTls(chunk));
     this.#rejection = isForeign ? OTHER_TRANSPORT : failure;
     this.#stream!.close();
   }
 
+  /** Handles a part of a message. If the rest takes long, its sender needs a sign of life, or it would redial. */
+  #partReceived(): void {
+    this.silence.received();
+    const nowMs = this.#clock.monotonicMs();
+    this.#unconfirmedSinceMs ??= nowMs;
+    if (nowMs - this.#unconfirmedSinceMs >= CONFIRM_PROGRESS_MS) this.#events.receiving(this);
+  }
+
   #establish(): void {
+    this.establishedMs = this.#clock.monotonicMs();
     this.#cancelHandshake();
     this.#established = true;
     this.#peer = this.#session.peer;
@@ -216,6 +241,7 @@ export class Connection {
     this.#queue = [];
     this.#queuedBytes = 0;
     for (const [message, bulkClass] of queue) this.send(message, bulkClass);
+    if (this.#expectsResponse) this.expectResponse();
     this.#events.established(this);
   }
 
@@ -223,6 +249,7 @@ export class Connection {
   #ended(reason: string): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.silence.stop();
     this.#cancelHandshake();
     this.#queue = [];
     this.#events.closed(this, reason, this.#rejection);

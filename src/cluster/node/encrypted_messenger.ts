@@ -25,13 +25,10 @@ import type { Messenger, MessengerEvents } from "./messenger.ts";
 
 /** Idle time after which a connection is closed. Routine traffic uses datagrams. */
 const IDLE_TIMEOUT_MS = 60_000;
-/**
- * A connection is considered dead after this long without a response or write progress. After a long partition, TCP
- * retransmissions are minutes apart, whereas a new connection succeeds immediately.
- */
-const SILENCE_TIMEOUT_MS = 60_000;
-/** Interval between checks for idle and dead connections. */
+/** Interval between checks for idle connections. */
 const PRUNE_INTERVAL_MS = 15_000;
+/** Connections that are established this far apart were not dialed simultaneously. A redial takes longer. */
+const SIMULTANEOUS_MS = 4_000;
 /** Minimum interval between identical warnings about one address. */
 const WARNING_INTERVAL_MS = 30_000;
 const WARNING_KEYS_MAX = 256;
@@ -54,6 +51,9 @@ const BULK_CLASSES: Partial<Record<Message["kind"], BulkClass>> = {
   records: "sync",
   records_end: "sync",
 };
+
+/** Small messages that the receiver responds to. */
+const REQUESTS: ReadonlySet<Message["kind"]> = new Set(["ping", "views_req", "link_request"]);
 
 /** Options and dependencies of an {@link EncryptedMessenger}. */
 export interface EncryptedMessengerOptions {
@@ -119,6 +119,12 @@ export class EncryptedMessenger implements Messenger {
     connection.isPersistent ||= isUrl;
     const isPaced = to.id !== undefined && this.#events.supportsPacing(to.id);
     connection.send(bytes, isPaced ? BULK_CLASSES[message.kind] : undefined);
+    if (needsDelivery(message)) connection.expectResponse();
+  }
+
+  closeStreams(id: NodeId, silentMs: number): void {
+    const streams = [...this.#all.values()].filter(({ peer }) => peer?.nodeId === id);
+    for (const connection of streams) if (connection.silence.hasLasted(silentMs)) connection.abandon();
   }
 
   disconnect(id: NodeId): void {
@@ -190,17 +196,25 @@ export class EncryptedMessenger implements Messenger {
 
   readonly #connectionEvents: ConnectionEvents = {
     message: (connection, bytes) => {
-      this.#received(bytes, connection.peer!, {
+      const message = this.#received(bytes, connection.peer!, {
         address: this.#addressOf(connection),
         via: connection.number,
         isWebsocket: connection.isWebsocket,
         channel: "stream",
       });
+      return message?.kind !== "ping"; // The peer also pings when only the direction towards it is blocked.
     },
-    progress: (connection, direction) => this.#events.progress(connection.peer!.nodeId, direction),
+    progress: (connection, direction, bulkClass) =>
+      this.#events.progress(connection.peer!.nodeId, { direction, isPush: bulkClass === "push" }),
+    silent: (connection, silentMs) => this.#events.silent(this.#streamOf(connection), silentMs),
+    receiving: (connection) => this.#events.receiving(this.#streamOf(connection)),
     established: (connection) => this.#choose(connection, connection.peer!.nodeId),
     closed: (connection, reason, rejection) => this.#connectionClosed(connection, reason, rejection),
   };
+
+  #streamOf(connection: Connection): Destination & { id: NodeId } {
+    return { id: connection.peer!.nodeId, address: this.#addressOf(connection), via: connection.number };
+  }
 
   #sendPackets(to: string, datagrams: readonly Uint8Array[]): void {
     for (const datagram of datagrams) this.#options.transport.sendPacket(to, datagram);
@@ -218,12 +232,14 @@ export class EncryptedMessenger implements Messenger {
 
   /**
    * Selects one connection per peer. After simultaneous dials, both sides keep the one opened by the lower ID. The
-   * other may have messages in flight, so it is closed only once it is idle.
+   * other may have messages in flight, so it is closed only once it is idle. A later dial always wins, because the
+   * peer may have found the old connection dead.
    */
   #choose(connection: Connection, peer: NodeId): void {
     const other = this.#byPeer.get(peer);
     const isSimultaneous = other !== undefined && !other.isClosed && other.role !== connection.role &&
-      other.peer!.bootId === connection.peer!.bootId;
+      other.peer!.bootId === connection.peer!.bootId &&
+      connection.establishedMs - other.establishedMs < SIMULTANEOUS_MS;
     const prefersOutbound = this.#options.nodeId < peer;
     const isKept = isSimultaneous && (other.role === "initiator") === prefersOutbound;
     const superseded = isKept ? connection : other;
@@ -241,9 +257,10 @@ export class EncryptedMessenger implements Messenger {
     bytes: Uint8Array,
     { nodeId, bootId }: Peer,
     { channel, ...source }: { address: string; via?: number; isWebsocket?: boolean; channel: Channel },
-  ): void {
+  ): Message | undefined {
     const message = this.#decode(bytes, source.address);
     if (message !== undefined) this.#events.received(nodeId, message, { id: nodeId, bootId, ...source }, channel);
+    return message;
   }
 
   #decode(bytes: Uint8Array, address: string): Message | undefined {
@@ -298,7 +315,6 @@ export class EncryptedMessenger implements Messenger {
   }
 
   #shouldClose(connection: Connection): boolean {
-    if (connection.silentMs() > SILENCE_TIMEOUT_MS) return true;
     const idleMs = this.#options.clock.monotonicMs() - connection.lastUsedMs;
     if (connection.isSuperseded) return idleMs > PRUNE_INTERVAL_MS;
     return !this.#options.keepConnections && !connection.isPersistent && idleMs > IDLE_TIMEOUT_MS;
@@ -311,4 +327,12 @@ export class EncryptedMessenger implements Messenger {
     const message = REJECTIONS[reason] ?? "Dropped unauthenticated traffic on the cluster port";
     this.#warnings.warn(message, { from, reason, detail }, host);
   }
+}
+
+/**
+ * Checks whether a stream's silence after this message matters. It does not after a response or after gossip.
+ * Otherwise both ends would test an idle stream in turns forever.
+ */
+function needsDelivery(message: Message): boolean {
+  return message.kind === "members" ? message.answer : message.kind in BULK_CLASSES || REQUESTS.has(message.kind);
 }

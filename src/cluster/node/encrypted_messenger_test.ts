@@ -31,6 +31,8 @@ async function startPeer(knownKey?: Uint8Array) {
     supportsPacing: () => false,
     impostor() {},
     progress() {},
+    silent() {},
+    receiving() {},
     unreachable() {},
     reachedSelf() {},
     disconnected() {},

@@ -1,4 +1,4 @@
-import type { Channel, Destination, Message, NodeId } from "../core/mod.ts";
+import type { Channel, Destination, Message, NodeId, Transfer } from "../core/mod.ts";
 
 /** Callbacks from a messenger into the node. */
 export interface MessengerEvents {
@@ -12,12 +12,16 @@ export interface MessengerEvents {
   received(from: NodeId, message: Message, replyTo: Destination, channel: Channel): void;
   /** Checks whether the member supports paced fragments. */
   supportsPacing(id: NodeId): boolean;
-  /** Part of a comparison's data has been transferred from or to the member. */
-  progress(id: NodeId, direction: "received" | "sent"): void;
+  /** Part of a large message has been transferred from or to the member. */
+  progress(id: NodeId, transfer: Transfer): void;
   /** A connection attempt failed. `reason` is shown to operators. */
   unreachable(to: Destination, reason: string): void;
   /** An outgoing connection reached this process itself. */
   reachedSelf(address: string): void;
+  /** A stream has delivered nothing for `silentMs` although a response is due. Called every second. */
+  silent(stream: Destination & { id: NodeId }, silentMs: number): void;
+  /** A message has been arriving on a stream for a while, and its sender may be waiting for a sign of life. */
+  receiving(stream: Destination & { id: NodeId }): void;
   /** The last stream to this member ended. */
   disconnected(id: NodeId): void;
 }
@@ -33,6 +37,8 @@ export interface Messenger {
    * verdict of the failure detector, which links outlast.
    */
   disconnect(id: NodeId, options?: { readonly mayBeAlive: boolean }): void;
+  /** Closes the streams to a member that have delivered nothing for `silentMs`. The next message dials again. */
+  closeStreams(id: NodeId, silentMs: number): void;
   /** Closes all connections, sessions and handshakes except those with `members`. */
   disconnectOthers(members: ReadonlySet<NodeId>): void;
   close(): Promise<void>;

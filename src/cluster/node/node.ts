@@ -98,12 +98,14 @@ export class ClusterNode implements Node {
       publicKeyOf: (id) => this.#publicKeyOf(id),
       dialAddress: (address) => this.#core.membership.dialAddress(address),
       supportsPacing: (id) => hasCapability(this.#core.membership.members.get(id)?.metadata, "pacing"),
-      progress: (id, direction) => this.#dispatch({ kind: "progress", id, direction }),
+      progress: (id, transfer) => this.#dispatch({ kind: "progress", id, transfer }),
       impostor: (id, address) => this.#dispatch({ kind: "impostor", id, address }),
       received: (from, message, replyTo, channel) =>
         this.#dispatch({ kind: "message", from, message, replyTo, channel }),
       unreachable: (to, reason) => this.#dispatch({ kind: "unreachable", to, reason }),
       reachedSelf: (address) => this.#dispatch({ kind: "own_address", address }),
+      silent: (stream, silentMs) => this.#dispatch({ kind: "silent", stream, silentMs }),
+      receiving: (stream) => this.#dispatch({ kind: "receiving", stream }),
       disconnected: (id) => this.#dispatch({ kind: "disconnected", id }),
     });
   }
@@ -347,6 +349,8 @@ export class ClusterNode implements Node {
         return this.#messenger?.send(effect.to, effect.channel, effect.message);
       case "disconnect":
         return this.#messenger?.disconnect(effect.id, effect);
+      case "close_streams":
+        return this.#messenger?.closeStreams(effect.id, effect.silentMs);
       case "commit":
         return void this.#commit(effect.rows);
       case "written": {

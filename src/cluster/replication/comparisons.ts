@@ -85,7 +85,7 @@ export class Comparisons {
   /** Notes that records are being transferred from or to `partner`. */
   transferred(partner: NodeId, direction: "received" | "sent"): void {
     this.#activeMs.set(partner, this.env.now.monotonicMs);
-    if (direction === "received") this.lease.renew(partner);
+    this.lease.renew(partner, direction);
     for (const comparison of this.#openWith(partner)) this.#resetTimeout(comparison);
   }
 

@@ -43,6 +43,12 @@ export interface RecordChange {
   readonly change: "changed" | "deleted";
 }
 
+/** Progress of a large message, which belongs to a push or else to a comparison. */
+export interface Transfer {
+  readonly direction: "received" | "sent";
+  readonly isPush: boolean;
+}
+
 /** A row to commit. */
 export type StoredRow =
   /** `packed` undefined removes the row. */

@@ -5,6 +5,11 @@ import type { Peers } from "./peers.ts";
 
 /** A source that sends nothing for this long, plus two round trips, loses the lease. */
 const LEASE_TIMEOUT_MS = 1_500;
+/**
+ * A request follows the records that this server sends in the same turn, so the source cannot respond before they have
+ * arrived. That upload extends the lease for this long at most, or one slow source would hold up all others.
+ */
+const UPLOAD_MS_MAX = 3_000;
 /** Bounds the memory of deferred turns. A dropped turn times out at the initiator, which then starts over. */
 const DEFERRED_TURNS_MAX = 256;
 
@@ -21,6 +26,7 @@ export interface Exchange {
  */
 export class FetchLease {
   #holder: { readonly source: Exchange; readonly kinds: Set<RecordKind> } | undefined;
+  #acquiredMs = -Infinity;
   readonly #deferred = new Map<string, { readonly exchange: Exchange; readonly resume: () => void }>();
 
   constructor(private readonly env: ReplicationEnv, private readonly peers: Pick<Peers, "timeoutMs">) {}
@@ -40,12 +46,14 @@ export class FetchLease {
   acquire(exchange: Exchange): void {
     this.#holder ??= { source: exchange, kinds: new Set() };
     this.#holder.kinds.add(exchange.recordKind);
-    this.renew(exchange.partner);
+    this.#acquiredMs = this.env.now.monotonicMs;
+    this.renew(exchange.partner, "sent");
   }
 
-  /** Extends the lease if `partner` holds it. */
-  renew(partner: NodeId): void {
+  /** Extends the lease if `partner` holds it, because data was transferred from or to it. */
+  renew(partner: NodeId, direction: "received" | "sent"): void {
     if (this.#holder?.source.partner !== partner) return;
+    if (direction === "sent" && this.env.now.monotonicMs - this.#acquiredMs > UPLOAD_MS_MAX) return;
     this.env.after(LEASE_TIMEOUT_MS + 2 * this.peers.timeoutMs(partner), "fetch_lease");
   }
 

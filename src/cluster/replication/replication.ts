@@ -12,7 +12,7 @@ import { Comparisons } from "./comparisons.ts";
 import { Copies } from "./copies.ts";
 import { type Delivered, Delivery } from "./delivery.ts";
 import type { Digest } from "./digest_index.ts";
-import type { DiskHealth, ReplicationEnv, StoredRow, WriteOptions } from "./effect.ts";
+import type { DiskHealth, ReplicationEnv, StoredRow, Transfer, WriteOptions } from "./effect.ts";
 import { Joining } from "./joining.ts";
 import { LocalWrite } from "./local_write.ts";
 import type { ReplicationMessage, TurnMessage } from "./message.ts";
@@ -162,9 +162,10 @@ export class Replication {
     const member = this.membership.members.get(id);
     if (member !== undefined) this.joining.observeMember(member);
     if (!this.peers.isSameCluster(id) || this.#isStopping) return;
-    const kinds = this.#differing(status);
+    const differing = this.#differing(status), kinds = [...differing.keys()];
     const nowMs = this.env.now.monotonicMs;
-    if (this.syncs.statusReceived(id, status, { inSync: kinds.length === 0, nowMs })) this.env.emit({ kind: "status" });
+    const difference = [...differing.values()].join();
+    if (this.syncs.statusReceived(id, status, { difference, nowMs })) this.env.emit({ kind: "status" });
     if (kinds.length === 0) return this.#syncCompleted(id);
     const { isJoining } = this.joining;
     if (status.diskRefuses || this.commits.isFailing || this.peers.isJoining(id)) return;
@@ -241,9 +242,20 @@ export class Replication {
     } else if (!this.#isStopping) this.joining.observeMember(member);
   }
 
-  /** Notes that part of a comparison's data has been transferred from or to a member. */
-  transferred(id: NodeId, direction: "received" | "sent"): void {
-    this.#comparisons.transferred(id, direction);
+  /** Notes that part of a large message has been transferred from or to a member. */
+  transferred(id: NodeId, { direction, isPush }: Transfer): void {
+    if (!isPush) this.#comparisons.transferred(id, direction);
+    this.syncs.transferred(this.env.now.monotonicMs);
+  }
+
+  /**
+   * Starts over with a member whose silent stream is being replaced. Its pushes are repeated, unless that has already
+   * failed, because they would block the new stream too.
+   */
+  redialed(id: NodeId, { isRecurring }: { isRecurring: boolean }): void {
+    this.#comparisons.abandon(id);
+    this.syncs.resetBackoff(id);
+    if (!isRecurring) this.#pusher.repeat(id);
   }
 
   /** Handles the loss of the last stream to a member. */
@@ -310,15 +322,17 @@ export class Replication {
     }
   }
 
-  /** Lists the kinds whose digests differ from a peer's. */
-  #differing(status: Status): RecordKind[] {
-    const theirs = new Map(status.digests.map(({ recordKind, digest }) => [recordKind, digest]));
-    const kinds = new Set([...this.table.sharedKinds, ...theirs.keys()]);
-    return [...kinds].filter((recordKind) => {
+  /** Returns the kinds whose digests differ from a peer's, each with both digests. */
+  #differing(status: Status): Map<RecordKind, string> {
+    const digests = new Map(status.digests.map(({ recordKind, digest }) => [recordKind, digest]));
+    const differing = new Map<RecordKind, string>();
+    for (const recordKind of new Set([...this.table.sharedKinds, ...digests.keys()])) {
       // The peer's digest covers sessions that were purged here, so only the peer can detect a difference.
-      if (recordKind === "session" && status.sessionsFrom < this.#sessions.fromDay) return false;
-      return (theirs.get(recordKind) ?? EMPTY_DIGEST) !== this.#digest(recordKind, status.sessionsFrom);
-    });
+      if (recordKind === "session" && status.sessionsFrom < this.#sessions.fromDay) continue;
+      const theirs = digests.get(recordKind) ?? EMPTY_DIGEST, ours = this.#digest(recordKind, status.sessionsFrom);
+      if (theirs !== ours) differing.set(recordKind, theirs + ours);
+    }
+    return differing;
   }
 
   /** Computes the digest of a kind. For sessions, it starts at the day `sessionsFrom`. */

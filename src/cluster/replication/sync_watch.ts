@@ -18,6 +18,9 @@ interface SyncState {
   /** Monotonic times at which the member was last in sync, and at which it diverged. */
   lastInSyncMs: number;
   differsSinceMs: number;
+  /** Both sides' digests of the kinds that differ, and the monotonic time at which they last changed. */
+  difference: string;
+  changedMs: number;
   nextMs: number;
   gapMs: number;
 }
@@ -25,6 +28,7 @@ interface SyncState {
 /** Tracks the digests piggybacked on probes, and decides when to compare. */
 export class SyncWatch {
   readonly #states = new Map<NodeId, SyncState>();
+  #transferredMs = -Infinity;
 
   get(id: NodeId): { readonly inSync: boolean; readonly records: number } | undefined {
     return this.#states.get(id);
@@ -37,26 +41,54 @@ export class SyncWatch {
     ).map(([id]) => id);
   }
 
-  /** Lets the next difference with any member start a comparison without backoff. */
-  resetBackoff(): void {
-    for (const state of this.#states.values()) Object.assign(state, { nextMs: -Infinity, gapMs: GAP_MS_MIN });
+  /** Lets the next difference with one member, or with any, start a comparison without backoff. */
+  resetBackoff(only?: NodeId): void {
+    for (const [id, state] of this.#states) {
+      if (id === (only ?? id)) Object.assign(state, { nextMs: -Infinity, gapMs: GAP_MS_MIN });
+    }
+  }
+
+  /** Notes that records are being transferred. The partner does not matter, because comparisons take turns. */
+  transferred(nowMs: number): void {
+    this.#transferredMs = nowMs;
+  }
+
+  /** Returns for how long the difference with a member has not changed or moved, or undefined if there is none. */
+  stuckMs(id: NodeId, nowMs: number): number | undefined {
+    const state = this.#states.get(id);
+    return state?.inSync === false ? nowMs - Math.max(state.changedMs, this.#transferredMs) : undefined;
   }
 
   forget(id: NodeId): void {
     this.#states.delete(id);
   }
 
-  /** Records a member's status. Returns true if `inSync` changed. */
-  statusReceived(id: NodeId, { recordCount }: Status, { inSync, nowMs }: { inSync: boolean; nowMs: number }): boolean {
-    const before = this.#states.get(id);
+  /** Records a member's status. `difference` is "" if all digests are equal. Returns true if `inSync` changed. */
+  statusReceived(
+    id: NodeId,
+    { recordCount }: Status,
+    { difference, nowMs }: { difference: string; nowMs: number },
+  ): boolean {
+    const before = this.#states.get(id), inSync = difference === "";
     const state = before ??
-      { inSync, records: 0, lastInSyncMs: -Infinity, differsSinceMs: nowMs, nextMs: -Infinity, gapMs: GAP_MS_MIN };
+      {
+        inSync,
+        difference,
+        changedMs: nowMs,
+        records: 0,
+        lastInSyncMs: -Infinity,
+        differsSinceMs: nowMs,
+        nextMs: -Infinity,
+        gapMs: GAP_MS_MIN,
+      };
     const hasChanged = before?.inSync !== inSync;
     if (inSync) {
       state.lastInSyncMs = nowMs;
       state.nextMs = -Infinity;
       state.gapMs = GAP_MS_MIN;
     } else if (hasChanged) state.differsSinceMs = nowMs;
+    if (difference !== state.difference) state.changedMs = nowMs;
+    state.difference = difference;
     state.inSync = inSync;
     state.records = recordCount;
     this.#states.set(id, state);

@@ -39,8 +39,8 @@ export interface BulkFlowDeps {
   now(): number;
   /** Writes one frame to the ordered, reliable connection. */
   write(frame: Uint8Array): void;
-  /** Reports that part of a `sync` message has arrived here, or at the peer. */
-  progress(direction: "received" | "sent"): void;
+  /** Reports that part of a message has arrived here, or at the peer. */
+  progress(direction: "received" | "sent", bulkClass: BulkClass): void;
 }
 
 /**
@@ -98,7 +98,7 @@ export class BulkFlow {
     }
     this.#fragments.push(fragment);
     this.deps.write(Uint8Array.of(ACK));
-    if (flags & SYNC) this.deps.progress("received");
+    this.deps.progress("received", flags & SYNC ? "sync" : "push");
     if (!(flags & LAST)) return undefined;
     this.#fragmentBytes = 0;
     return concatBytes(...this.#fragments.splice(0));
@@ -122,7 +122,7 @@ export class BulkFlow {
       this.#windowBytes = Math.min(WINDOW_BYTES_MAX, this.#windowBytes + fragment.bytes);
     }
     this.#fillWindow();
-    if (fragment.flags & SYNC) this.deps.progress("sent");
+    this.deps.progress("sent", fragment.flags & SYNC ? "sync" : "push");
   }
 
   #fillWindow(): void {

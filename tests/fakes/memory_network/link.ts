@@ -53,6 +53,11 @@ export class MemoryLink {
     if (!this.#cancelTimer) this.#wake(this.#lastArrivalMs - clock.monotonicMs());
   }
 
+  /** Holds back all further segments for an hour. */
+  block(): void {
+    this.#lastArrivalMs = this.#network.clock.monotonicMs() + 3_600_000;
+  }
+
   /** Discards the segments in flight. */
   clear(): void {
     this.#cancelTimer?.();

@@ -82,6 +82,11 @@ export class MemoryStream implements Stream, LinkEnd {
     this.#end("closed by this server", () => this.#out!.push(undefined));
   }
 
+  /** Stops delivering what this end sends, and notifies neither end, like a NAT that has lost the connection. */
+  block(): void {
+    this.#out!.block();
+  }
+
   /** Closes and discards the data in flight. */
   abort(reason: string): void {
     this.#end(reason, () => {
