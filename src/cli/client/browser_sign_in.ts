@@ -3,6 +3,7 @@ import { pairingCode } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import type { Connection } from "./connection.ts";
+import type { ResponseOf } from "./remote.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 const POLL_TIMEOUT_MS = 10_000;
@@ -27,7 +28,7 @@ export async function signInWithBrowser(
   while (io.nowMs() < deadlineMs) {
     await io.pause(POLL_INTERVAL_MS);
     const response = await io.fetch(`${server}/api/users/whoami`, request).catch(() => undefined);
-    if (response?.ok) return { token, email: (await response.json()).email };
+    if (response?.ok) return { token, email: (await response.json() as ResponseOf<"GET /api/users/whoami">).email };
     await response?.body?.cancel();
   }
   throw new CommandFailure(

@@ -37,8 +37,7 @@ export function connectCommand(io: Io): Command {
       const ca = caFile ? readCaFile(io, caFile) : undefined;
       const errorPrefix = `Cannot connect to ${server}`;
       const anonymous = remoteOf(io, { server, ca });
-      const { using_totp: usesCodes, using_sso: usesSso } = await anonymous.read({
-        path: "/api/auth/using-totp",
+      const { using_totp: usesCodes, using_sso: usesSso } = await anonymous.request("GET /api/auth/using-totp", {
         errorPrefix,
       });
       if (isUnencrypted(server)) {
@@ -47,7 +46,7 @@ export function connectCommand(io: Io): Command {
       const useBrowser = browser || (usesSso === true && email === undefined && io.stdinIsTerminal);
       const connected = useBrowser
         ? await connectWithBrowser(io, { server, ca }, errorPrefix)
-        : await connectWithPassword(io, { server, ca }, { email, usesCodes: usesCodes === true, errorPrefix });
+        : await connectWithPassword(io, { server, ca }, { email, usesCodes, errorPrefix });
       if (json) printJson(io, { server, ...connected });
       else io.stdout(`Connected to ${server} as ${printable(connected.email)}. Token saved to "${connected.file}"\n`);
     });
@@ -82,9 +81,7 @@ async function connectWithPassword(
 ): Promise<Connected> {
   const { errorPrefix } = options;
   const credentials = await readCredentials(io, options);
-  const session = await remoteOf(io, endpoint).read<{ token: string; totp_secret?: string }>({
-    method: "POST",
-    path: "/api/auth",
+  const session = await remoteOf(io, endpoint).request("POST /api/auth", {
     json: credentials,
     errorPrefix,
   });

@@ -5,6 +5,7 @@ import type { Io } from "../io/io.ts";
 import type { Connection } from "./connection.ts";
 import { hasOrigin, type Member, MemberCache } from "./member_cache.ts";
 import { bearer, RESPONSE_TIMEOUT_MS, sendRequest } from "./request.ts";
+import { type ResponseOf } from "./remote.ts";
 
 /** The preferred server's lead over the next: enough for TCP, TLS and a request across the globe. */
 const HEAD_START_MS = 1_500;
@@ -12,16 +13,6 @@ const HEAD_START_MS = 1_500;
 const STAGGER_MS = 250;
 /** Bounds the cache file. */
 const MAX_REMEMBERED_HOSTS = 100;
-
-/** The response of `GET /api/members`. */
-interface MemberList {
-  readonly version: string;
-  readonly cluster: string;
-  readonly public_key: string;
-  readonly zone: string;
-  readonly members: readonly { readonly node_id: string; readonly url: string; readonly alive: boolean }[];
-  readonly host_id?: string;
-}
 
 /** The servers of a connection's cluster: discovers them, verifies them and finds one that responds. */
 export class Members {
@@ -64,7 +55,9 @@ export class Members {
   async refresh(from: string, { space }: { space?: string } = {}): Promise<void> {
     const { server, token } = this.connection;
     const query = space === undefined ? "" : `?${new URLSearchParams({ space })}`;
-    const list: MemberList | undefined = await this.#get(from, `/api/members${query}`, { Authorization: bearer(token) })
+    const list: ResponseOf<"GET /api/members"> | undefined = await this.#get(from, `/api/members${query}`, {
+      Authorization: bearer(token),
+    })
       .then((response) => response.json()).catch(() => undefined);
     if (!Array.isArray(list?.members)) return;
     const members = list.members.flatMap(({ node_id, url, alive }): Member[] => {
@@ -146,7 +139,8 @@ export class Members {
 
   async #isValidProof(response: Response, challenge: { nonce: string; origin: string }): Promise<boolean> {
     try {
-      const { cluster, publicKey = "" } = this.cache.read(), proof = await response.json();
+      const { cluster, publicKey = "" } = this.cache.read();
+      const proof: ResponseOf<"GET /api/members/proof"> = await response.json();
       this.#isKeyInDoubt ||= proof.cluster === cluster && proof.public_key !== publicKey;
       const key = await crypto.subtle.importKey("raw", Buffer.from(publicKey, "base64url"), "Ed25519", false, [
         "verify",

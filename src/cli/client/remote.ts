@@ -79,6 +79,11 @@ export function isUnknownRoute(error: unknown): boolean {
   return hasCode(error, "route_not_found", "method_not_allowed");
 }
 
+/** Checks whether the token, the permission or the object is gone, in which case a retry is pointless. */
+export function isAccessDenied(error: unknown): error is ApiFailure {
+  return error instanceof ApiFailure && error.code !== undefined && [401, 403, 404].includes(error.status);
+}
+
 /** A REST API client. */
 export interface Remote {
   /**

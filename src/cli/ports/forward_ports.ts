@@ -1,14 +1,11 @@
 import { Command } from "commander";
 import { printable } from "../../base/mod.ts";
-import { ApiFailure, remoteOf } from "../client/remote.ts";
+import { isAccessDenied, remoteOf } from "../client/remote.ts";
 import { readable } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { addressOf } from "../spaces/space.ts";
-import { PortMirror, type RemotePort } from "./port_mirror.ts";
+import { PortMirror } from "./port_mirror.ts";
 
 const POLL_MS = 1_000;
-/** The token, the permission or the space is gone. */
-const FINAL_STATUSES = [401, 403, 404];
 
 /** Builds `knot forward ports`. */
 export function forwardPortsCommand(io: Io): Command {
@@ -21,10 +18,10 @@ export function forwardPortsCommand(io: Io): Command {
 }
 
 async function forwardPorts(io: Io, options: { space: string; allowsAll: boolean }): Promise<void> {
-  const { space } = options, path = addressOf(space), errorPrefix = `Cannot list the ports of space "${space}"`;
+  const { space } = options, errorPrefix = `Cannot list the ports of space "${space}"`;
   const remote = remoteOf(io);
-  const { state } = await remote.read({ path, errorPrefix });
-  const note = state === "running" ? "" : `, which is ${printable(String(state))}`;
+  const { state } = await remote.request("GET /api/spaces/:id", { id: space, errorPrefix });
+  const note = state === "running" ? "" : `, which is ${printable(state)}`;
   io.stdout(`Watching the ports of space "${space}"${note}. Press Ctrl-C to stop.\n`);
   using mirror = new PortMirror(io, options);
   using cleanup = new DisposableStack();
@@ -36,11 +33,11 @@ async function forwardPorts(io: Io, options: { space: string; allowsAll: boolean
   const poll = async (): Promise<string | undefined> => {
     try {
       const { ports, discovery_error } = await remote
-        .read<{ ports: RemotePort[]; discovery_error: string }>({ path: `${path}/ports`, errorPrefix });
+        .request("GET /api/spaces/:id/ports", { id: space, errorPrefix });
       if (discovery_error) return printable(`${errorPrefix}: ${discovery_error}`);
       if (!signal.aborted) await mirror.update(ports);
     } catch (error) {
-      if (error instanceof ApiFailure && FINAL_STATUSES.includes(error.status)) throw error;
+      if (isAccessDenied(error)) throw error;
       return readable(error);
     }
   };

@@ -4,15 +4,12 @@ import type { Io } from "../io/io.ts";
 import { PortSession } from "../ssh/port_session.ts";
 import { listenOnLocalhost, serverAtLocalPort } from "./loopback.ts";
 import { relay } from "./relay.ts";
+import type { ResponseOf } from "../client/remote.ts";
 
-/** An entry of `GET /api/spaces/{id}/ports`. */
-export interface RemotePort {
-  readonly port: number;
-  readonly name: string;
-  readonly listening: boolean;
-  /** Absent on knot 0.3. */
-  readonly declared?: boolean;
-}
+type Port = ResponseOf<"GET /api/spaces/:id/ports">["ports"][number];
+
+/** A port of a space. Servers that run knot 0.3 omit `declared`. */
+export type RemotePort = Pick<Port, "port" | "name" | "listening"> & Partial<Pick<Port, "declared">>;
 
 /** Keeps a local listener for each listening port of a space that the template declares or the user approves. */
 export class PortMirror implements Disposable {

@@ -7,12 +7,6 @@ import { tableOf } from "../io/table.ts";
 
 const PATH = "/api/users/whoami/git-credentials";
 
-interface CredentialList {
-  readonly credentials: ReadonlyArray<
-    { readonly host: string; readonly username: string; readonly all_spaces: boolean }
-  >;
-}
-
 /** `knot spaces git-credentials`. */
 export function gitCredentialsCommand(io: Io): Command {
   return new Command("git-credentials")
@@ -27,8 +21,7 @@ function listCommand(io: Io): Command {
     .description("list the hosts for which you have stored a token")
     .option("--json", "print JSON")
     .action(async ({ json }: { json?: true }) => {
-      const { credentials } = await remoteOf(io).read<CredentialList>({
-        path: PATH,
+      const { credentials } = await remoteOf(io).request(`GET ${PATH}`, {
         errorPrefix: "Cannot list your Git credentials",
       });
       if (json) return printJson(io, credentials);

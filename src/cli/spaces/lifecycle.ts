@@ -3,7 +3,7 @@ import { Command } from "commander";
 import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { ApiFailure, type Remote, remoteOf } from "../client/remote.ts";
+import { hasCode, type Remote, remoteOf } from "../client/remote.ts";
 import { confirm } from "../io/confirm.ts";
 import { addBulkOptions, type BulkOptions, isBulk, runBulk } from "./bulk.ts";
 import { addressOf, settled } from "./space.ts";
@@ -20,7 +20,7 @@ export function actionCommand(io: Io, action: "start" | "restart", description: 
       try {
         await act(remote, io, { name, shown: name, action, wait });
       } catch (error) {
-        if (!await confirmRequiredUpdate(remote, io, name, error)) throw error;
+        if (!await confirmRequiredUpdate(io, name, error)) throw error;
         await act(remote, io, { name, shown: name, action: "update", wait });
       }
       io.stdout(wait ? `Space "${name}" is running\n` : "");
@@ -28,10 +28,8 @@ export function actionCommand(io: Io, action: "start" | "restart", description: 
 }
 
 /** Asks on a terminal whether to update a space, if `error` is the rejection of its start for that reason. */
-async function confirmRequiredUpdate(remote: Remote, io: Io, name: string, error: unknown): Promise<boolean> {
-  if (!(error instanceof ApiFailure) || error.status !== 423 || !io.stdinIsTerminal) return false;
-  const space = await remote.read({ path: addressOf(name), errorPrefix: `Cannot show space "${name}"` });
-  if (!space.update_required || !error.message.includes("requires an update")) return false;
+async function confirmRequiredUpdate(io: Io, name: string, error: unknown): Promise<boolean> {
+  if (!hasCode(error, "update_required") || !io.stdinIsTerminal) return false;
   io.stderr("The template requires an update before the next start. Files outside volumes are discarded.\n");
   return await confirm(io, `Update and start space "${name}"?`);
 }

@@ -5,7 +5,7 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { Names } from "../records/names.ts";
-import { type Fields, type Remote, remoteOf } from "../client/remote.ts";
+import { type Remote, remoteOf } from "../client/remote.ts";
 import { followSetup } from "./setup.ts";
 import { addressOf, startHint } from "./space.ts";
 import { chooseZone } from "./zones.ts";
@@ -55,8 +55,8 @@ export function createCommand(io: Io): Command {
         zone: await chooseZone(io, template, given.zone),
         custom_fields: set.map((text) => parseCustomField(text)),
       };
-      const { space_id } = await remote.read({ method: "POST", path: "/api/spaces", json: fields, errorPrefix });
-      if (start) await startNewSpace(remote, io, { id: String(space_id), name });
+      const { space_id } = await remote.request("POST /api/spaces", { json: fields, errorPrefix });
+      if (start) await startNewSpace(remote, io, { id: space_id, name });
       if (json) printJson(io, { space_id });
       if (start) await followSetup(remote, io, { name, print: io.stderr });
       if (!json) {
@@ -91,8 +91,8 @@ export function editCommand(io: Io): Command {
       async (name: string, { set = [], template, ...given }: EditOptions) => {
         const remote = remoteOf(io);
         const errorPrefix = `Cannot edit space "${name}"`;
-        const space = await remote.read({ path: addressOf(name), errorPrefix });
-        const before = new Map((space.custom_fields as ReadonlyArray<Fields>).map((field) => [field.name, field]));
+        const space = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
+        const before = new Map(space.custom_fields.map((field) => [field.name, field]));
         for (const field of set.map((text) => parseCustomField(text))) before.set(field.name, field);
         const json = {
           ...given,
@@ -105,7 +105,7 @@ export function editCommand(io: Io): Command {
             "usage",
           );
         }
-        await remote.call({ method: "PUT", path: addressOf(String(space.space_id)), json, errorPrefix });
+        await remote.call({ method: "PUT", path: addressOf(space.space_id), json, errorPrefix });
         io.stdout(`Updated space "${given.name ?? name}"\n`);
       },
     );
@@ -127,7 +127,7 @@ export function deleteCommand(io: Io): Command {
     .action(async (name: string) => {
       const errorPrefix = `Cannot delete space "${name}"`;
       const remote = remoteOf(io);
-      const { has_ever_started, host_state } = await remote.read({ path: addressOf(name), errorPrefix });
+      const { has_ever_started, host_state } = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
       await remote.call({ method: "DELETE", path: addressOf(name), errorPrefix });
       const canUndelete = has_ever_started && host_state !== "removed"; // Only its host can restore a space.
       const hint = canUndelete ? `. Restore it within 7 days with knot spaces undelete ${name}` : "";

@@ -3,7 +3,7 @@ import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
-import { remoteOf, rowsOf } from "../client/remote.ts";
+import { remoteOf } from "../client/remote.ts";
 import { tableOf } from "../io/table.ts";
 import { addressOf } from "./space.ts";
 
@@ -45,8 +45,11 @@ export function portsCommand(io: Io): Command {
         await remote.call({ method: "PUT", path: `${path}/${encodeURIComponent(port)}`, json: change, errorPrefix });
         if (!json && (protocol ?? hostHeader)) io.stderr(`Configured port ${printable(port)}\n`);
       }
-      const body = await remote.read({ path, errorPrefix: `Cannot list the ports of space "${name}"` });
-      const ports = rowsOf(body).filter((row) => port === undefined || String(row.port) === port);
+      const body = await remote.request("GET /api/spaces/:id/ports", {
+        id: name,
+        errorPrefix: `Cannot list the ports of space "${name}"`,
+      });
+      const ports = body.ports.filter((row) => port === undefined || String(row.port) === port);
       if (body.discovery_error) io.stderr(`${printable(`Cannot detect listening ports: ${body.discovery_error}`)}\n`);
       if (json) return printJson(io, ports);
       if (ports.length === 0) {

@@ -4,14 +4,14 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { failoverOf } from "../client/failover.ts";
-import { type Fields, type Remote, remoteAt, rowsOf } from "../client/remote.ts";
+import { type Remote, remoteAt, type ResponseOf } from "../client/remote.ts";
 import { tableOf } from "../io/table.ts";
 import { saveDownload } from "./volume_files.ts";
 import { startHint } from "./space.ts";
 
 /** A result from one server. */
-interface Found {
-  readonly row: Fields;
+interface Found<Row> {
+  readonly row: Row;
   readonly remote: Remote;
 }
 
@@ -27,23 +27,24 @@ export function undeleteCommand(io: Io): Command {
     .addHelpText("after", "\nExamples:\n  knot spaces undelete\n  knot spaces undelete web-shop")
     .action(async (name: string | undefined, { json, server }: { json?: true; server?: string }) => {
       const errorPrefix = name === undefined ? "Cannot list deleted spaces" : `Cannot restore space "${name}"`;
-      const found = await onAllServers(io, { path: "/api/spaces/deleted", errorPrefix });
+      const found = await onAllServers(io, async (remote) => {
+        const { spaces, other_servers } = await remote.request("GET /api/spaces/deleted", { errorPrefix });
+        return { rows: spaces, other_servers };
+      });
       if (name === undefined) {
         const rows = found.map(({ row }) => row);
         return json ? printJson(io, rows) : io.stdout(tableOf([
           ["NAME", "OWNER", "SERVER", "EXPIRES", "ID"],
-          ...rows.map((row) => [
-            ...[row.name, row.username, row.node_hostname].map(String),
-            formatExpiry(row.seconds_left),
-            String(row.space_id),
-          ]),
+          ...rows.map((
+            row,
+          ) => [row.name, row.username, row.node_hostname, formatExpiry(row.seconds_left), row.space_id]),
         ]));
       }
-      const keys = ["space_id", "name"];
+      const keys = ["space_id", "name"] as const;
       const { row, remote } = only(found, { name, server, keys, errorPrefix, list: "knot spaces undelete" });
-      const id = encodeURIComponent(String(row.space_id));
+      const id = encodeURIComponent(row.space_id);
       await remote.call({ method: "POST", path: `/api/spaces/${id}/undelete`, errorPrefix });
-      io.stdout(`Restored space "${row.name}". ${startHint(String(row.name))}\n`);
+      io.stdout(`Restored space "${row.name}". ${startHint(row.name)}\n`);
     });
 }
 
@@ -68,15 +69,17 @@ function listCommand(io: Io): Command {
     .description("list unused volumes on all servers")
     .option("--json", "print as a JSON array")
     .action(async ({ json }: { json?: true }) => {
-      const found = await onAllServers(io, { path: UNUSED, errorPrefix: "Cannot list unused volumes" });
+      const found = await findUnused(io, "Cannot list unused volumes");
       const rows = found.map(({ row }) => row);
       if (json) return printJson(io, rows);
       const cells = rows.map((row) => [
-        String(row.name),
+        row.name,
         typeof row.size_bytes === "number" ? formatBytes(row.size_bytes) : "-",
-        ...[row.space_name, row.username, row.node_hostname].map(String),
+        row.space_name,
+        row.username,
+        row.node_hostname,
         formatExpiry(row.seconds_left),
-        String(row.message ?? ""),
+        row.message ?? "",
       ]);
       io.stdout(tableOf([["NAME", "SIZE", "SPACE", "OWNER", "SERVER", "EXPIRES", "REASON"], ...cells]));
     });
@@ -90,7 +93,7 @@ function downloadCommand(io: Io): Command {
     .option(...SERVER)
     .action(async (name: string, file: string, { server }: { server?: string }) => {
       const errorPrefix = `Cannot download volume "${name}"`;
-      const found = await onAllServers(io, { path: UNUSED, errorPrefix });
+      const found = await findUnused(io, errorPrefix);
       const { row, remote } = only(found, { name, server, keys: ["name"], errorPrefix, list: "knot spaces volumes" });
       if (row.reason === undefined) {
         throw new CommandFailure(printable(`${errorPrefix}: upgrade ${row.node_hostname} to knot 0.4`));
@@ -108,7 +111,7 @@ function deleteCommand(io: Io): Command {
     .option("--yes", "skip the confirmation prompt")
     .action(async (name: string, { yes, server }: { yes?: true; server?: string }) => {
       const errorPrefix = `Cannot delete volume "${name}"`;
-      const found = await onAllServers(io, { path: UNUSED, errorPrefix });
+      const found = await findUnused(io, errorPrefix);
       const { row, remote } = only(found, { name, server, keys: ["name"], errorPrefix, list: "knot spaces volumes" });
       if (!yes) {
         if (!io.stdinIsTerminal) {
@@ -123,15 +126,27 @@ function deleteCommand(io: Io): Command {
     });
 }
 
+type UnusedVolumes = ResponseOf<"GET /api/volumes/unused">;
+
+function findUnused(io: Io, errorPrefix: string): Promise<Found<UnusedVolumes["volumes"][number]>[]> {
+  return onAllServers(io, async (remote) => {
+    const { volumes, other_servers } = await remote.request(`GET ${UNUSED}`, { errorPrefix });
+    return { rows: volumes, other_servers };
+  });
+}
+
 /** Queries the connected server and the others that it lists, warning about unreachable ones. */
-async function onAllServers(io: Io, call: { readonly path: string; readonly errorPrefix: string }): Promise<Found[]> {
+async function onAllServers<Row>(
+  io: Io,
+  list: (remote: Remote) => Promise<{ rows: Row[] } & Pick<UnusedVolumes, "other_servers">>,
+): Promise<Found<Row>[]> {
   const home = await remoteAt(io, await failoverOf(io).server());
-  const response = await home.read(call);
-  const found = rowsOf(response).map((row) => ({ row, remote: home }));
-  for (const { url } of response.other_servers as ReadonlyArray<{ readonly url: string }>) {
+  const { rows, other_servers } = await list(home);
+  const found = rows.map((row) => ({ row, remote: home }));
+  for (const { url } of other_servers) {
     try {
       const remote = await remoteAt(io, url);
-      found.push(...rowsOf(await remote.read(call)).map((row) => ({ row, remote })));
+      found.push(...(await list(remote)).rows.map((row) => ({ row, remote })));
     } catch (error) {
       if (!(error instanceof CommandFailure)) throw error;
       io.stderr(`knot: ${printable(error.message)}\n`);
@@ -141,16 +156,16 @@ async function onAllServers(io: Io, call: { readonly path: string; readonly erro
 }
 
 /** Returns the single match. Throws a `CommandFailure` for none or several. */
-function only(
-  found: readonly Found[],
+function only<Row extends { node_hostname: string }>(
+  found: readonly Found<Row>[],
   { name, server, keys, errorPrefix, list }: {
     name: string;
     server?: string;
-    keys: readonly string[];
+    keys: readonly (keyof Row)[];
     errorPrefix: string;
     list: string;
   },
-): Found {
+): Found<Row> {
   const matching = found.filter(({ row }) =>
     keys.some((key) => row[key] === name) && (server ?? row.node_hostname) === row.node_hostname
   );
@@ -162,7 +177,7 @@ function only(
 }
 
 /** Formats the time until expiry. */
-function formatExpiry(seconds: unknown): string {
+function formatExpiry(seconds: number | null): string {
   if (typeof seconds !== "number") return "never";
   const hours = Math.ceil(seconds / 3_600);
   return hours <= 48 ? `in ${hours} h` : `in ${Math.round(hours / 24)} days`;

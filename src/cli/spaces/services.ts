@@ -2,7 +2,6 @@ import { printable } from "../../base/mod.ts";
 import { type Fields, remoteOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { addressOf } from "./space.ts";
 
 /** Formats the services of a space for `knot spaces show`. */
 export function serviceRows({ services }: Fields): string[][] {
@@ -15,6 +14,8 @@ export async function checkServiceSupport(
   io: Io,
   { space, service, errorPrefix }: { readonly space: string; readonly service?: string; readonly errorPrefix: string },
 ): Promise<void> {
-  if (service === undefined || "services" in await remoteOf(io).read({ path: addressOf(space), errorPrefix })) return;
+  if (
+    service === undefined || "services" in await remoteOf(io).request("GET /api/spaces/:id", { id: space, errorPrefix })
+  ) return;
   throw new CommandFailure(`${errorPrefix}: the server does not support services. Upgrade it, or use another server`);
 }

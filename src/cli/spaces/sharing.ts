@@ -4,7 +4,7 @@ import { collect } from "../collect.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
-import { remoteOf, rowsOf } from "../client/remote.ts";
+import { remoteOf } from "../client/remote.ts";
 import { tableOf } from "../io/table.ts";
 import { addressOf } from "./space.ts";
 
@@ -31,9 +31,12 @@ export function shareCommand(io: Io): Command {
         const { headers } = await remote.call({ method: "POST", path, json: { shares: users, groups }, errorPrefix });
         if (!headers.has("Knot-Warnings")) io.stderr(SHARE_WARNING); // Servers before 0.4 send none.
       }
-      const shares = rowsOf(await remote.read({ path, errorPrefix: `Cannot list the shares of space "${name}"` }));
+      const { shares } = await remote.request("GET /api/spaces/:id/share", {
+        id: name,
+        errorPrefix: `Cannot list the shares of space "${name}"`,
+      });
       if (json) return printJson(io, shares);
-      const rows = shares.map((share) => [String(share.name), String(share.kind)]);
+      const rows = shares.map((share) => [share.name, share.kind]);
       io.stdout(rows.length === 0 ? `Space "${name}" is not shared\n` : tableOf([["SHARED WITH", "TYPE"], ...rows]));
     });
 }
@@ -73,11 +76,11 @@ export function transferCommand(io: Io): Command {
         io.stderr(printable(`Transfer space "${name}" to ${user}? [y/N] `));
         if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Transfer cancelled");
       }
-      const remote = remoteOf(io), before = await remote.read({ path: addressOf(name), errorPrefix });
-      const path = addressOf(String(before.space_id));
-      await remote.call({ method: "POST", path: `${path}/transfer`, json: { user_id: user }, errorPrefix });
+      const remote = remoteOf(io), before = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
+      const id = before.space_id;
+      await remote.call({ method: "POST", path: `${addressOf(id)}/transfer`, json: { user_id: user }, errorPrefix });
       // A former owner without Manage Spaces can no longer read the space.
-      const after = await remote.read({ path, errorPrefix }).catch(() => before);
+      const after = await remote.request("GET /api/spaces/:id", { id, errorPrefix }).catch(() => before);
       const renamed = after.name === before.name ? "" : ` as "${after.name}", because "${before.name}" is taken`;
       io.stdout(`${printable(`Transferred space "${name}" to ${user}${renamed}`)}\n`);
     });

@@ -11,7 +11,7 @@ import { rejectionOf } from "../ssh/rejection.ts";
 import { DetachKeys } from "./detach_keys.ts";
 import { isNotRunning, startHint } from "./space.ts";
 import { findTerminal } from "./terminals.ts";
-import { ApiFailure, remoteOf } from "../client/remote.ts";
+import { hasCode, remoteOf } from "../client/remote.ts";
 
 const CTRL_C = 3;
 const AUTO_SHELL = "auto";
@@ -41,9 +41,8 @@ export function shellCommand(io: Io): Command {
       }
       const path = `/proxy/spaces/${encodeURIComponent(name)}/terminal`;
       const checkPath = `${path}/${encodeURIComponent(shell)}?name=`;
-      await remoteOf(io).read({ path: checkPath, errorPrefix }).catch(async (error) => {
-        const isNotFound = error instanceof ApiFailure && error.status === 404;
-        if (!isNotFound || !await isNotRunning(io, name)) throw error;
+      await remoteOf(io).read({ path: checkPath, errorPrefix }).catch((error) => {
+        if (!hasCode(error, "space_not_running")) throw error;
         throw new CommandFailure(`${errorPrefix}: the space is not running. ${startHint(name)}`);
       });
       const session = attach === undefined ? (isNew ? NEW_SESSION : "") : await findTerminal(io, name, attach);

@@ -1,16 +1,10 @@
 import { Command } from "commander";
-import { remoteOf } from "../client/remote.ts";
+import { remoteOf, type ResponseOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf, timeCell } from "../io/table.ts";
 import { isNotRunning, startHint } from "./space.ts";
-
-interface TerminalList {
-  readonly terminals: ReadonlyArray<
-    Record<"name" | "shell" | "job" | "created_at", string> & { detached_at: string | null }
-  >;
-}
 
 /** `knot spaces terminals`: the user's terminal sessions in a space. */
 export function terminalsCommand(io: Io): Command {
@@ -46,7 +40,7 @@ export async function findTerminal(io: Io, space: string, prefix: string): Promi
   );
 }
 
-function listTerminals(io: Io, space: string): Promise<TerminalList> {
-  const path = `/api/spaces/${encodeURIComponent(space)}/terminals`;
-  return remoteOf(io).read<TerminalList>({ path, errorPrefix: `Cannot list the terminals of space "${space}"` });
+function listTerminals(io: Io, id: string): Promise<ResponseOf<"GET /api/spaces/:id/terminals">> {
+  const errorPrefix = `Cannot list the terminals of space "${id}"`;
+  return remoteOf(io).request("GET /api/spaces/:id/terminals", { id, errorPrefix });
 }

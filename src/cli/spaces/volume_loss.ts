@@ -12,8 +12,9 @@ export function dismissLossCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .action(async (name: string) => {
       const remote = remoteOf(io), errorPrefix = `Cannot dismiss the lost volumes of space "${name}"`;
-      const { loss_id, volumes } = Object((await remote.read({ path: addressOf(name), errorPrefix })).volume_loss);
-      if (loss_id === undefined) return io.stdout(`Space "${name}" reports no lost volumes\n`);
+      const { volume_loss } = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
+      if (!volume_loss) return io.stdout(`Space "${name}" reports no lost volumes\n`);
+      const { loss_id, volumes } = volume_loss;
       const path = `${addressOf(name)}/volume-loss?${new URLSearchParams({ loss_id })}`;
       await remote.call({ method: "DELETE", path, errorPrefix });
       io.stdout(`${printable(`Dismissed the loss of ${volumes.join(", ")}`)}\n`);

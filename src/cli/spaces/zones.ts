@@ -5,20 +5,13 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { failoverOf } from "../client/failover.ts";
-import { remoteOf } from "../client/remote.ts";
+import { remoteOf, type ResponseOf } from "../client/remote.ts";
 import { tableOf } from "../io/table.ts";
-import { addressOf } from "./space.ts";
 
 /** The value of `--zone` that selects the nearest zone, unless a zone has this name. */
 const NEAREST = "nearest";
 
-/** An entry of `GET /api/templates/{id}/zones`. */
-interface ZoneRow {
-  readonly zone: string;
-  readonly url: string;
-  readonly round_trip_ms: number | null;
-  readonly is_default: boolean;
-}
+type ZoneRow = ResponseOf<"GET /api/templates/:id/zones">[number];
 
 /** Builds `knot spaces zones`. */
 export function zonesCommand(io: Io): Command {
@@ -77,10 +70,13 @@ async function zoneBeforeFailover(io: Io): Promise<string | undefined> {
 /** Resolves `--zone` for a move of the space `name`. */
 export async function chooseMoveZone(io: Io, name: string, requested: string): Promise<string> {
   if (requested !== NEAREST) return requested;
-  const space = await remoteOf(io).read({ path: addressOf(name), errorPrefix: `Cannot move space "${name}"` });
-  const zones = await zonesFor(io, String(space.template_id));
+  const space = await remoteOf(io).request("GET /api/spaces/:id", {
+    id: name,
+    errorPrefix: `Cannot move space "${name}"`,
+  });
+  const zones = await zonesFor(io, space.template_id);
   if (zones.length === 0 || zones.some(({ zone }) => zone === requested)) return requested;
-  const { nearest, finding } = await findNearest(io, zones, String(space.zone));
+  const { nearest, finding } = await findNearest(io, zones, space.zone);
   io.stderr(`${finding}\n`);
   return nearest;
 }
@@ -98,8 +94,8 @@ async function findNearest(
 }
 
 function zonesFor(io: Io, template: string): Promise<ZoneRow[]> {
-  const path = `/api/templates/${encodeURIComponent(template)}/zones`;
-  return remoteOf(io).read<ZoneRow[]>({ path, errorPrefix: `Cannot list the zones of template "${template}"` });
+  const errorPrefix = `Cannot list the zones of template "${template}"`;
+  return remoteOf(io).request("GET /api/templates/:id/zones", { id: template, errorPrefix });
 }
 
 async function measure(io: Io, zones: readonly ZoneRow[]): ReturnType<typeof measureZones> {

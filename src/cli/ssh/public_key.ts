@@ -20,8 +20,7 @@ export async function offerPublicKey(io: Io, remote: Remote, { key, yes }: KeyOp
   const { home } = io;
   const defaults = home === undefined ? [] : DEFAULT_KEYS.map((name) => join(home, ".ssh", name)).filter(existsSync);
   const candidates = (key === undefined ? defaults : [resolve(io.cwd, key)]).map((file) => readPublicKey(io, file));
-  const { ssh_public_key: stored } = await remote.read<{ ssh_public_key: string }>({
-    path: "/api/users/whoami",
+  const { ssh_public_key: stored } = await remote.request("GET /api/users/whoami", {
     errorPrefix: "Cannot read your SSH keys",
   });
   const active = stored.replace(/^\s*#.*/gm, "");

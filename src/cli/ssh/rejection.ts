@@ -1,5 +1,5 @@
 import { ACCESS_ENDED } from "../../runtime/agent/mod.ts";
-import { ApiFailure, remoteOf } from "../client/remote.ts";
+import { isAccessDenied, remoteOf } from "../client/remote.ts";
 import type { Io } from "../io/io.ts";
 
 /**
@@ -10,8 +10,7 @@ export async function rejectionOf(io: Io, path: string): Promise<string | undefi
   try {
     await remoteOf(io).read({ path, errorPrefix: ACCESS_ENDED });
   } catch (error) {
-    if (!(error instanceof ApiFailure) || error.code === undefined) return undefined;
-    if (error.status === 404) return ACCESS_ENDED; // The space is deleted, or no longer shared.
-    if ([401, 403].includes(error.status)) return error.message;
+    // With 404 the space is deleted, or no longer shared.
+    if (isAccessDenied(error)) return error.status === 404 ? ACCESS_ENDED : error.message;
   }
 }

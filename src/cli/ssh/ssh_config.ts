@@ -53,7 +53,7 @@ async function updateConfig(io: Io, options: UpdateOptions): Promise<void> {
   await offerPublicKey(io, remote, options);
   const errorPrefix = "Cannot read the SSH settings";
   const { data } = SshInfo.safeParse(
-    await remote.read({ path: "/api/ssh", errorPrefix, notFoundHint: "SSH requires knot 0.3 on the server" }),
+    await remote.request("GET /api/ssh", { errorPrefix, notFoundHint: "SSH requires knot 0.3 on the server" }),
   );
   if (!data) throw new CommandFailure(`${errorPrefix}: the server's response is invalid`);
   const { host_key, spaces, keys } = data;
