@@ -59,13 +59,8 @@ type DeclaredRoute = ReturnType<typeof declareRoutes>[number];
 
 /** The type of each route's JSON response, by the route's name: `ApiResponses["GET /api/spaces/:id"]`. */
 export type ApiResponses = {
-  [One in DeclaredRoute as string extends PathOf<One> ? never : One["name"]]: One extends Route<infer _Name, infer Body>
-    ? Body
-    : never;
+  [One in DeclaredRoute as One["name"]]: One extends Route<infer _Name, infer Body> ? Body : never;
 };
-
-/** `string` for the routes of resource kinds, whose names are computed. */
-type PathOf<One extends Route> = One["name"] extends `${string} /api/${infer Path}` ? Path : "";
 
 /** Lists every route. Whatever stays open after a request is registered in `closing`. */
 function declareRoutes(deps: ApiDeps, metrics: Metrics, closing: DisposableStack) {

@@ -24,7 +24,7 @@ import type { ServedVersions } from "../response/served_versions.ts";
 import { createSerializer, type ExtraFields, responseSchema } from "../response/serializer.ts";
 import { reviewKeys, sendWarnings } from "../response/warnings.ts";
 import { idempotencyKey, readWaitMs, WRITE_QUERY, writeOptions } from "../request/write_options.ts";
-import { route } from "../route.ts";
+import { type Route, route } from "../route.ts";
 
 /** Maximum page size. */
 const LIMIT_MAX = 1_000;
@@ -175,7 +175,8 @@ export function collectionRoutes<T extends ResourceMetadata>(
     },
     async (c) => respondUpdated(c, await collection.delete(c.var.principal, idIn(c), { write: writeOptions(c) }), one),
   );
-  return [list, create, ...permission === undefined ? [] : [read], update, remove];
+  // The names are hidden from `ApiResponses`, where the pattern `GET /api/${string}` would absorb every other route.
+  return [list, create, ...permission === undefined ? [] : [read], update, remove] as Route<never, never>[];
 }
 
 function idIn(c: Context): string {
