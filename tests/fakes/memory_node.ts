@@ -1,6 +1,8 @@
-import type { Clock } from "../../src/base/mod.ts";
+import { type Clock, silentLogger } from "../../src/base/mod.ts";
 import {
   diagnose,
+  historyRow,
+  HistoryTable,
   type Node,
   type NodeStatus,
   type Readiness,
@@ -11,17 +13,22 @@ import {
 } from "../../src/cluster/node/mod.ts";
 import {
   applyWrite,
+  lostEditFlag,
   mergeRecords,
   NameIndex,
   type RecordState,
   recordVersion,
   type RecordView,
+  replacedVersion,
   uniqueNames,
   viewRecord,
 } from "../../src/cluster/records/mod.ts";
+import { memoryStore } from "./memory_store.ts";
 
 /** A node with the real record logic but no disk or network, for tests of higher layers. */
 export class MemoryNode implements Node {
+  readonly #store = memoryStore();
+  readonly history = new HistoryTable(this.#store, silentLogger);
   readonly states = new Map<string, RecordState>();
   readonly written: Array<{ readonly writes: readonly Write[]; readonly options?: WriteOptions }> = [];
   /** Outcomes that the next writes return instead of committing. */
@@ -122,7 +129,7 @@ export class MemoryNode implements Node {
       if (result.changed) after.push(result.state);
     }
     this.written.push({ writes, options });
-    this.accept(after);
+    this.accept(after, writes[0]?.editor);
     const [first] = writes;
     const left = first && this.states.get(`${first.kind}\0${first.id}`);
     return { kind: "committed", ...this.copies, version: left && recordVersion(left) };
@@ -182,13 +189,19 @@ export class MemoryNode implements Node {
   }
 
   /** Merges records as if another server had sent them. */
-  accept(states: Iterable<RecordState>): void {
+  accept(states: Iterable<RecordState>, editor?: string): void {
     for (const state of states) {
       const key = `${state.kind}\0${state.id}`;
       const before = this.states.get(key);
       const merged = before ? mergeRecords(before, state) : state;
       this.states.set(key, merged);
       this.#names.update(before, merged);
+      const replaced = replacedVersion(before, merged, { wallMs: this.#clock.wallMs(), editor });
+      if (replaced !== undefined) {
+        void this.#store.commit([historyRow(replaced)]);
+        this.history.added(replaced);
+        if (replaced.lost) this.accept([lostEditFlag(replaced.lost, state.id)]);
+      }
       const change = merged.deletedAt === undefined ? "changed" : "deleted";
       for (const listener of this.#changeListeners) listener({ kind: state.kind, id: state.id, change });
     }

@@ -1,5 +1,6 @@
 import type { RecordStore, RowKey } from "../storage/mod.ts";
 import { DAMAGED } from "./damaged_rows.ts";
+import { decodePastVersion } from "./history_table.ts";
 import { decodeMemberRow, decodeRecordRow } from "./rows.ts";
 
 /** Maximum problems listed. Further ones are only counted. */
@@ -69,6 +70,9 @@ function classifyRow(key: RowKey, value: Uint8Array): string {
     case "audit":
       JSON.parse(decoder.decode(value));
       return "audit entry";
+    case "history":
+      decodePastVersion(value);
+      return "past version";
     case "meta":
       return "setting";
     case DAMAGED[0]:

@@ -10,6 +10,7 @@ import type {
 } from "../core/mod.ts";
 import type { RecordKind, RecordView, Write } from "../records/mod.ts";
 import type { ClusterProblem } from "./cluster_problems.ts";
+import type { HistoryTable } from "./history_table.ts";
 import type { StoreState } from "./store_watch.ts";
 
 /** This server and the cluster as it sees it. */
@@ -37,6 +38,8 @@ export interface NodeStatus {
  * The application's interface to the replicated records and the cluster. Reads are synchronous and served from memory.
  */
 export interface Node {
+  /** The past versions that this server has kept. */
+  readonly history: HistoryTable;
   /** Returns a record, or undefined if it is missing or deleted. */
   get(kind: RecordKind, id: string): RecordView | undefined;
   /** Lists the records of a kind in ID order. */

@@ -13,6 +13,7 @@ export {
   type FreshStart,
   FreshStartError,
 } from "./fresh_start.ts";
+export { decodePastVersion, historyRow, HistoryTable, purgedVersion, type SizedEntry } from "./history_table.ts";
 export { openServerIdentity } from "./identity.ts";
 export { isGone, keyFingerprints, memberPath, serverName } from "./member_path.ts";
 export type { Messenger, MessengerEvents } from "./messenger.ts";

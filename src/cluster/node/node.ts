@@ -21,6 +21,7 @@ import { diagnose } from "./cluster_problems.ts";
 import type { Node, NodeStatus } from "./contract.ts";
 import type { Messenger } from "./messenger.ts";
 import { quarantineDamagedRows } from "./damaged_rows.ts";
+import { HistoryTable } from "./history_table.ts";
 import type { NodeOptions } from "./node_options.ts";
 import { otherPeers } from "./other_peers.ts";
 import { commitRows, loadStoredState, type StoredState } from "./rows.ts";
@@ -50,6 +51,7 @@ export type ForgetOutcome = "forgotten" | "unknown" | "self" | "alive";
 
 /** The runtime of one {@link Core}: it dispatches events and performs the resulting effects. */
 export class ClusterNode implements Node {
+  readonly history: HistoryTable;
   readonly #options: NodeOptions;
   readonly #core: Core;
   readonly #warnings: RateLimitedLogger;
@@ -74,6 +76,7 @@ export class ClusterNode implements Node {
   private constructor(options: NodeOptions, stored: StoredState) {
     const { nodeId, bootId, metadata, clock, random, cluster } = options;
     this.#options = options;
+    this.history = new HistoryTable(options.store, options.log);
     this.#damagedRows = stored.damaged.length;
     this.#core = new Core({
       nodeId,
@@ -393,6 +396,7 @@ export class ClusterNode implements Node {
       return this.#dispatch({ kind: "committed", failure });
     }
     this.#storeWatch.succeeded();
+    for (const row of rows) if (row.table === "history") this.history.added(row.version);
     this.#dispatch({ kind: "committed" });
   }
 

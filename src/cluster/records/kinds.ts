@@ -26,6 +26,8 @@ export interface KindDefinition {
   readonly allowlists?: readonly string[];
   /** Fields with a uniqueness constraint. */
   readonly uniqueNames: Readonly<Record<string, NameRule>>;
+  /** Servers keep the versions that edits and deletions replace; see `past_version.ts`. */
+  readonly hasHistory?: true;
   /** Permanent number of a replicated kind; never reuse one. Kinds without a number are local to their server. */
   readonly number?: number;
 }
@@ -35,23 +37,31 @@ const EMAIL_AND_USERNAME = { email: { anyCase: true, isAddress: true }, username
 const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindDefinition>([
   // Usernames ignore case too, so that `Ann` cannot impersonate `ann`.
   ["user", { number: 0, sets: ["roles", "groups"], uniqueNames: { ...EMAIL_AND_USERNAME, oidc_key: {} } }],
-  ["role", { number: 1, sets: [], uniqueNames: { name: {} } }],
-  ["group", { number: 2, sets: [], uniqueNames: { name: {} } }],
-  ["template", { number: 3, sets: ["groups", "zones"], allowlists: ["groups", "zones"], uniqueNames: { name: {} } }],
+  ["role", { number: 1, hasHistory: true, sets: [], uniqueNames: { name: {} } }],
+  ["group", { number: 2, hasHistory: true, sets: [], uniqueNames: { name: {} } }],
+  ["template", {
+    number: 3,
+    hasHistory: true,
+    sets: ["groups", "zones"],
+    allowlists: ["groups", "zones"],
+    uniqueNames: { name: {} },
+  }],
   // A name may have one value per zone, plus a default.
   ["template_variable", {
     number: 4,
+    hasHistory: true,
     sets: ["zones"],
     allowlists: ["zones"],
     uniqueNames: { name: { withinEach: "zones" } },
   }],
   // A separate kind rather than a flag, because replication does not inspect fields.
-  ["local_variable", { sets: ["zones"], allowlists: ["zones"], uniqueNames: { name: {} } }],
+  ["local_variable", { hasHistory: true, sets: ["zones"], allowlists: ["zones"], uniqueNames: { name: {} } }],
   ["session", { number: 5, sets: [], uniqueNames: { token_hash: {} } }],
   ["api_token", { number: 6, sets: [], uniqueNames: { token_hash: {} } }],
   ["cluster", { number: 7, sets: ["members"], uniqueNames: {} }],
   ["space", { number: 8, sets: ["shares"], uniqueNames: { name: { anyCase: true, within: "user_id" } } }],
   ["snapshot_repository", { number: 9, sets: [], uniqueNames: {} }],
+  ["lost_edit", { number: 10, sets: [], uniqueNames: {} }],
   ["setup_log", { sets: [], uniqueNames: {} }],
   ["kept_volume", { sets: [], uniqueNames: {} }],
   ["volume_copy", { sets: [], uniqueNames: {} }],

@@ -4,6 +4,7 @@
  */
 export { NOBODY } from "./allowlist.ts";
 export type { WriteBase } from "./edit.ts";
+export { editorsOf, editTimestamp, isEditMetadata } from "./edit_trail.ts";
 export { ADMIN_ROLE_ID, idsFrom, idTimeMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";
 export {
   appliesToNobody,
@@ -19,9 +20,19 @@ export {
   type UniqueName,
   uniqueNames,
 } from "./kinds.ts";
+export { findLostEdit, LOST_EDIT_KIND, type LostEdit, lostEditFlag, readLostEdit } from "./lost_edit.ts";
 export { mergeRecords } from "./merge.ts";
 export { claimOf, claimsOf, NameIndex } from "./names.ts";
 export { packByRegister, packRecord } from "./pack.ts";
+export {
+  editsOf,
+  type HistoryEntry,
+  losingVersion,
+  type PastVersion,
+  replacedVersion,
+  versionId,
+  withoutPlaintext,
+} from "./past_version.ts";
 export { readFields } from "./read_fields.ts";
 export type * from "./record.ts";
 export {

@@ -1,12 +1,18 @@
 import { assert } from "../../base/mod.ts";
 import { FormatError } from "../../codec/mod.ts";
 import { edit, type WriteBase } from "./edit.ts";
+import { withEditTrails } from "./edit_trail.ts";
 import type { RecordKind, RecordState, Value, Version } from "./record.ts";
 import { bytesOf, checkNames, sizeProblem } from "./record_check.ts";
 import { type Author, LOWEST_TIMESTAMP, newestTimestamp, repairTimestamp, timestampAfter } from "./timestamp.ts";
 
 /** A requested change. The server that commits it assigns the timestamps. */
-export type Write =
+export type Write = WriteOperation & {
+  /** The user who makes the change, for kinds with a history. Also records edit trails; see `edit_trail.ts`. */
+  readonly editor?: string;
+};
+
+type WriteOperation =
   | {
     readonly op: "create";
     readonly kind: RecordKind;
@@ -71,13 +77,13 @@ export function applyWrite(current: RecordState | undefined, write: Write, autho
 
 function applyEdit(current: RecordState, write: Write & { op: "create" | "update" }, author: Author): WriteResult {
   const isNew = write.op === "create";
-  const timestamp = isNew && write.lowestTimestamp
-    ? LOWEST_TIMESTAMP
-    : timestampAfter(isNew ? undefined : newestTimestamp(current), author);
+  const timestamp = timestampAfter(isNew ? undefined : newestTimestamp(current), author);
   if (timestamp === undefined) return TIMESTAMP_EXHAUSTED;
   try {
-    const state = edit(current, write, timestamp);
+    let state = edit(current, write, isNew && write.lowestTimestamp ? LOWEST_TIMESTAMP : timestamp);
     if (state === current && !isNew) return { kind: "applied", state, changed: false };
+    const { editor } = write, before = isNew ? undefined : current;
+    if (editor !== undefined) state = withEditTrails({ before, after: state }, { editor, timestamp });
     checkNames(state);
     const reason = sizeProblem(state);
     // A record that a merge pushed over the limits stays editable as long as it does not grow.

@@ -3,9 +3,14 @@ import type { NodeId } from "../membership/mod.ts";
 import {
   emptiedAllowlistWarning,
   isLocalKind,
+  losingVersion,
+  LOST_EDIT_KIND,
+  lostEditFlag,
   mergeRecords,
   packRecord,
+  type PastVersion,
   type RecordState,
+  replacedVersion,
   timestampsOf,
   uniqueNames,
   unpackRecord,
@@ -35,6 +40,8 @@ export class Delivery implements Job {
   #changed: RecordKey[] = [];
   #merged: RecordKey[] = [];
   #lost: RecordState[] = [];
+  /** The versions with an edit that lost its merge. */
+  #losers: PastVersion[] = [];
   #hasEnded = false;
 
   /**
@@ -58,10 +65,12 @@ export class Delivery implements Job {
     this.#changed = [];
     this.#merged = [];
     this.#lost = [];
+    this.#losers = [];
     for (const { state, packed } of this.#copies) {
       const { kind, id } = state;
       const current = draft.state(kind, id);
       const merged = current === undefined ? state : mergeRecords(current, state);
+      if (current !== undefined) this.#keepHistory(draft, { current, received: state, merged });
       if (merged === current) continue;
       if (current !== undefined && this.#losesOwnEdit(current, state)) this.#lost.push(current);
       // If the received version includes all local edits, reuse its packed bytes.
@@ -83,6 +92,16 @@ export class Delivery implements Job {
         name,
       });
     }
+    for (const { kind, id, name, version, lost } of this.#losers) {
+      this.env.log("warn", "An edit lost to a concurrent edit, and is kept in the record's history", {
+        recordKind: kind,
+        id,
+        name,
+        version,
+        fields: Object.keys(lost?.fields ?? {}).join(", "),
+        wayOut: "open the record's history, and restore the edit or mark it as reviewed",
+      });
+    }
     this.#end({ changed: this.#changed, merged: this.#merged });
   }
 
@@ -101,6 +120,31 @@ export class Delivery implements Job {
       const current = stored.state(state.kind, state.id);
       return current !== undefined && mergeRecords(current, state) === current ? [] : [[state.kind, state.id] as const];
     });
+  }
+
+  /** Keeps the version that a merge replaces, and the received one if this server is the first to see it lose. */
+  #keepHistory(
+    draft: Draft,
+    { current, received, merged }: Readonly<Record<"current" | "received" | "merged", RecordState>>,
+  ): void {
+    const isFlagged = (id: string) => draft.packed(LOST_EDIT_KIND, id) !== undefined;
+    const replaced = merged === current ? undefined : replacedVersion(current, merged, this.env.now);
+    const loser = losingVersion(received, merged, this.env.now);
+    for (const version of [replaced, loser?.lost && !isFlagged(loser.lost.id) ? loser : undefined]) {
+      if (version === undefined) continue;
+      const { kind, id, lost } = version;
+      if (!draft.keep(version)) {
+        this.env.log("warn", "Cannot keep a replaced version, because its commit is too large", {
+          recordKind: kind,
+          id,
+        });
+      }
+      if (lost === undefined) continue;
+      this.#losers.push(version);
+      if (isFlagged(lost.id)) continue;
+      draft.put(lostEditFlag(lost, id));
+      for (const keys of [this.#changed, this.#merged]) keys.push([LOST_EDIT_KIND, lost.id]);
+    }
   }
 
   #end(delivered: Delivered | undefined): void {

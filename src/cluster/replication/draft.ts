@@ -1,10 +1,15 @@
-import { claimsOf, packRecord, type RecordKind, type RecordState } from "../records/mod.ts";
+import { claimsOf, packRecord, type PastVersion, type RecordKind, type RecordState } from "../records/mod.ts";
 import type { StoredRow } from "./effect.ts";
 import type { Change, Records } from "./record_table.ts";
 
 /** Limits of one commit, so that it fits in one store write and does not block the thread for long. */
-const CHANGES_MAX = 400;
+const ROWS_MAX = 400;
 const BYTES_MAX = 512 * 1024;
+/**
+ * Size beyond which a commit takes no more past versions. A few small tombstones can replace many large records, and
+ * copying them all would exceed the store's limit of 64 MiB on every attempt.
+ */
+const HISTORY_BYTES_MAX = 24 * 1024 * 1024;
 
 /** The pending changes of one commit, layered over the table or another draft. Invisible to readers until durable. */
 export class Draft implements Records {
@@ -26,7 +31,7 @@ export class Draft implements Records {
 
   /** True if the draft can take more changes. */
   get hasCapacity(): boolean {
-    return this.#changes.size < CHANGES_MAX && this.#bytes < BYTES_MAX;
+    return this.#changes.size + this.rows.length < ROWS_MAX && this.#bytes < BYTES_MAX;
   }
 
   state(kind: RecordKind, id: string): RecordState | undefined {
@@ -54,6 +59,14 @@ export class Draft implements Records {
     this.#put({ kind, id, before: this.#before(kind, id), after: { state, packed } });
   }
 
+  /** Adds a replaced version to this server's history. Returns false if the commit is too large to take it. */
+  keep(version: PastVersion): boolean {
+    if (this.#bytes > HISTORY_BYTES_MAX) return false;
+    this.rows.push({ table: "history", version });
+    this.#bytes += version.packed.length;
+    return true;
+  }
+
   /** Removes a record without leaving a tombstone. */
   purge(kind: RecordKind, id: string): void {
     this.#put({ kind, id, before: this.#before(kind, id), after: undefined });
@@ -63,6 +76,7 @@ export class Draft implements Records {
   absorb(draft: Draft): void {
     for (const { kind, id, after } of draft.changes) this.#put({ kind, id, before: this.#before(kind, id), after });
     this.rows.push(...draft.rows);
+    for (const row of draft.rows) if (row.table === "history") this.#bytes += row.version.packed.length;
   }
 
   #before(kind: RecordKind, id: string): RecordState | undefined {

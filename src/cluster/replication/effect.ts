@@ -1,6 +1,6 @@
 import type { Env } from "../../base/mod.ts";
 import type { Channel, Destination, MemberUpdate } from "../membership/mod.ts";
-import type { RecordKind, Version } from "../records/mod.ts";
+import type { PastVersion, RecordKind, Version } from "../records/mod.ts";
 import type { ReplicationMessage } from "./message.ts";
 
 /** Result of a write. Anything but `committed` changed nothing, unless `mayBeSaved` is set. */
@@ -58,6 +58,7 @@ export type StoredRow =
     readonly id: string;
     readonly packed: Uint8Array | undefined;
   }
+  | { readonly table: "history"; readonly version: PastVersion }
   | { readonly table: "member"; readonly member: MemberUpdate }
   /** The cluster's ID, and whether the initial sync is still running. */
   | { readonly table: "cluster"; readonly clusterId: string; readonly isJoining: boolean };

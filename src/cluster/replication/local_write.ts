@@ -4,6 +4,7 @@ import {
   claimsOf,
   type RecordState,
   recordVersion,
+  replacedVersion,
   uniqueNames,
   type Version,
   type Write,
@@ -68,7 +69,8 @@ export class LocalWrite implements Job {
   #applyOne(write: Write, own: Draft, before: Records): Exclude<WriteOutcome, { kind: "committed" }> | undefined {
     const { kind, id } = write;
     const current = own.state(kind, id);
-    const result = applyWrite(current, write, { nodeId: this.nodeId, wallMs: this.env.now.wallMs });
+    const { wallMs } = this.env.now;
+    const result = applyWrite(current, write, { nodeId: this.nodeId, wallMs });
     if (result.kind === "refused") return { kind: "unavailable", reason: result.reason };
     if (result.kind !== "applied") return { kind: result.kind, id };
     if ("version" in write && write.version !== undefined) {
@@ -79,6 +81,8 @@ export class LocalWrite implements Job {
     const taken = takenName(result.state, current, own);
     if (taken !== undefined) return { kind: "name_taken", recordKind: kind, field: taken.field, value: taken.name };
     own.put(result.state);
+    const replaced = replacedVersion(current, result.state, { wallMs, editor: write.editor });
+    if (replaced !== undefined) own.keep(replaced);
     this.#keys.push([kind, id]);
     return undefined;
   }

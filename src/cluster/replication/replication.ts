@@ -23,8 +23,8 @@ import { Sessions } from "./sessions.ts";
 import { StaleRecords } from "./stale_records.ts";
 import { SyncWatch } from "./sync_watch.ts";
 
-/** Maximum records per delivery, so that it fits in one commit. */
-const DELIVERED_MAX = 400;
+/** Maximum records per delivery, so that it fits in one commit with up to four rows of history for each. */
+const DELIVERED_MAX = 100;
 /** Time without a commit after which a differing digest is no longer attributed to pushes in flight. */
 const QUIET_MS = 250;
 

@@ -11,11 +11,11 @@ import {
   type UpdateOutcome,
 } from "../accounts/mod.ts";
 import { check } from "../../base/mod.ts";
-import type { WriteOptions } from "../../cluster/node/mod.ts";
+import type { Write, WriteOptions, WriteOutcome } from "../../cluster/node/mod.ts";
 import { ADMIN_ROLE_ID, kindDefinition, recordId, type RecordView } from "../../cluster/records/mod.ts";
 import { auditedValues } from "./audited_values.ts";
 import { added, type Change, definedIn, type Stored, textsIn, type Values } from "./change.ts";
-import type { Kind, KindOf, ResourceMetadata, Rules } from "./definition.ts";
+import { hasHistory, type Kind, type KindOf, type ResourceMetadata, type Rules } from "./definition.ts";
 import { changedFields, conflictingFields, type EditBase } from "./edit_base.ts";
 import { type InputSchema, inputSchema } from "./input_schema.ts";
 import type { ResourceDeps } from "./deps.ts";
@@ -33,6 +33,14 @@ export interface ChangeOptions {
   readonly by?: string;
 }
 
+/** The identity of a record that brings back a deleted one. */
+export interface Undeletion {
+  /** Derived from the deleted record's ID, so that concurrent undeletes create one record. */
+  readonly id: string;
+  /** The IDs that the record had before each deletion, newest first. */
+  readonly formerIds: readonly string[];
+}
+
 /** Options for creating a record. */
 export interface CreateOptions extends ChangeOptions {
   /** Idempotency key. Retries create one record, even across servers. */
@@ -48,6 +56,8 @@ export interface UpdateOptions extends ChangeOptions {
    * as `contested`. Without a base, the last write wins.
    */
   readonly read?: EditBase;
+  /** Accepts references to deleted records, which grant nothing. Dropping one could lift a restriction. */
+  readonly keepsDeletedReferences?: boolean;
 }
 
 /** CRUD operations for one resource kind, with authorization, validation, edit merging and auditing. */
@@ -83,6 +93,17 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     });
   }
 
+  /** Creates a record in place of a deleted one, with the checks of {@link create}. */
+  recreate(principal: Principal, input: unknown, options: ChangeOptions & Undeletion): Promise<CreateOutcome> {
+    return this.#create(principal, input, options, options.id);
+  }
+
+  /** Returns the rejection that any update of the record by this principal would meet, if there is one. */
+  rejectUpdate(principal: Principal, idOrName: string): Rejection | undefined {
+    const record = this.#changeable(principal, "update", idOrName);
+    return isRejection(record) ? record : undefined;
+  }
+
   /** Updates a record by ID or name. Omitted fields keep their values. */
   async update(
     principal: Principal,
@@ -96,7 +117,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     }
   }
 
-  /** Permanently deletes a record by ID or name. */
+  /** Deletes a record by ID or name. */
   async delete(
     principal: Principal,
     idOrName: string,
@@ -111,7 +132,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     const name = this.nameOf(id), before = this.reader.whole(record);
     const outcome = await this.#commit(
       change,
-      async () => deleted(await this.deps.node.write([{ op: "delete", kind, id }], this.#writeOptions(kind, write))),
+      async () => deleted(await this.#write(principal, { op: "delete", kind, id }, write)),
     );
     if (outcome.kind !== "deleted") return outcome;
     await this.rules.committed?.(change);
@@ -122,22 +143,30 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
   async #create(
     principal: Principal,
     input: unknown,
-    { write, by }: CreateOptions,
+    { write, by, formerIds }: CreateOptions & Partial<Undeletion>,
     requestedId?: string,
   ): Promise<CreateOutcome> {
     const rejected = this.#authorize(principal, "create");
     if (rejected) return rejected;
     const checked = check(this.#newInput, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
-    const { node, clock, entropy } = this.deps;
+    const { clock, entropy } = this.deps;
     const id = requestedId ?? recordId(clock.wallMs(), entropy(16));
     const given = { ...this.#defaults, ...definedIn(checked.value) };
     const change: Change = { task: "create", principal, id, record: undefined, given, sets: {} };
-    const stored = await this.#stored(change);
+    const stored = await this.#stored(change, { keepsDeletedReferences: formerIds !== undefined });
     if (isRejection(stored)) return stored;
     const { recordKind: kind = this.kind.records[0], secret } = stored;
-    const record = { op: "create", kind, id, ...this.#fieldsAndSets(stored) } as const;
-    const outcome = created(id, await node.write([record], this.#writeOptions(kind, write)));
+    const values = { ...stored.values, former_ids: formerIds && [...formerIds] };
+    // An undelete on another server must not overwrite the edits that follow this one.
+    const record = {
+      op: "create",
+      kind,
+      id,
+      ...this.#fieldsAndSets({ values }),
+      lowestTimestamp: formerIds && true,
+    } as const;
+    const outcome = created(id, await this.#write(principal, record, write));
     if (outcome.kind !== "created") return outcome;
     await this.rules.committed?.(change);
     this.#audit(change, { by });
@@ -148,7 +177,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     principal: Principal,
     idOrName: string,
     input: unknown,
-    { read: base, write, by }: UpdateOptions,
+    { read: base, write, by, keepsDeletedReferences }: UpdateOptions,
   ): Promise<UpdateOutcome> {
     const record = this.#changeable(principal, "update", idOrName);
     if (isRejection(record)) return record;
@@ -164,7 +193,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     const given = definedIn(changedFields(checked.value, read, sets));
     const sent = isFields(input) ? Object.keys(input) : [];
     const change: Change = { task: "update", principal, id: record.id, record, given, sent, sets: known };
-    const stored = await this.#stored(change);
+    const stored = await this.#stored(change, { keepsDeletedReferences });
     if (isRejection(stored)) return stored;
     const edit = {
       op: "update",
@@ -174,10 +203,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
       base: { fields: {}, sets: known },
       version: base && record.version,
     } as const;
-    const outcome = await this.#commit(
-      change,
-      async () => updated(await this.deps.node.write([edit], this.#writeOptions(record.kind, write))),
-    );
+    const outcome = await this.#commit(change, async () => updated(await this.#write(principal, edit, write)));
     if (outcome.kind !== "updated") return outcome;
     await this.rules.committed?.(change);
     if (outcome.version !== record.version) this.#audit(change, { changed: Object.keys(given), before: now, by });
@@ -204,8 +230,9 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     return { kind: "forbidden", reason: `This action requires the ${permissionName(permission)} permission` };
   }
 
-  async #stored(change: Change): Promise<Stored | Rejection> {
-    const rejected = this.rules.validate?.(change) ?? this.#unknownRecords(change) ?? await this.#takenNames(change);
+  async #stored(change: Change, { keepsDeletedReferences = false }): Promise<Stored | Rejection> {
+    const rejected = this.rules.validate?.(change) ??
+      (keepsDeletedReferences ? undefined : this.#unknownRecords(change)) ?? await this.#takenNames(change);
     return rejected ?? await this.rules.store?.(change) ?? { values: change.given };
   }
 
@@ -259,9 +286,10 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     };
   }
 
-  /** Returns write options. Local records never wait for replication. */
-  #writeOptions(kind: string, write: WriteOptions | undefined): WriteOptions | undefined {
-    return kind === this.kind.records[0] ? write : undefined;
+  /** Commits a write, naming its editor if the kind has a history. Local records never wait for replication. */
+  #write({ username }: Principal, write: Write, options: WriteOptions | undefined): Promise<WriteOutcome> {
+    const named = hasHistory(this.kind) ? { ...write, editor: username } : write;
+    return this.deps.node.write([named], write.kind === this.kind.records[0] ? options : undefined);
   }
 
   /** Records an audit event such as "Group Create", with the old and new values that are not secret. */

@@ -1,6 +1,6 @@
 import type { z } from "zod";
 import type { PermissionNumber, Principal, Rejection } from "../accounts/mod.ts";
-import type { RecordKind, RecordView, Value } from "../../cluster/records/mod.ts";
+import { kindDefinition, type RecordKind, type RecordView, type Value } from "../../cluster/records/mod.ts";
 import type { Change, Stored, Values } from "./change.ts";
 import type { ResourceDeps } from "./deps.ts";
 
@@ -79,6 +79,8 @@ export interface ResourceMetadata {
   readonly in_conflict: boolean;
   /** Set when concurrent edits removed all of its groups or zones. */
   readonly applies_to_nobody?: true;
+  /** Set while an edit that lost a merge has not been reviewed. The edit is kept in the record's history. */
+  readonly has_lost_edits?: true;
   /** For `ETag`. */
   readonly version: string;
 }
@@ -206,6 +208,11 @@ export function defineKind<
   Computed extends { [name: string]: Value } = Record<never, never>,
 >(definition: Definition<Fields, Inputs, Computed>): KindOf<Fields, Inputs, Computed> {
   return { inputs: {}, computed: {}, nameField: "name", bodyBytesMax: BODY_BYTES_MAX, ...definition };
+}
+
+/** Checks whether servers keep the past versions of a kind's records. */
+export function hasHistory({ records }: Pick<Kind, "records">): boolean {
+  return kindDefinition(records[0])?.hasHistory === true;
 }
 
 /** Returns the path below `/api/`, which is also the event name prefix. */

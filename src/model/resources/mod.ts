@@ -9,6 +9,7 @@ export {
   type Control,
   type Field,
   type FormSection,
+  hasHistory,
   idName,
   type Kind,
   LONG_BODY_BYTES_MAX,
@@ -16,6 +17,7 @@ export {
   type ResourceMetadata,
   valueOf,
 } from "./definition.ts";
+export type { Values } from "./change.ts";
 export { changedFields, conflictingFields, type EditBase, hashed, isHashed, normalizeFormText } from "./edit_base.ts";
 export { fieldsFor, inputSchema } from "./input_schema.ts";
 export type { Group } from "./kinds/group.ts";
@@ -32,7 +34,7 @@ export type { User } from "./kinds/user.ts";
 export type { Variable } from "./kinds/variable.ts";
 export type { Choice } from "./record_list.ts";
 export { createResources, KINDS, type Resources } from "./resources.ts";
-export { misspelledRestrictions, unknownKeys } from "./unknown_keys.ts";
+export { isRestriction, misspelledRestrictions, unknownKeys } from "./unknown_keys.ts";
 export type { GitKeyOutcome, GitKeys } from "./git_keys.ts";
 export {
   checkSetupSupport,

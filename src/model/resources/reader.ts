@@ -10,6 +10,7 @@ import {
   type Value,
 } from "../../cluster/records/mod.ts";
 import type { Field, Kind, ResourceMetadata, Rules } from "./definition.ts";
+import type { LostEdits } from "./lost_edits.ts";
 
 /** A decoded record with its computed fields and metadata. */
 export type Item = Values & ResourceMetadata;
@@ -19,6 +20,7 @@ export class Reader {
   readonly #kind: Kind;
   readonly #rules: Rules;
   readonly #node: Node;
+  readonly #lostEdits: LostEdits;
   readonly #fields: ReadonlyArray<[string, Field]>;
   readonly #private: Values;
   readonly #isRestricted: boolean;
@@ -27,10 +29,11 @@ export class Reader {
   /** Names of the fields stored as sets. */
   readonly sets: ReadonlySet<string>;
 
-  constructor({ kind, rules, node }: { kind: Kind; rules: Rules; node: Node }) {
+  constructor({ kind, rules, node, lostEdits }: { kind: Kind; rules: Rules; node: Node; lostEdits: LostEdits }) {
     this.#kind = kind;
     this.#rules = rules;
     this.#node = node;
+    this.#lostEdits = lostEdits;
     this.#fields = Object.entries(kind.fields);
     this.sets = new Set(kindDefinition(kind.records[0])?.sets);
     this.#isRestricted = hasAllowlists(kind.records[0]);
@@ -42,9 +45,14 @@ export class Reader {
   /** Decodes a record without redaction. */
   whole(record: RecordView): Item {
     const inConflict = this.#node.inConflict(record.kind, record.id);
+    const hasLostEdits = this.#lostEdits.of(record).length > 0 || undefined;
     const known = this.#items.get(record);
-    if (known?.in_conflict === inConflict) return known;
-    const item = { ...this.#read(record), in_conflict: inConflict };
+    if (known?.in_conflict === inConflict && known.has_lost_edits === hasLostEdits) return known;
+    const item = {
+      ...this.#read(record),
+      in_conflict: inConflict,
+      ...(hasLostEdits && { has_lost_edits: hasLostEdits }),
+    };
     this.#items.set(record, item);
     return item;
   }

@@ -53,7 +53,7 @@ export class RecordList<T extends ResourceMetadata> {
     this.kind = kind;
     this.deps = deps;
     this.rules = rules;
-    this.reader = new Reader({ kind, rules, node: deps.node });
+    this.reader = new Reader({ kind, rules, node: deps.node, lostEdits: deps.lostEdits });
     this.#names = new NameIndex({ node: deps.node, kind, builtIn: rules.builtIn ?? [] });
   }
 
@@ -62,6 +62,16 @@ export class RecordList<T extends ResourceMetadata> {
     const builtIn = this.builtIn(idOrName);
     const record = builtIn ? undefined : this.find(idOrName);
     return this.#typed(builtIn ?? (record && this.reader.shown(principal, record)));
+  }
+
+  /** Finds the stored record by ID or name, without authorization. Built-in items have none. */
+  record(idOrName: string): RecordView | undefined {
+    return this.builtIn(idOrName) ? undefined : this.find(idOrName);
+  }
+
+  /** Decodes any version of a record, without authorization. */
+  decode(record: RecordView): Item {
+    return this.reader.whole(record);
   }
 
   /** Lists visible records by name, built-in ones first. `owner` applies to per-user resources. */

@@ -6,6 +6,7 @@ import { watchConflicts } from "./conflict_watch.ts";
 import { IdempotentCreator } from "./idempotent_creator.ts";
 import type { Kind } from "./definition.ts";
 import { GitKeys } from "./git_keys.ts";
+import { LostEdits } from "./lost_edits.ts";
 import { group } from "./kinds/group.ts";
 import { role } from "./kinds/role.ts";
 import { type Template, template } from "./kinds/template.ts";
@@ -31,9 +32,12 @@ export const KINDS = {
 export type KindName = keyof typeof KINDS;
 
 /** Creates all collections and starts watching for name conflicts. */
-export function createResources(given: Omit<ResourceDeps, "yaml" | "creations"> & { readonly log: Logger }) {
+export function createResources(
+  given: Omit<ResourceDeps, "yaml" | "creations" | "lostEdits"> & { readonly log: Logger },
+) {
   const creations = new IdempotentCreator({ node: given.node, secret: new ClusterSecret(given) });
-  const deps: ResourceDeps = { ...given, creations, yaml: new YamlReader(given.clock) };
+  const lostEdits = new LostEdits(given.node);
+  const deps: ResourceDeps = { ...given, creations, lostEdits, yaml: new YamlReader(given.clock) };
   const collections = {
     templates: Collection.of(template, deps),
     variables: Collection.of(variable, deps),
@@ -51,6 +55,7 @@ export function createResources(given: Omit<ResourceDeps, "yaml" | "creations"> 
     all,
     /** Idempotent creation for records of other modules. */
     creations,
+    lostEdits,
     /** Returns this server's effective variable values by name, including protected ones. */
     variableValues: variables,
     /** Renders a template's job and volumes, or returns the errors. */
@@ -69,6 +74,7 @@ export function createResources(given: Omit<ResourceDeps, "yaml" | "creations"> 
     }),
     close(): void {
       stopWatching();
+      lostEdits.close();
       for (const collection of all) collection.close();
     },
   };

@@ -6,8 +6,8 @@ const KEYS_MAX = 100, KEY_CHARACTERS_MAX = 64;
 /** Fields that restrict access or usage. Ignoring a misspelled one would leave the record more open than intended. */
 const RESTRICTION =
   /^(?:groups|zones|roles|scopes|active|protected|restricted|local|expires_after|schedule.*|max_.*|idle_.*|with_.*|.*_units)$/;
-/** Present in every response, so clients send them back. */
-const COMMON_KEYS = ["id", "created_at", "updated_at", "in_conflict", "version"];
+/** Common to the responses of all kinds, so clients send them back. */
+const COMMON_KEYS = ["id", "created_at", "updated_at", "in_conflict", "has_lost_edits", "version"];
 
 /** Lists the keys of an input, including those inside rows, that the kind neither accepts nor returns. */
 export function unknownKeys(kind: Kind, input: unknown): string[] {
@@ -22,9 +22,14 @@ export function unknownKeys(kind: Kind, input: unknown): string[] {
   return [...otherKeys(input, known), ...inRows].slice(0, KEYS_MAX);
 }
 
+/** Checks whether a field restricts access or usage, such as `groups` or `max_spaces`. */
+export function isRestriction(field: string): boolean {
+  return RESTRICTION.test(field);
+}
+
 /** Returns an error for each unknown key that resembles a restriction, such as `group` for `groups`. */
 export function misspelledRestrictions(kind: Kind, keys: readonly string[]): FieldErrors {
-  const restrictions = Object.keys({ ...kind.fields, ...kind.inputs }).filter((name) => RESTRICTION.test(name));
+  const restrictions = Object.keys({ ...kind.fields, ...kind.inputs }).filter(isRestriction);
   return Object.fromEntries(keys.flatMap((key) => {
     const given = stem(key.slice(key.lastIndexOf(".") + 1));
     const candidates = key.startsWith("schedule.") ? kind.fields.schedule?.cells ?? [] : restrictions;
