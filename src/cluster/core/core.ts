@@ -15,7 +15,7 @@ import {
   type Status,
 } from "../membership/mod.ts";
 import type { RecordKind } from "../records/mod.ts";
-import { agreedWallMs, type RecordTable, Replication } from "../replication/mod.ts";
+import { agreedWallMs, type JoinCheck, type RecordTable, Replication } from "../replication/mod.ts";
 import { ConfiguredPeers, SETUP_AFTER_MS } from "./configured_peers.ts";
 import type { ClusterEnv, Effect, Event, Message } from "./effect.ts";
 import { MemberNames } from "./member_names.ts";
@@ -43,6 +43,7 @@ export interface CoreOptions {
   readonly packetBytesMax: number;
   /** False where packets share the stream: websockets, and `tcp_only`. */
   readonly hasDatagrams: boolean;
+  readonly checkJoin?: JoinCheck;
   /** The state loaded from disk. The core takes ownership of it. */
   readonly stored: {
     readonly clusterId: string | undefined;
@@ -155,6 +156,8 @@ export class Core implements MembershipObserver {
       return { kind: "joining", tried, progress: this.#replication.progress };
     }
     if (this.clusterId !== undefined) return { kind: "ready" };
+    const { obstacle } = this.#replication.joining;
+    if (obstacle !== undefined) return { kind: "joining", tried: [obstacle] };
     const isOverdue = this.#now.monotonicMs - this.#startedMs >= SETUP_AFTER_MS;
     return { kind: isOverdue || this.#peers.allResponded ? "setup_needed" : "joining", tried };
   }

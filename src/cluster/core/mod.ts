@@ -10,6 +10,7 @@ export type {
   Channel,
   Destination,
   MemberServices,
+  MemberSettings,
   MembershipConfig,
   MemberState,
   MemberUpdate,
@@ -29,7 +30,7 @@ export {
   hasCapability,
   shareUdp,
 } from "../membership/mod.ts";
-export type { RecordChange, StoredRow, Transfer, WriteOptions, WriteOutcome } from "../replication/mod.ts";
+export type { JoinCheck, RecordChange, StoredRow, Transfer, WriteOptions, WriteOutcome } from "../replication/mod.ts";
 export { RecordTable } from "../replication/mod.ts";
 export { STREAM_CHECK_MS } from "./problems.ts";
 export { DISK_UNWRITABLE, type Finding, PROBLEM_KINDS, type ProblemCode, type ProblemKind } from "./problem_kinds.ts";

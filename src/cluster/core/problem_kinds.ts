@@ -85,6 +85,34 @@ export const PROBLEM_KINDS = {
     headline: "has an expired TLS certificate",
     remedy: "Replace its certificate files, or check its log for ACME errors.",
   },
+  wrong_encrypt_key: {
+    severity: "error",
+    headline: "has the wrong encryption key",
+    remedy: "Set its server.encrypt to the cluster's key, move its own key to server.encrypt_previous, restart it, " +
+      'and run "knot admin reseal" there.',
+  },
+  unreadable_secrets: {
+    severity: "error",
+    headline: "cannot decrypt some secrets",
+    remedy: 'Run "knot admin reseal" on a server that has their key in server.encrypt_previous, or replace them.',
+  },
+  settings_differ: {
+    severity: "warning",
+    headline: "has different settings",
+    remedy:
+      'Use one value on every server, and restart those that you change. A server that is down counts until "knot ' +
+      'cluster forget" removes it.',
+  },
+  duplicate_url: {
+    severity: "warning",
+    headline: "shares its URL with another server",
+    remedy: "Give each server its own server.url.",
+  },
+  loopback_url: {
+    severity: "warning",
+    headline: "has a URL that other hosts cannot reach",
+    remedy: "Set its server.url to the address at which users reach it.",
+  },
 } as const satisfies Record<string, ProblemKind>;
 
 /** The stable identifier of a kind of problem. */

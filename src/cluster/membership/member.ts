@@ -50,6 +50,31 @@ export interface NodeMetadata {
   readonly capabilities?: readonly string[];
   /** The URL at which a member that advertises `host:port` also accepts WebSockets. knot 0.3 strips it too. */
   readonly websocketAddress?: string;
+  /** Absent on knot 0.4, and until the member has announced any. */
+  readonly settings?: MemberSettings;
+  /** The `saidAt` that `settings` belongs to. knot 0.4 strips both fields, so they are merged separately too. */
+  readonly settingsAt?: number;
+}
+
+/**
+ * What a member announces about the settings that must be equal on all servers. Each server reads them from its own
+ * configuration file, so they are compared rather than replicated.
+ */
+export interface MemberSettings {
+  /** `server.totp.enabled`. Like `ssoOnly`, it needs no digest, because the member's sign-in page reveals it. */
+  readonly totp: boolean;
+  /** `server.oidc.sso_only` */
+  readonly ssoOnly: boolean;
+  /** Digests of `server.encrypt` and then of each previous key. Empty until the member knows a cluster. */
+  readonly keys: readonly string[];
+  /** The number of stored secrets that the member cannot decrypt. */
+  readonly unreadable: number;
+  /** The member cannot decrypt most secrets, and therefore stores none. */
+  readonly hasWrongKey: boolean;
+  /** The member has completed `knot admin reseal`, and nothing that it stores needs a previous key. */
+  readonly isResealed: boolean;
+  /** A digest of the OIDC policy, keyed with the cluster's secret. Only digests with one `secretId` are comparable. */
+  readonly oidc?: { readonly secretId: string; readonly digest: string };
 }
 
 /** The services that a member offers. Every change is gossiped and stored, so it holds only values that rarely change. */
@@ -76,12 +101,29 @@ export function hasStaleServices(metadata: NodeMetadata): boolean {
   return hasCapability(metadata, "member_services") && metadata.servicesAt !== metadata.saidAt;
 }
 
+/** Checks whether an older server stripped anything from the latest metadata, which must then be fetched from its owner. */
+export function isIncomplete(metadata: NodeMetadata): boolean {
+  return hasStaleServices(metadata) ||
+    (hasCapability(metadata, "compared_settings") && metadata.settingsAt !== metadata.saidAt);
+}
+
 /** Merges two versions of a member's metadata. Returns `known` itself if `received` adds nothing. */
 export function mergeMetadata(
   known: NodeMetadata | undefined,
   received: NodeMetadata | undefined,
 ): NodeMetadata | undefined {
   if (known === undefined || received === undefined) return known ?? received;
+  const merged = mergeWithoutSettings(known, received);
+  // A restarting member announces its settings a moment after its first metadata. Until then the last ones apply.
+  const { settings = known.settings, settingsAt } = (received.settingsAt ?? -1) > (known.settingsAt ?? -1)
+    ? received
+    : known;
+  return merged.settingsAt === settingsAt && merged.settings === settings
+    ? merged
+    : { ...merged, settings, settingsAt };
+}
+
+function mergeWithoutSettings(known: NodeMetadata, received: NodeMetadata): NodeMetadata {
   if (received.saidAt > known.saidAt) {
     const { services, servicesAt } = known;
     return hasStaleServices(received) && services !== undefined ? { ...received, services, servicesAt } : received;
@@ -94,7 +136,7 @@ export function mergeMetadata(
 }
 
 /** The metadata that can change while a server runs. */
-export type MutableMetadata = Pick<NodeMetadata, "clusterKeyId" | "runtimes" | "services">;
+export type MutableMetadata = Pick<NodeMetadata, "clusterKeyId" | "runtimes" | "services" | "settings">;
 
 /** A gossiped update about one member. The greater incarnation wins, then the more severe state. */
 export interface MemberUpdate {

@@ -7,7 +7,7 @@ import { LocalHealth } from "./local_health.ts";
 import {
   asUpdate,
   hasLeft,
-  hasStaleServices,
+  isIncomplete,
   isOtherLive,
   type Member,
   type MemberUpdate,
@@ -271,8 +271,8 @@ export class Membership {
     const member = this.members.get(from);
     if (member !== undefined && hasLeft(member.state)) return; // A delayed packet from before its departure.
     this.observer.statusReceived(from, status);
-    const isIncomplete = member?.metadata !== undefined && hasStaleServices(member.metadata);
-    if ((status.membersDigest === this.members.digest && !isIncomplete) || this.#state.isLeaving) return;
+    const needsMetadata = member?.metadata !== undefined && isIncomplete(member.metadata);
+    if ((status.membersDigest === this.members.digest && !needsMetadata) || this.#state.isLeaving) return;
     const nowMs = this.env.now.monotonicMs;
     const contact = this.contact(from);
     if (member?.metadata === undefined || nowMs - contact.exchangedMs < this.config.membersExchangeMs) return;

@@ -87,7 +87,7 @@ export class MembershipState {
       id: this.self,
       incarnation: start,
       state: "alive",
-      metadata: { ...metadata, saidAt: start, servicesAt: start },
+      metadata: { ...metadata, saidAt: start, servicesAt: start, settingsAt: start },
     }, {
       spread: true,
     });
@@ -146,12 +146,8 @@ export class MembershipState {
   #ownUpdate(
     { incarnation, state, metadata }: { incarnation: number; state: MemberState; metadata?: Partial<NodeMetadata> },
   ): MemberUpdate {
-    return {
-      id: this.self,
-      incarnation,
-      state,
-      metadata: { ...this.own.metadata!, ...metadata, saidAt: incarnation, servicesAt: incarnation },
-    };
+    const versions = { saidAt: incarnation, servicesAt: incarnation, settingsAt: incarnation };
+    return { id: this.self, incarnation, state, metadata: { ...this.own.metadata!, ...metadata, ...versions } };
   }
 
   /**

@@ -56,6 +56,8 @@ const UPDATES_MAX = 512;
 const RUNTIMES_MAX = 16;
 /** Leaves room for the capabilities of future releases. */
 const CAPABILITIES_MAX = 128;
+/** Leaves room for a longer `server.encrypt_previous` in future releases. */
+const ENCRYPTION_KEYS_MAX = 32;
 /** Maximum number of kinds in a status, with room for future versions. */
 export const DIGESTS_MAX = 64;
 
@@ -101,6 +103,16 @@ const metadata: Field<NodeMetadata> = object({
   })),
   capabilities: optional(list(text, CAPABILITIES_MAX)),
   websocketAddress: optional(text),
+  settingsAt: optional(uint),
+  settings: optional(object({
+    totp: boolean,
+    ssoOnly: boolean,
+    keys: list(text, ENCRYPTION_KEYS_MAX),
+    unreadable: uint,
+    hasWrongKey: boolean,
+    isResealed: boolean,
+    oidc: optional(object({ secretId: text, digest: text })),
+  })),
 });
 
 const update: Field<MemberUpdate> = object({

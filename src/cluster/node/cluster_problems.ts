@@ -9,6 +9,7 @@ import {
 } from "../core/mod.ts";
 import type { StoreState } from "./store_watch.ts";
 import { isGone, serverName } from "./member_path.ts";
+import { checkSecrets, checkSettings, checkUrls } from "./member_settings.ts";
 
 /** Automated renewals run about a month before expiry, so less time than this means that they fail. */
 const CERTIFICATE_WARNING_MS = 14 * 86_400_000;
@@ -55,6 +56,9 @@ const CHECKS: readonly Check[] = [
   checkDiskSpace,
   checkAddresses,
   checkCertificates,
+  checkSecrets,
+  checkSettings,
+  checkUrls,
 ];
 
 /**

@@ -87,7 +87,9 @@ export interface Node {
 
 export type {
   MemberServices,
+  MemberSettings,
   MemberStatus,
+  NodeMetadata,
   PeerAttempt,
   Readiness,
   RecordChange,

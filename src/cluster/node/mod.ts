@@ -25,4 +25,5 @@ export { EncryptedMessenger, type EncryptedMessengerOptions } from "./encrypted_
 export { CLUSTER_ID as CLUSTER_ID_KEY, commitRows } from "./rows.ts";
 export { schedulerScope, withSchedulerScope } from "./scheduler_scope.ts";
 export { ANNOUNCED_CAPABILITIES, type Capability, hasCapability, PROBLEM_KINDS, shareUdp } from "../core/mod.ts";
+export { SETTINGS_PROBLEMS, settingsOf, settingsSummary } from "./member_settings.ts";
 export { membersNamed } from "./member_lookup.ts";

@@ -86,6 +86,7 @@ export class ClusterNode implements Node {
       config: cluster?.config ?? defaultMembershipConfig,
       packetBytesMax: cluster?.packetBytesMax ?? 0,
       hasDatagrams: cluster?.hasDatagrams ?? false,
+      checkJoin: options.checkJoin,
       stored: { ...stored, members: cluster === undefined ? [] : stored.members },
     });
     this.#warnings = rateLimited(options.log, { perKeyMs: LOG_INTERVAL_MS, clock, keysMax: LOG_KEYS_MAX });

@@ -1,5 +1,5 @@
 import type { Clock, Entropy, Logger, Random } from "../../base/mod.ts";
-import type { MembershipConfig, NodeMetadata } from "../core/mod.ts";
+import type { JoinCheck, MembershipConfig, NodeMetadata } from "../core/mod.ts";
 import type { RecordStore } from "../storage/mod.ts";
 import type { Messenger, MessengerEvents } from "./messenger.ts";
 
@@ -20,6 +20,7 @@ export interface NodeOptions {
   readonly freeMemoryBytes?: () => number;
   /** Called once if the server was removed or its ID is in use elsewhere. The server must then stop. */
   readonly onExpelled?: (reason: string) => void;
+  readonly checkJoin?: JoinCheck;
   /** Absent: cluster mode is off. */
   readonly cluster?: {
     readonly peers: readonly string[];

@@ -8,11 +8,16 @@ const CHECK_INTERVAL_MS = 5_000;
 /** Consecutive checks without such a peer (one minute) after which the server serves incomplete data. */
 const FAILED_CHECKS_MAX = 12;
 
+/** Explains why an empty server must not join the cluster of these live members, or returns undefined if it may. */
+export type JoinCheck = (members: readonly NodeMetadata[]) => string | undefined;
+
 /**
  * Tracks the cluster that this server belongs to. Its ID is loaded from disk, created by setup, or adopted from the
  * first populated peer. Servers of different clusters never exchange records.
  */
 export class Joining {
+  /** The peer whose cluster this empty server has declined to join, and the reason. */
+  obstacle: { readonly address: string; readonly result: string } | undefined;
   /** The adopted cluster ID is being committed. */
   #isAdopting = false;
   #isJoining: boolean;
@@ -26,6 +31,7 @@ export class Joining {
     private readonly peers: Peers,
     private readonly commits: Commits,
     stored: { readonly clusterId: string | undefined; readonly isJoining: boolean },
+    private readonly checkJoin: JoinCheck = () => undefined,
   ) {
     peers.clusterId = stored.clusterId;
     this.#isJoining = stored.isJoining;
@@ -56,7 +62,7 @@ export class Joining {
     const clusterId = metadata?.clusterId ?? "";
     if (clusterId === "" || !isLive(state) || this.#isAdopting) return;
     if (this.peers.clusterId === undefined) {
-      if (!metadata!.isJoining) this.#adopt(clusterId);
+      if (!metadata!.isJoining && this.#mayJoin(metadata!)) this.#adopt(clusterId);
     } else if (clusterId === this.peers.clusterId) {
       this.#foreignMembers.delete(id);
     } else if (!this.#foreignMembers.has(id)) {
@@ -90,6 +96,17 @@ export class Joining {
     this.#failedChecks = hasSyncedPeer ? 0 : this.#failedChecks + 1;
     if (this.#failedChecks < FAILED_CHECKS_MAX) return this.env.after(CHECK_INTERVAL_MS, "join");
     this.#end("No fully synced member is reachable: serving incomplete data");
+  }
+
+  #mayJoin({ clusterId, address }: NodeMetadata): boolean {
+    const members = [...this.membership.members.all()]
+      .flatMap(({ state, metadata }) => isLive(state) && metadata?.clusterId === clusterId ? [metadata] : []);
+    const result = this.checkJoin(members);
+    if (result === this.obstacle?.result) return result === undefined;
+    this.obstacle = result === undefined ? undefined : { address, result };
+    if (result !== undefined) this.env.log("warn", "Not joining the cluster", { reason: `${address} ${result}` });
+    this.env.emit({ kind: "status" });
+    return result === undefined;
   }
 
   #adopt(clusterId: string): void {

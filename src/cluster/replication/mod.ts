@@ -7,3 +7,4 @@ export { REPLICATION_MESSAGES, type ReplicationMessage } from "./message.ts";
 export { type RecordKey, RecordTable } from "./record_table.ts";
 export { Replication, type ReplicationOptions } from "./replication.ts";
 export { agreedWallMs } from "./sessions.ts";
+export type { JoinCheck } from "./joining.ts";

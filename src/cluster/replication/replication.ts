@@ -13,7 +13,7 @@ import { Copies } from "./copies.ts";
 import { type Delivered, Delivery } from "./delivery.ts";
 import type { Digest } from "./digest_index.ts";
 import type { DiskHealth, ReplicationEnv, StoredRow, Transfer, WriteOptions } from "./effect.ts";
-import { Joining } from "./joining.ts";
+import { type JoinCheck, Joining } from "./joining.ts";
 import { LocalWrite } from "./local_write.ts";
 import type { ReplicationMessage, TurnMessage } from "./message.ts";
 import { Peers } from "./peers.ts";
@@ -37,6 +37,7 @@ export interface ReplicationOptions {
   readonly table: RecordTable;
   readonly clusterId: string | undefined;
   readonly isJoining: boolean;
+  readonly checkJoin?: JoinCheck;
 }
 
 /** The state machine that commits writes locally and replicates them. */
@@ -66,7 +67,7 @@ export class Replication {
     this.table = table;
     this.peers = new Peers(nodeId, env, membership);
     this.commits = new Commits(env, table);
-    this.joining = new Joining(env, membership, this.peers, this.commits, options);
+    this.joining = new Joining(env, membership, this.peers, this.commits, options, options.checkJoin);
     this.#copies = new Copies(env);
     this.#pusher = new Pusher(env, table, this.peers, this.#copies, packetBytesMax);
     this.#sessions = new Sessions(env, table, this.peers, this.commits);
