@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import product from "../../deno.json" with { type: "json" };
-import { ClusterKey, createSealer } from "../model/accounts/mod.ts";
+import { ClusterKey, ClusterSealer, joinObstacle, Keyring } from "../model/accounts/mod.ts";
 import { logger, seededRandom, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
 import { clusterMode, type KnotConfig } from "../config/mod.ts";
 import { LinkEndpoint } from "../cluster/links/mod.ts";
@@ -71,6 +71,7 @@ export async function openNode(
     probeIdleStore: true,
     freeMemoryBytes: () => Deno.systemMemoryInfo().available,
     onExpelled,
+    checkJoin: (members) => joinObstacle(new Keyring(server, entropy), members),
     cluster: cluster && clusterOptions(server.cluster, { nodeId, bootId, ...cluster }),
   });
 }
@@ -82,7 +83,7 @@ export function followClusterKey(
 ): ClusterKey {
   return new ClusterKey({
     node,
-    sealer: createSealer(server.encrypt, entropy),
+    sealer: new ClusterSealer({ node, keyring: new Keyring(server, entropy) }),
     entropy,
     configured: server.cluster.key,
     log: logger("cluster"),

@@ -8,7 +8,6 @@ import { clusterMode, type KnotConfig } from "../config/mod.ts";
 import { Links } from "../cluster/links/mod.ts";
 import {
   archiveLocalData,
-  checkDatabase,
   forgetFormerId,
   type FreshStart,
   openServerIdentity,
@@ -19,6 +18,7 @@ import { backUp, scheduleBackups } from "./backups.ts";
 import { followClusterKey, openCluster, openNode } from "./cluster.ts";
 import { openWeb, serveRoutes, startupRoutes } from "./http.ts";
 import { preparePlatform } from "./platform.ts";
+import { checkStore, startSettings } from "./secrets.ts";
 import { openServices } from "./services.ts";
 import { startSpaces } from "./spaces.ts";
 import { openCertificate, readCaCerts } from "./tls.ts";
@@ -84,6 +84,7 @@ export async function startServer(
     stack.defer(forgetFormerId({ node, formerNodeId: former.formerNodeId, log: logger("cluster") }));
   }
   const { accounts, resources } = openServices(config, { node, url, store }, stack);
+  const resealer = startSettings(config, { node, accounts }, stack);
 
   const core = { node, links, accounts, resources, url };
   const spaces = startSpaces(config, core, stack);
@@ -104,7 +105,8 @@ export async function startServer(
         node,
         accounts,
         resources,
-        check: () => checkDatabase(store),
+        resealer,
+        check: () => checkStore(config, store),
         backup: () => trackPasswordBackup(node, () => backUp(config, store)),
         stop: () => exit.resolve(0),
         maintenance: spaces.maintenance,

@@ -1,10 +1,11 @@
-import { type Admin, localAdmin } from "../ops/admin/mod.ts";
+import { type Admin, localAdmin, type StoreCheck } from "../ops/admin/mod.ts";
 import { configureLog, logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
 import type { KnotConfig } from "../config/mod.ts";
-import { checkDatabase, type DatabaseCheck, openServerIdentity } from "../cluster/node/mod.ts";
+import { openServerIdentity } from "../cluster/node/mod.ts";
 import { checkDatabaseFile, DATABASE_FILE, openKvStore } from "../cluster/storage/mod.ts";
 import { backUp } from "./backups.ts";
 import { openNode } from "./cluster.ts";
+import { checkStore, openResealer } from "./secrets.ts";
 import { openServices } from "./services.ts";
 
 /** Admin access to the store of a stopped server. */
@@ -27,9 +28,10 @@ export async function openOffline(config: KnotConfig): Promise<OfflineAdmin> {
   await node.start();
   stack.defer(() => node.stop());
   const { accounts, resources } = openServices(config, { node, url, store }, stack);
+  const resealer = openResealer({ node, accounts });
   const rest = stack.move();
   return {
-    admin: localAdmin({ node, accounts, resources, check: () => checkDatabase(store) }),
+    admin: localAdmin({ node, accounts, resources, resealer, check: () => checkStore(config, store) }),
     [Symbol.asyncDispose]: () => rest.disposeAsync(),
   };
 }
@@ -40,13 +42,13 @@ export async function openOffline(config: KnotConfig): Promise<OfflineAdmin> {
  * @returns file-level `faults`, and the row `check` if the rows are readable
  * @throws {Error} if the file cannot be read at all
  */
-export async function checkOffline(config: KnotConfig): Promise<{ faults: string[]; check?: DatabaseCheck }> {
+export async function checkOffline(config: KnotConfig): Promise<{ faults: string[]; check?: StoreCheck }> {
   const { dataDir } = config.server;
   await configureLog({ level: "warn", format: config.log.format });
   await using store = await openKvStore({ dataDir, readOnly: true, log: logger("storage"), clock });
   const faults = checkDatabaseFile(`${dataDir}/${DATABASE_FILE}`);
   try {
-    return { faults, check: await checkDatabase(store) };
+    return { faults, check: await checkStore(config, store) };
   } catch (error) {
     return { faults: [...faults, (error as Error).message] };
   }

@@ -1,6 +1,6 @@
 import { type Accounts, createAccounts } from "../model/accounts/mod.ts";
 import { logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
-import type { KnotConfig } from "../config/mod.ts";
+import { clusterMode, type KnotConfig } from "../config/mod.ts";
 import type { Links } from "../cluster/links/mod.ts";
 import { AuditRows, type ClusterNode } from "../cluster/node/mod.ts";
 import { createResources, type Resources } from "../model/resources/mod.ts";
@@ -22,13 +22,15 @@ export function openServices(
   { node, url, store }: { node: ClusterNode; url: string; store: RecordStore },
   stack: AsyncDisposableStack,
 ): Pick<CoreServices, "accounts" | "resources"> {
-  const { dataDir, encrypt, authIpRateLimiting, totp, oidc, zone, timezone, auditRetentionDays } = config.server;
+  const { dataDir, encrypt, encryptPrevious, authIpRateLimiting, totp, oidc, zone, timezone, auditRetentionDays } =
+    config.server;
+  const encryption = { encrypt, encryptPrevious, isOffline: clusterMode(config) !== "off" && !node.status().clustered };
   const accounts = createAccounts({
     node,
     clock,
     entropy,
     log: logger("accounts"),
-    config: { dataDir, url, encrypt, timezone, ipRateLimiting: authIpRateLimiting, totp, oidc },
+    config: { dataDir, url, ...encryption, timezone, ipRateLimiting: authIpRateLimiting, totp, oidc },
     audit: { store: new AuditRows(store), zone, retentionDays: auditRetentionDays },
   });
   const resources = createResources({ node, clock, entropy, accounts, zone, timezone, log: logger("resources") });

@@ -66,6 +66,7 @@ export const ERROR_CODES = {
   already_set_up: "The server already has its initial administrator",
   upgrade_required: "A member runs a release that lacks this feature",
   stale_access: "The server could not store a change of access rules, so it cannot decide; use another one",
+  wrong_encryption_key: "The server's `server.encrypt` does not fit a stored secret; use another one",
   overloaded: "Too many requests or streams are waiting; see `Retry-After`",
   storage_failed: "The server's disk is full or not responding, and nothing was saved",
   unavailable: "A temporary failure that has no code of its own; retry",

@@ -2,7 +2,7 @@ import { isLoopback } from "../base/mod.ts";
 import { addressMode, isUnspecified, parseHostPort } from "./address.ts";
 import type { CheckContext, Findings } from "./findings.ts";
 import { checkTls } from "./check_tls.ts";
-import { CLUSTER_KEY_LENGTH } from "./keys.ts";
+import { CLUSTER_KEY_LENGTH, type Values } from "./keys.ts";
 import { weakness } from "./weak_key.ts";
 import { sharesCookieDomain } from "./wildcard_domain.ts";
 import { checkAcme } from "./check_acme.ts";
@@ -38,6 +38,11 @@ function checkKeys({ values, name }: CheckContext): Findings {
     const reason = weakness(values[key]);
     return reason === undefined ? [] : [`${name(key)} is ${reason}: use the output of "knot genkey"`];
   });
+  const previous = values["server.encrypt_previous"], key = name("server.encrypt_previous");
+  if (previous.includes(values["server.encrypt"])) warnings.push(`${key} repeats server.encrypt: remove that entry`);
+  if (previous.length > 0 && values["server.encrypt"] === "") {
+    warnings.push(`${key} is set without server.encrypt, so new secrets are stored in plaintext`);
+  }
   return { problems: [], warnings };
 }
 
@@ -88,6 +93,17 @@ function checkCluster(checked: CheckContext): Findings {
   const urlKey = websocket ? "server.cluster.advertise_addr" : "server.cluster.websocket_addr";
   warnings.push(...plaintextWarnings(checked), ...checkAdvertisedUrl(checked, urlKey));
   return { problems, warnings };
+}
+
+/** Lists the defaults in a cluster's configuration that suit only a single server. */
+export function unsuitableDefaults(values: Values): string[] {
+  if (values["server.cluster.advertise_addr"] === "") return [];
+  const consequences = {
+    "server.url": "so users, the CLI and other servers are sent to a loopback address: set this server's public URL",
+    "server.encrypt": 'so secrets are stored in plaintext: set it to one output of "knot genkey" on every server',
+  };
+  return (["server.url", "server.encrypt"] as const).filter((key) => values[key] === "")
+    .map((key) => `${key} is not set in cluster mode, ${consequences[key]}`);
 }
 
 /** Detects an advertised loopback address, which remote peers cannot reach. */

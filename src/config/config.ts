@@ -25,6 +25,8 @@ export interface KnotConfig {
     readonly hostname: string;
     /** Encryption key for stored secrets: 32 characters, or empty to disable encryption. */
     readonly encrypt: string;
+    /** Further keys that decrypt stored secrets, while `encrypt` is replaced. */
+    readonly encryptPrevious: readonly string[];
     readonly timezone: string;
     readonly auditRetentionDays: number;
     readonly authIpRateLimiting: boolean;

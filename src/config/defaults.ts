@@ -34,6 +34,7 @@ export const DEFAULTS: Values = {
   "server.zone": "",
   "server.hostname": "",
   "server.encrypt": "",
+  "server.encrypt_previous": [],
   "server.timezone": "",
   "server.audit_retention": 90,
   "server.auth_ip_rate_limiting": true,

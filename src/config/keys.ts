@@ -48,10 +48,20 @@ const AUDIT_RETENTION_DAYS_MAX = 36_500;
 /** More than 5 minutes of 30-second steps would keep a stolen code valid too long. */
 const TOTP_WINDOW_MAX = 10;
 
+/** Each key is tried in turn, and announced in member metadata. A rotation needs only one. */
+const PREVIOUS_KEYS_MAX = 8;
+
 /** 32 alphanumeric characters provide 190 bits. */
 export const CLUSTER_KEY_LENGTH = 32;
 
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error"] as const;
+
+function encryptionKey({ mayBeEmpty }: { mayBeEmpty: boolean }) {
+  return z.string({ error: "be a quoted string" }).refine(
+    (value) => (mayBeEmpty && value === "") || [...value].length === 32,
+    { error: 'have 32 characters (run "knot genkey")' },
+  );
+}
 
 /** Every key of the configuration file, by its full name. */
 export const KEYS = {
@@ -146,13 +156,21 @@ export const KEYS = {
     help: "hostname of this server (default: the system hostname)",
   },
   "server.encrypt": {
-    schema: z.string({ error: "be a quoted string" })
-      .refine((value) => value === "" || [...value].length === 32, { error: 'have 32 characters (run "knot genkey")' }),
+    schema: encryptionKey({ mayBeEmpty: true }),
     form: "text",
     flag: "encrypt",
     environment: "KNOT_ENCRYPT",
     placeholder: "KEY",
     help: "32-character key that encrypts stored secrets",
+    secret: true,
+  },
+  "server.encrypt_previous": {
+    schema: list(encryptionKey({ mayBeEmpty: false }), { lengthMax: PREVIOUS_KEYS_MAX }),
+    form: "list",
+    flag: "encrypt-previous",
+    environment: "KNOT_ENCRYPT_PREVIOUS",
+    placeholder: "KEY",
+    help: "further key that decrypts stored secrets, while server.encrypt is replaced",
     secret: true,
   },
   "server.timezone": {

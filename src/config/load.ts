@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { checkConsistency } from "./check.ts";
+import { checkConsistency, unsuitableDefaults } from "./check.ts";
 import type { KnotConfig } from "./config.ts";
 import { DEFAULTS, type Machine, thisMachine, withDerivedDefaults } from "./defaults.ts";
 import { engineConfig } from "./engine_keys.ts";
@@ -39,6 +39,8 @@ export type LoadResult =
     /** The file that was read; absent where none was found. */
     readonly file?: string;
     readonly warnings: readonly string[];
+    /** Further warnings that only `knot validate` prints, because other commands would repeat them at every run. */
+    readonly advice: readonly string[];
   }
   | { readonly kind: "invalid"; readonly problems: readonly string[]; readonly warnings: readonly string[] };
 
@@ -67,6 +69,7 @@ export function loadConfig(sources: ConfigSources): LoadResult {
     config: toConfig(withDerivedDefaults(checked.values, machine, env)),
     file: file.file,
     warnings: inOrder(warnings),
+    advice: unsuitableDefaults(checked.values),
   };
 }
 
@@ -170,6 +173,7 @@ function toConfig(values: Values): KnotConfig {
       zone: values["server.zone"],
       hostname: values["server.hostname"],
       encrypt: values["server.encrypt"],
+      encryptPrevious: values["server.encrypt_previous"],
       timezone: values["server.timezone"],
       auditRetentionDays: values["server.audit_retention"],
       authIpRateLimiting: values["server.auth_ip_rate_limiting"],

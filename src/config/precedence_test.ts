@@ -23,6 +23,7 @@ Deno.test("loadConfig() defaults to a standalone server on port 3000 with data i
       zone: "box",
       hostname: "box",
       encrypt: "",
+      encryptPrevious: [],
       timezone: "Europe/Zurich",
       templateValues: {
         agent_endpoint: "",

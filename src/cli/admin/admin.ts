@@ -9,9 +9,12 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { addConfigOptions, readServerConfig } from "../settings.ts";
 import { adminBackupCommand } from "./backup.ts";
+import { adminResealCommand } from "./reseal.ts";
 import { adminRestoreCommand } from "./restore.ts";
 import { adminSignInLinkCommand } from "./sign_in_link.ts";
 import { adminSnapshotPasswordsCommand } from "./snapshot_passwords.ts";
+
+const KEYS = ["server.encrypt", "server.encrypt_previous"] as const;
 
 /** `knot admin …`: local administration without signing in. */
 export function adminCommand(io: Io, connector: AdminConnector): Command {
@@ -36,8 +39,9 @@ export function adminCommand(io: Io, connector: AdminConnector): Command {
     .addCommand(addConfigOptions(adminResetTotpCommand(withAdmin), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminSignInLinkCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminBackupCommand(io, connector), ["server.data_dir"]))
-    .addCommand(addConfigOptions(adminRestoreCommand(io), ["server.data_dir", "server.encrypt", "server.zone"]))
-    .addCommand(addConfigOptions(adminSnapshotPasswordsCommand(io), ["server.encrypt"]))
+    .addCommand(addConfigOptions(adminRestoreCommand(io), ["server.data_dir", ...KEYS, "server.zone"]))
+    .addCommand(addConfigOptions(adminSnapshotPasswordsCommand(io), KEYS))
+    .addCommand(addConfigOptions(adminResealCommand(io, withAdmin), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminCheckCommand(io, connector), ["server.data_dir"]));
   for (const [name, instead] of Object.entries(REPLACEMENTS)) {
     const reject = () => {

@@ -244,9 +244,9 @@ Deno.test("knot cluster members neutralizes escape sequences from other servers"
   );
   assert.equal(code, 0);
   assert.deepEqual(stdout.split("\n"), [
-    "ZONE          HOSTNAME  ID      STATE  ADDRESS  VERSION  PATH    LAST CONTACT  ROUND TRIP  RECORDS  IN SYNC  OWN KEY   CLUSTER KEY  PROBLEM",
-    "au\\u001b[31m  box       00000a  alive  a:3100   0.1.0    direct  5 s ago       1.3 ms      7        yes      qQf7rY2m  240c78ef",
-    "?             ?         00000b  alive  n2       ?        -       this server   -           ?        ?        ?         ?            its disk is full, failing or not responding",
+    "ZONE          HOSTNAME  ID      STATE  ADDRESS  VERSION  PATH    LAST CONTACT  ROUND TRIP  RECORDS  IN SYNC  OWN KEY   CLUSTER KEY  SETTINGS  PROBLEM",
+    "au\\u001b[31m  box       00000a  alive  a:3100   0.1.0    direct  5 s ago       1.3 ms      7        yes      qQf7rY2m  240c78ef     unknown",
+    "?             ?         00000b  alive  n2       ?        -       this server   -           ?        ?        ?         ?            unknown   its disk is full, failing or not responding",
     "",
   ]);
 });
@@ -270,6 +270,7 @@ Deno.test("knot cluster members --json prints an array for scripts", async () =>
     in_sync: true,
     problem: null,
     problems: [],
+    settings: "unknown",
     incarnation: 0,
     protocol_min: 1,
     protocol_max: 2,
@@ -297,8 +298,8 @@ Deno.test("knot cluster members shows each member's path and clock skew", async 
   const { stdout } = await runIn({ admin: cluster([gone, far, slow, half, web]).admins }, "cluster", "members");
   const [, dead, ...live] = stdout.split("\n");
   assert.match(dead, /0\.1\.0 +- .* \? +qQf/);
-  assert.match(live[1], / -1\.2 s$/);
-  assert.match(live[2], / yes +qQf7rY2m +240c78ef$/);
+  assert.match(live[1], / -1\.2 s +unknown$/);
+  assert.match(live[2], / yes +qQf7rY2m +240c78ef +unknown$/);
   assert.deepEqual(live.slice(0, 4).map((line) => /relayed|(TCP|UDP) only|websocket/.exec(line)?.[0]), [
     "relayed",
     "TCP only",

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { Admin } from "../../ops/admin/mod.ts";
+import type { Admin, StoreCheck } from "../../ops/admin/mod.ts";
 import type { KnotConfig } from "../../config/mod.ts";
 import { CommandFailure } from "../failure.ts";
 
@@ -11,10 +11,8 @@ export interface AdminConnection extends AsyncDisposable {
 /** The result of checking a stopped server's database. */
 export interface OfflineCheck {
   readonly faults: readonly string[];
-  readonly check?: DatabaseCheck;
+  readonly check?: StoreCheck;
 }
-
-type DatabaseCheck = Extract<Awaited<ReturnType<Admin["checkDatabase"]>>, { kind: "checked" }>["check"];
 
 /** Opens admin connections, online or offline. */
 export interface AdminConnector {

@@ -14,13 +14,14 @@ export function adminSnapshotPasswordsCommand(io: Io): Command {
     .option("-i, --identity <FILE>", "age identity file that decrypts the backup")
     .option("-e, --encrypt-key <KEY>", "passphrase of the backup [KNOT_BACKUP_ENCRYPT_KEY]")
     .option("--json", "print as a JSON array")
-    .addHelpText("after", "\nNeeds the cluster's server.encrypt, but no server and no data directory.");
+    .addHelpText("after", "\nNeeds the backup's key in server.encrypt or server.encrypt_previous, but no server.");
   return command.action(async (file: string, flags: { identity?: string; encryptKey?: string; json?: true }) => {
-    const { encrypt } = readServerConfig(command, io).config.server;
+    const { encrypt, encryptPrevious } = readServerConfig(command, io).config.server;
     const { readSnapshotPasswords } = await import("../../ops/backup/mod.ts");
     try {
       const found = await readSnapshotPasswords(await Deno.readFile(resolve(io.cwd, file)), {
         encrypt,
+        encryptPrevious,
         passphrase: flags.encryptKey ?? io.env.KNOT_BACKUP_ENCRYPT_KEY,
         identityFile: flags.identity && io.readFile(resolve(io.cwd, flags.identity)),
       });

@@ -57,6 +57,7 @@ async function removeStolen(
       ? "Sessions and API tokens are stored as hashes and cannot be recovered from the disk"
       : `Revoked ${outcome.endedSessions} sessions and API tokens`,
     'Set server.cluster.key on each server to the output of "knot cluster key"',
+    'Replace server.encrypt before you replace the secrets above: "knot admin reseal --help" lists the steps',
   ].join("\n");
 }
 

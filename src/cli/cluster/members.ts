@@ -8,6 +8,7 @@ import {
   type MemberStatus as Member,
   type PeerViews,
   problemJson,
+  settingsSummary,
 } from "../../ops/admin/mod.ts";
 import type { AdminConnector } from "../admin/connection.ts";
 import { CommandFailure } from "../failure.ts";
@@ -47,11 +48,12 @@ export function clusterMembersCommand(io: Io, connector: AdminConnector): Comman
         members.map((member) => ({
           ...asJson(member, io.nowMs(), views),
           cordoned: cordoned.includes(member.id),
+          settings: settingsSummary(member, problems),
           problems: problems.filter(({ nodeId }) => nodeId === member.id).map(problemJson),
         })),
       );
     } else {
-      io.stdout(views ? peerViewMatrix(members, views) : asTable(members, cordoned, io.nowMs()));
+      io.stdout(views ? peerViewMatrix(members, views) : asTable({ members, cordoned, problems }, io.nowMs()));
       if (problems.length > 0) io.stderr(`\nProblems:\n${problems.map(problemText).join("")}`);
     }
   });
@@ -114,7 +116,15 @@ function timeOf(ms: number | undefined): string | null {
   return Number.isNaN(time.getTime()) ? null : time.toISOString();
 }
 
-function asTable(members: readonly Member[], cordoned: readonly string[], nowMs: number): string {
+function asTable(
+  { members, cordoned, problems }: {
+    members: readonly Member[];
+    cordoned: readonly string[];
+    problems: readonly ClusterProblem[];
+  },
+  nowMs: number,
+): string {
+  const showsSettings = members.some((member) => settingsSummary(member, problems) !== "same");
   const showsClock = members.some(isClockOff);
   const header = [
     "ZONE",
@@ -131,6 +141,7 @@ function asTable(members: readonly Member[], cordoned: readonly string[], nowMs:
     "OWN KEY",
     "CLUSTER KEY",
     ...(showsClock ? ["CLOCK"] : []),
+    ...(showsSettings ? ["SETTINGS"] : []),
     "PROBLEM",
   ];
   const rows = members.map(({ metadata, ...member }) => [
@@ -148,6 +159,7 @@ function asTable(members: readonly Member[], cordoned: readonly string[], nowMs:
     keyFingerprints({ metadata })?.own ?? "?",
     keyFingerprints({ metadata })?.cluster ?? "?",
     ...(showsClock ? [clockText(member)] : []),
+    ...(showsSettings ? [settingsSummary({ ...member, metadata }, problems)] : []),
     member.problem ?? "",
   ]);
   return tableOf([header, ...rows]);

@@ -23,6 +23,7 @@ export function validateCommand(io: Io): Command {
     const loaded = loadConfig({ flags: { ...flags, config: file ?? flags.config }, env, cwd, home, readFile });
     printWarnings(loaded.warnings, io);
     if (loaded.kind === "invalid") throw new CommandFailure(loaded.problems, "usage");
+    printWarnings(loaded.advice, io);
     io.stdout(summary(loaded.config, loaded.file));
   });
 }

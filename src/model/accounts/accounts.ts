@@ -8,8 +8,8 @@ import { OwnerIndex } from "./owner_index.ts";
 import { FailedAttempts } from "./credentials/failed_attempts.ts";
 import { CurrentPasswordCheck } from "./credentials/current_password.ts";
 import { PasswordHasher, type Passwords } from "./credentials/password.ts";
-import { warnOfUndecryptableSecrets } from "./secrets/sealed_check.ts";
-import { createSealer, type Sealer } from "./secrets/sealer.ts";
+import { ClusterSealer } from "./secrets/cluster_sealer.ts";
+import { type EncryptionSettings, Keyring } from "./secrets/sealer.ts";
 import { createSessionService } from "./sign_in/session_service.ts";
 import { SessionStore } from "./sign_in/session_store.ts";
 import { Setup } from "./sign_in/setup_service.ts";
@@ -42,19 +42,19 @@ export interface Accounts {
   /** Index of users by role ID and group ID. */
   readonly members: OwnerIndex;
   /** Encrypts stored secrets. */
-  readonly sealer: Sealer;
+  readonly sealer: ClusterSealer;
   /** Stops timers, removes an unused setup token and flushes the audit log. */
   close(): Promise<void>;
 }
 
 /** Configuration of the accounts module. */
-export interface AccountsConfig {
+export interface AccountsConfig extends EncryptionSettings {
   /** Directory for the `setup-token` file. */
   readonly dataDir: string;
   /** Public URL, used in the setup link. */
   readonly url: string;
-  /** Encryption key for stored secrets: 32 characters, or empty to disable encryption. */
-  readonly encrypt: string;
+  /** The server belongs to a cluster, but is stopped and only opened for an admin command. */
+  readonly isOffline?: boolean;
   /** Default IANA time zone for new users. */
   readonly timezone: string;
   /** Whether sign-in attempts are rate-limited per client address. */
@@ -94,7 +94,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
   const clock = clusterClock(node, deps.clock);
   const { timezone, url } = config;
   const hasher = passwords ?? new PasswordHasher(entropy);
-  const sealer = createSealer(config.encrypt, entropy);
+  const sealer = new ClusterSealer({ node, keyring: new Keyring(config, entropy), isOffline: config.isOffline });
   const store = new SessionStore({ node, clock, entropy });
   const tokens = new TokenStore({ node, clock, entropy });
   const signInAge = new SignInAge({ node, log, url, maxAgeMs: config.oidc?.maxSignInAgeMs ?? 0 });
@@ -143,7 +143,6 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     ssoOnly: config.oidc?.ssoOnly,
     signInAge,
   });
-  if (config.totp.enabled) warnOfUndecryptableSecrets({ node, sealer, log });
   return {
     sessions: createSessionService({ node, store, access, audit }),
     signIn,
@@ -161,6 +160,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     members,
     sealer,
     async close() {
+      sealer.census.close();
       signInAge.close();
       store.close();
       tokens.close();

@@ -1,4 +1,4 @@
-import type { FieldErrors } from "../../base/mod.ts";
+import type { ErrorCode, FieldErrors } from "../../base/mod.ts";
 
 /** A sign-in session as listed to users. */
 export interface Session {
@@ -45,7 +45,7 @@ export type SignInOutcome =
   /** Password sign-in is disabled on this server or, with a `reason`, until the user's next single sign-on. */
   | { readonly kind: "sso_required"; readonly reason?: string }
   | { readonly kind: "rate_limited"; readonly retryAfterSeconds: number }
-  | { readonly kind: "unavailable"; readonly reason: string };
+  | { readonly kind: "unavailable"; readonly reason: string; readonly code?: ErrorCode };
 
 /** Sign-in credentials. */
 export interface SignInInput {

@@ -47,7 +47,14 @@ export {
   roleOrGroupName,
 } from "./access/permission_set.ts";
 export { hasScopedToken, missingScopeMessage, SCOPES, UPSTREAM_SCOPES, withinScopes } from "./access/scopes.ts";
-export { createSealer, isSealed, type Sealer } from "./secrets/sealer.ts";
+export { createSealer, type EncryptionSettings, isSealed, Keyring, type Sealer } from "./secrets/sealer.ts";
+export { ClusterSealer } from "./secrets/cluster_sealer.ts";
+export { rejectOnSecretError, reveal, SecretError } from "./secrets/secret_error.ts";
+export { ENCRYPTION_RECORD, type SecretState, secretStatesOf } from "./secrets/census.ts";
+export { Resealer } from "./secrets/resealer.ts";
+export { type MapSealed, SEALED_KINDS } from "./secrets/sealed_fields.ts";
+export { joinObstacle } from "./settings/members.ts";
+export { SettingsWatch } from "./settings/settings_watch.ts";
 export { sshKeyFields } from "./credentials/ssh_keys.ts";
 export { isPrincipalStale, STALE_ACCESS_MESSAGE } from "./access/stale_access.ts";
 export { exposureOf, revokeAllCredentials } from "./secrets/stolen_server.ts";

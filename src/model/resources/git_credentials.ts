@@ -2,7 +2,14 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import { check, line } from "../../base/mod.ts";
 import type { Value } from "../../cluster/node/mod.ts";
-import { auditEventOf, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
+import {
+  auditEventOf,
+  type Principal,
+  rejectOnSecretError,
+  SecretError,
+  updated,
+  type UpdateOutcome,
+} from "../accounts/mod.ts";
 import type { GitKeysDeps } from "./git_keys.ts";
 import { httpsHostOf } from "./repository.ts";
 
@@ -45,15 +52,16 @@ export class GitCredentials {
     return this.#stored(userId).map((credential) => GitCredentialSummary.parse(credential));
   }
 
-  /** Decrypts the credentials for a space that clones `urls`. Omits those that this server cannot decrypt. */
-  forSpace(userId: string, urls: readonly string[]): GitCredential[] {
+  /** Decrypts the credentials for a space that clones `urls`. A token that cannot be decrypted is an error. */
+  forSpace(userId: string, urls: readonly string[]): Array<GitCredentialSummary & { token: string | SecretError }> {
     const hosts = urls.map(httpsHostOf);
-    return this.#stored(userId).filter(({ host, all_spaces }) => all_spaces || hosts.includes(host)).flatMap(
-      (credential) => {
-        const token = this.#deps.accounts.sealer.open(credential.token);
-        return token === undefined ? [] : [{ ...credential, token }];
-      },
-    );
+    return this.#stored(userId).filter(({ host, all_spaces }) => all_spaces || hosts.includes(host)).map((
+      credential,
+    ) => ({
+      ...credential,
+      token: this.#deps.accounts.sealer.open(credential.token) ??
+        SecretError.unreadable(`your Git credential for ${credential.host}`),
+    }));
   }
 
   /** Stores or replaces the caller's credential for a host. Omitted options keep their stored values. */
@@ -65,12 +73,14 @@ export class GitCredentials {
       return { kind: "over_limit", reason: `A user can store Git credentials for at most ${HOSTS_MAX} hosts` };
     }
     const stored = this.#stored(principal.userId).find((credential) => credential.host === host);
-    return await this.#write(principal, host, {
-      host,
-      username: (username ?? stored?.username) || DEFAULT_USERNAME,
-      token: this.#deps.accounts.sealer.seal(token),
-      all_spaces: all_spaces ?? stored?.all_spaces ?? false,
-    });
+    return await rejectOnSecretError(() =>
+      this.#write(principal, host, {
+        host,
+        username: (username ?? stored?.username) || DEFAULT_USERNAME,
+        token: this.#deps.accounts.sealer.seal(token),
+        all_spaces: all_spaces ?? stored?.all_spaces ?? false,
+      })
+    );
   }
 
   /** Removes the caller's credential for a host. */

@@ -1,4 +1,13 @@
-import { type Accounts, auditEventOf, type Principal, type Rejection, updated } from "../accounts/mod.ts";
+import {
+  type Accounts,
+  auditEventOf,
+  type Principal,
+  type Rejection,
+  rejectOnSecretError,
+  type Sealer,
+  SecretError,
+  updated,
+} from "../accounts/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 
 /** A user's public key in `authorized_keys` format, or the reason why it is unavailable. */
@@ -7,7 +16,7 @@ export type GitKeyOutcome = { readonly kind: "key"; readonly publicKey: string }
 /** Dependencies of {@link GitKeys}. */
 export interface GitKeysDeps {
   readonly node: Node;
-  readonly accounts: Pick<Accounts, "sealer" | "audit">;
+  readonly accounts: Pick<Accounts, "audit"> & { readonly sealer: Sealer };
 }
 
 /** The SSH key with which each user's spaces reach Git servers. It is stored encrypted in `ssh_private_key`. */
@@ -18,10 +27,11 @@ export class GitKeys {
     this.#deps = deps;
   }
 
-  /** Returns a user's private key, unless there is none yet or this server cannot decrypt it. */
-  privateKey(userId: string): string | undefined {
+  /** Returns a user's private key, undefined if there is none yet, or an error if it cannot be decrypted. */
+  privateKey(userId: string): string | SecretError | undefined {
     const stored = this.#deps.node.get("user", userId)?.fields.ssh_private_key;
-    return typeof stored === "string" && stored !== "" ? this.#deps.accounts.sealer.open(stored) : undefined;
+    if (typeof stored !== "string" || stored === "") return undefined;
+    return this.#deps.accounts.sealer.open(stored) ?? SecretError.unreadable("your Git key");
   }
 
   /** Returns a user's public key, and generates the key pair at first use. */
@@ -35,9 +45,8 @@ export class GitKeys {
       if (outcome.kind !== "updated" && this.privateKey(userId) === undefined) return outcome;
     }
     const privateKey = this.privateKey(userId);
-    if (privateKey === undefined) {
-      return { kind: "unavailable", reason: 'Your Git key was encrypted with a different "server.encrypt" key' };
-    }
+    if (privateKey === undefined) return { kind: "changed" };
+    if (privateKey instanceof SecretError) return privateKey.rejection;
     const key = parseKey(privateKey);
     if (key instanceof Error) {
       return {
@@ -63,8 +72,10 @@ export class GitKeys {
 
   async #generate(id: string, version?: string) {
     const { node, accounts } = this.#deps;
-    const fields = { ssh_private_key: accounts.sealer.seal(await generatePrivateKey()) };
-    return updated(await node.write([{ op: "update", kind: "user", id, fields, version }]));
+    return await rejectOnSecretError(async () => {
+      const fields = { ssh_private_key: accounts.sealer.seal(await generatePrivateKey()) };
+      return updated(await node.write([{ op: "update", kind: "user", id, fields, version }]));
+    });
   }
 }
 

@@ -102,7 +102,7 @@ interface TemplateFilesDeps {
   /** Lists the drivers that the cluster's servers announce. */
   readonly drivers: () => readonly string[];
   /** Returns the variables that apply on this server. */
-  readonly variables: () => Readonly<Record<string, string>>;
+  readonly variables: () => Readonly<Record<string, string | Error>>;
 }
 
 /** The fields of a template file in the shape of the API, with a review of its keys. */
@@ -119,7 +119,7 @@ export class TemplateFiles {
   readonly #groups: Collection<Group>;
   readonly #yaml: YamlReader;
   readonly #drivers: TemplateFilesDeps["drivers"];
-  readonly #variables: () => Readonly<Record<string, string>>;
+  readonly #variables: TemplateFilesDeps["variables"];
 
   constructor({ templates, groups, yaml, drivers, variables }: TemplateFilesDeps) {
     this.#variables = variables;
@@ -170,7 +170,8 @@ export class TemplateFiles {
       template = isObject(input) ? input : {};
     const { errors, warnings, references } = await validateSpecificationInput(input, deps);
     const variables = references.length === 0 ? {} : this.#variables();
-    const used = Object.entries(variables).map(([name, value]) => [`.var.${name}`, value])
+    const used = Object.entries(variables)
+      .flatMap(([name, value]) => typeof value === "string" ? [[`.var.${name}`, value]] : [])
       .filter(([name]) => references.some((reference) => reference.name === name));
     // Variables differ between zones and can change later, so an unsuitable value is only a warning.
     const unsuitable = errors.length > 0 || used.length === 0

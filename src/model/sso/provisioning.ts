@@ -8,6 +8,7 @@ import {
   passwordHashOf,
   roleOrGroupName,
   type Sealer,
+  SecretError,
   servicePasswordField,
   username,
 } from "../accounts/mod.ts";
@@ -39,7 +40,9 @@ export class Provisioning {
 
   /** Finds or creates the identity's user, updates its email, groups and roles, and returns its ID. @throws {SsoError} */
   async provision(identity: Identity): Promise<string> {
-    const user = await this.#findOrCreate(identity);
+    const user = await this.#findOrCreate(identity).catch((cause) => {
+      throw cause instanceof SecretError ? new SsoError("unavailable", cause.message, { cause }) : cause;
+    });
     await this.#applyMappings(user, identity);
     await this.#followEmail(user, identity);
     return user.id;

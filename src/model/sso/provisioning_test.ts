@@ -98,7 +98,7 @@ Deno.test("a linked account with a password keeps its email until the provider's
 Deno.test("a new user gets a service password, and a role from the claim is audited by name", async () => {
   await using fixture = await setUp({ roleMap: ["ops=Admin"] });
   const userId = await fixture.sso.provision({ ...ANN, groups: ["ops"] });
-  assert.match(fixture.accounts.access.secrets({ ...OPERATOR, userId })!.service_password, /^\w{34}$/);
+  assert.match(fixture.accounts.access.secrets({ ...OPERATOR, userId })!.service_password!, /^\w{34}$/);
   const { items: [{ properties }] } = await fixture.accounts.audit.find({}, { start: 0, itemsMax: 1 });
   assert.deepEqual([properties.old_roles, properties.new_roles], ["", "Admin"]);
 });

@@ -1,4 +1,4 @@
-import { Text, type Value, ValueMap } from "./language/value.ts";
+import { Text, Unavailable, type Value, ValueMap } from "./language/value.ts";
 import { identityToken } from "./volume_identity.ts";
 
 const NAMES = {
@@ -20,15 +20,18 @@ const NAMES = {
 
 type Strings<Group extends keyof typeof NAMES> = Readonly<Record<(typeof NAMES)[Group][number], string>>;
 
-/** The values available to a template, such as `${{ .space.id }}`. All of them are untrusted. */
+/**
+ * The values available to a template, such as `${{ .space.id }}`. All of them are untrusted. An `Error` stands for a
+ * secret that cannot be decrypted, and fails the rendering only if the template uses it.
+ */
 export interface JobValues {
   readonly space: Strings<"space"> & { readonly first_boot: boolean };
   readonly template: Strings<"template">;
-  readonly user: Strings<"user">;
+  readonly user: Omit<Strings<"user">, "service_password"> & { readonly service_password: string | Error };
   readonly server: Strings<"server">;
   readonly nomad: Strings<"nomad">;
   /** The template variables that apply on this server. */
-  readonly var: Readonly<Record<string, string>>;
+  readonly var: Readonly<Record<string, string | Error>>;
   /** The space's custom fields. Other names are empty. */
   readonly custom: Readonly<Record<string, string>>;
 }
@@ -36,8 +39,9 @@ export interface JobValues {
 /** Converts a space's values to the root value of the template language. */
 export function rootValue(values: JobValues): ValueMap {
   const groups = Object.entries(values).map(([group, members]): [string, Value] => {
-    const entries = Object.entries<string | boolean>(members).map(([key, text]): [string, Value] => {
+    const entries = Object.entries<string | boolean | Error>(members).map(([key, text]): [string, Value] => {
       if (typeof text === "boolean") return [key, text];
+      if (text instanceof Error) return [key, new Unavailable(text.message)];
       const path = `${group}.${key}`;
       return [
         key,

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import type { Node, NodeStatus } from "../../cluster/node/mod.ts";
 import { DrainInput, DrainReport, ServerReport } from "../../runtime/maintenance/mod.ts";
+import { SecretCount } from "./secret_counts.ts";
 
 /** Each live member's view of its peers, by member ID. */
 export type PeerViews = Awaited<ReturnType<Node["peerViews"]>>;
@@ -123,6 +124,15 @@ export const CALLS = {
   },
   /** Returns the current cluster key. */
   clusterKey: { input: nothing, outcome: z.discriminatedUnion("kind", [resultSchema("key", { key: text }), failed]) },
+  /** Re-encrypts some secrets and reports what remains. The caller repeats it until nothing does. */
+  reseal: {
+    input: z.strictObject({ acceptLoss: yesNo }),
+    withinMs: 600_000,
+    outcome: z.discriminatedUnion("kind", [
+      resultSchema("progress", { resealed: number, remaining: number, unreadable: number, waitingFor: texts }),
+      failed,
+    ]),
+  },
   /** Verifies every database row, read-only. Takes about ten seconds per million rows. */
   checkDatabase: {
     input: nothing,
@@ -135,6 +145,8 @@ export const CALLS = {
           setAsideCount: number,
           problemCount: number,
           problems: z.array(z.object({ row: text, reason: text })).readonly(),
+          /** Absent when the server runs knot 0.4. */
+          secrets: z.array(SecretCount).optional(),
         }),
       }),
       failed,
@@ -147,6 +159,9 @@ export type CallName = keyof typeof CALLS;
 
 /** The result of an admin operation. */
 export type Outcome<Name extends CallName> = z.output<typeof CALLS[Name]["outcome"]>;
+
+/** The result of verifying a database. */
+export type StoreCheck = Extract<Outcome<"checkDatabase">, { kind: "checked" }>["check"];
 
 type Input<Name extends CallName> = z.output<typeof CALLS[Name]["input"]>;
 

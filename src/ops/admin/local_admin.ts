@@ -4,13 +4,14 @@ import {
   type CreateOutcome,
   exposureOf,
   OPERATOR,
+  rejectOnSecretError,
+  type Resealer,
   revokeAllCredentials,
   type SetupOutcome,
   type UpdateOutcome,
 } from "../../model/accounts/mod.ts";
 import { systemClock } from "../../base/mod.ts";
 import {
-  type DatabaseCheck,
   type ForgetOutcome,
   isGone,
   membersNamed,
@@ -21,7 +22,7 @@ import {
 import { ADMIN_ROLE_ID } from "../../cluster/records/mod.ts";
 import type { Resources } from "../../model/resources/mod.ts";
 import { cordonedServers, rememberHostname } from "../../model/spaces/mod.ts";
-import type { Admin, Outcome } from "./admin.ts";
+import type { Admin, Outcome, StoreCheck } from "./admin.ts";
 import { membersOnOldKey } from "./key_rollout.ts";
 import { maintenanceAdmin } from "./maintenance.ts";
 import type { MaintenanceService } from "../../runtime/maintenance/mod.ts";
@@ -35,7 +36,8 @@ export interface LocalAdminDeps {
   readonly accounts: Accounts;
   readonly resources: Pick<Resources, "users" | "roles">;
   /** Verifies the whole database. Throws if it cannot be read. */
-  readonly check: () => Promise<DatabaseCheck>;
+  readonly check: () => Promise<StoreCheck>;
+  readonly resealer: Resealer;
   /** Absent when offline or when cluster mode is disabled. */
   readonly cluster?: ClusterControls;
   /** Absent when offline. */
@@ -44,7 +46,7 @@ export interface LocalAdminDeps {
 
 /** Operator controls for a running cluster. */
 export interface ClusterControls {
-  /** Returns the current cluster key. */
+  /** Returns the current cluster key. @throws {SecretError} */
   key(): string;
   /** Rotates the cluster key and, with `isCompromised`, the cluster secret. */
   changeKey(key: string, options?: { isCompromised?: boolean }): Promise<WriteOutcome>;
@@ -63,7 +65,8 @@ const NO_CLUSTER: Failed = {
 const OPERATOR_CALLER = { ip: "", userAgent: "knot admin" };
 
 /** Implements {@link Admin} for the server in this process. */
-export function localAdmin({ node, accounts, resources, check, cluster, maintenance }: LocalAdminDeps): Admin {
+export function localAdmin(deps: LocalAdminDeps): Admin {
+  const { node, accounts, resources, check, resealer, cluster, maintenance } = deps;
   const servers = maintenanceAdmin(maintenance);
   const { setup } = accounts;
   const { users, roles } = resources;
@@ -168,7 +171,23 @@ export function localAdmin({ node, accounts, resources, check, cluster, maintena
       note("Cluster Key Change", "Rotated the cluster key", {});
       return { kind: "changed", clusterKeyId: ownMetadata(node)?.clusterKeyId ?? "" };
     },
-    clusterKey: () => Promise.resolve(cluster === undefined ? NO_CLUSTER : { kind: "key", key: cluster.key() }),
+    async clusterKey() {
+      if (cluster === undefined) return NO_CLUSTER;
+      const key = await rejectOnSecretError(() => cluster.key());
+      return typeof key === "string" ? { kind: "key", key } : failed(key.reason);
+    },
+    async reseal({ acceptLoss }): Promise<Outcome<"reseal">> {
+      const outcome = await rejectOnSecretError(async () => {
+        if (acceptLoss) {
+          await resealer.acceptLoss();
+          note("Secrets Reseal", "Accepted the loss of the secrets that no server can decrypt", {});
+        }
+        return { kind: "progress", ...await resealer.step() } as const;
+      });
+      if (outcome.kind !== "progress") return failed(outcome.reason);
+      if (outcome.resealed > 0) note("Secrets Reseal", `Re-encrypted ${outcome.resealed} secrets`, {});
+      return outcome;
+    },
     async checkDatabase(): Promise<Outcome<"checkDatabase">> {
       try {
         return { kind: "checked", check: await check() };

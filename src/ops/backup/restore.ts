@@ -1,8 +1,9 @@
 import { Buffer } from "node:buffer";
-import { createSealer } from "../../model/accounts/mod.ts";
+import { createSealer, Keyring } from "../../model/accounts/mod.ts";
 import { systemClock, systemEntropy } from "../../base/mod.ts";
 import { checkDatabase } from "../../cluster/node/mod.ts";
 import { assertNoDatabase, createDatabase, type Row } from "../../cluster/storage/mod.ts";
+import { countSecrets, type SecretCount } from "../admin/mod.ts";
 import { type Archive, decodeArchive, isArchive } from "./archive.ts";
 import { BackupError } from "./backup_error.ts";
 import { decrypt, type DecryptionKeys } from "./encryption.ts";
@@ -36,8 +37,10 @@ export interface RestoreOptions extends DecryptionKeys {
 export async function restoreBackup(bytes: Uint8Array, options: RestoreOptions): Promise<RestoreReport> {
   const { server, dryRun } = options;
   const { rows, source, notes } = await planRestore(bytes, options);
-  const { counts, problems } = await checkDatabase({ list: () => ReadableStream.from(rows) });
+  const database = { list: () => ReadableStream.from(rows) };
+  const { counts, problems } = await checkDatabase(database);
   const warnings = problems.map(({ row, reason }) => `Row "${row}" was already damaged at backup time: ${reason}`);
+  warnings.push(...keyWarnings(await countSecrets(database, { keyring: new Keyring(server, systemEntropy) })));
   await assertNoDatabase(server.dataDir).catch((error: Error) => {
     if (!dryRun) throw error;
     warnings.push(`A real restore would fail: ${error.message}.`);
@@ -46,9 +49,23 @@ export async function restoreBackup(bytes: Uint8Array, options: RestoreOptions):
   return { source, counts, notes: [...notes, ...warnings.map(warning)] };
 }
 
+function keyWarnings(secrets: readonly SecretCount[]): string[] {
+  const unreadable = secrets.filter((count) => count.unreadable > 0).map((count) =>
+    `${count.unreadable} ${count.label}`
+  );
+  const warnings = [];
+  if (unreadable.length > 0) {
+    warnings.push(`server.encrypt and server.encrypt_previous cannot decrypt ${unreadable.join(", ")}.`);
+  }
+  if (secrets.some(({ byKey }) => byKey.slice(1).some(Boolean))) {
+    warnings.push('Some secrets need a key in server.encrypt_previous. Keep it until "knot admin reseal" succeeds.');
+  }
+  return warnings;
+}
+
 async function planRestore(bytes: Uint8Array, options: RestoreOptions): Promise<RestorePlan> {
   const { server, mode, passphrase } = options;
-  const sealer = createSealer(server.encrypt, systemEntropy);
+  const sealer = new Keyring(server, systemEntropy);
   const target = { server, sealer, entropy: systemEntropy, nowMs: systemClock.wallMs() };
   const file = await decrypt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), options);
   if (isArchive(file)) return planArchiveRestore(await decodeArchive(file), target, options);
@@ -81,8 +98,8 @@ function planArchiveRestore(
   const hasSameKey = target.sealer.open(header.encrypt_check) !== undefined;
   const notes = hasSameKey ? [] : [
     warning(
-      "server.encrypt differs from the key of the server that wrote the backup. Set the original key before " +
-        "starting, or protected variables, TOTP secrets and private keys stay unreadable.",
+      "server.encrypt differs from the key of the server that wrote the backup. Add the original key to " +
+        "server.encrypt_previous before starting, or protected variables, TOTP secrets and private keys stay unreadable.",
     ),
   ];
   if (mode === undefined) {

@@ -1,11 +1,11 @@
-import type { Sealer } from "../../model/accounts/mod.ts";
+import type { EncryptionSettings, Sealer } from "../../model/accounts/mod.ts";
 import type { Entropy } from "../../base/mod.ts";
 import type { KnotConfig } from "../../config/mod.ts";
 import type { Row } from "../../cluster/storage/mod.ts";
 
 /** The server that a backup is restored to. */
 export interface RestoreTarget {
-  readonly server: Pick<KnotConfig["server"], "dataDir" | "encrypt" | "totp" | "zone">;
+  readonly server: Pick<KnotConfig["server"], "dataDir" | "totp" | "zone"> & EncryptionSettings;
   readonly sealer: Sealer;
   readonly entropy: Entropy;
   readonly nowMs: number;

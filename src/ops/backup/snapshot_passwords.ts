@@ -1,8 +1,8 @@
 import { Buffer } from "node:buffer";
 import { formatRfc3339, systemEntropy } from "../../base/mod.ts";
-import { unpackStored, viewRecord } from "../../cluster/records/mod.ts";
-import { createSealer } from "../../model/accounts/mod.ts";
+import { type EncryptionSettings, Keyring } from "../../model/accounts/mod.ts";
 import { REPOSITORY_KIND, repositoryOf } from "../../runtime/snapshots/mod.ts";
+import { readRecordRow } from "../admin/mod.ts";
 import { decodeArchive, isArchive } from "./archive.ts";
 import { BackupError } from "./backup_error.ts";
 import { decrypt, type DecryptionKeys } from "./encryption.ts";
@@ -25,20 +25,13 @@ export interface SnapshotPassword {
  */
 export async function readSnapshotPasswords(
   bytes: Uint8Array,
-  keys: DecryptionKeys & { readonly encrypt: string },
+  keys: DecryptionKeys & EncryptionSettings,
 ): Promise<SnapshotPassword[]> {
   const file = await decrypt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), keys);
   if (!isArchive(file)) throw new BackupError('it was not written by "knot admin backup"');
-  const { rows } = await decodeArchive(file), sealer = createSealer(keys.encrypt, systemEntropy);
+  const { rows } = await decodeArchive(file), sealer = new Keyring(keys, systemEntropy);
   const recordsOf = (kind: string) =>
-    rows.filter(({ key }) => key[0] === "record" && key[1] === kind).flatMap(({ value }) => {
-      try {
-        const { state } = unpackStored(value);
-        return state.deletedAt === undefined ? viewRecord(state, "") : [];
-      } catch {
-        return []; // One damaged row must not withhold the other passwords.
-      }
-    });
+    rows.filter(({ key }) => key[0] === "record" && key[1] === kind).flatMap(({ value }) => readRecordRow(value));
   const usernames = new Map(recordsOf("user").map(({ id, fields }) => [id, String(fields.username)]));
   const found = recordsOf(REPOSITORY_KIND).map(repositoryOf).map((
     { user_id, name, location, password, saved_at_ms },
@@ -50,7 +43,10 @@ export async function readSnapshotPasswords(
     password: sealer.open(password) ?? null,
   }));
   if (found.length > 0 && found.every(({ password }) => password === null)) {
-    throw new BackupError("server.encrypt is not the key that encrypted the passwords. Set it, or pass --encrypt");
+    throw new BackupError(
+      "server.encrypt is not the key that encrypted the passwords. Add that key to server.encrypt_previous, or pass " +
+        "--encrypt",
+    );
   }
   return found;
 }

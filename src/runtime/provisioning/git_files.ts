@@ -1,6 +1,7 @@
 /** Renders the Git configuration and secrets of a space's owner. */
 import type { Node } from "../../cluster/node/mod.ts";
 import { readFields } from "../../cluster/records/mod.ts";
+import { SecretError } from "../../model/accounts/mod.ts";
 import { type GitCredentials, type GitKeys, splitRepositoryUrl } from "../../model/resources/mod.ts";
 import type { Space } from "../../model/spaces/mod.ts";
 
@@ -26,7 +27,10 @@ interface Credential {
   readonly token: string;
 }
 
-/** Collects what Git needs in a space. A stored credential takes precedence over a token in a URL. */
+/**
+ * Collects what Git needs in a space. A stored credential takes precedence over a token in a URL. A secret that this
+ * server cannot decrypt must not block terminals and public repositories, so Git prints the error when it needs one.
+ */
 export function gitFilesOf(
   { node, gitKeys, gitCredentials }: GitFilesDeps,
   { user_id, clone_url }: Pick<Space, "user_id" | "clone_url">,
@@ -38,22 +42,30 @@ export function gitFilesOf(
     git_email: "",
     dotfiles_repo: "",
   });
+  const stored = gitCredentials.forSpace(user_id, [clone_url, user.dotfiles_repo])
+    .map((credential) => ({ ...credential, url: `https://${credential.host}` }));
   const credentials = [
-    ...gitCredentials.forSpace(user_id, [clone_url, user.dotfiles_repo]).map((stored) => ({
-      ...stored,
-      url: `https://${stored.host}`,
-    })),
+    ...stored.flatMap(({ token, ...rest }) => token instanceof SecretError ? [] : [{ ...rest, token }]),
     ...credentialInUrl(user.dotfiles_repo, "href"),
     ...credentialInUrl(clone_url, "origin"), // Relative submodules inherit it.
   ];
   const lines = credentials.flatMap(({ url, username, token }) => [quoted(url), singleLine(username), token]);
   const key = gitKeys.privateKey(user_id);
+  const identity = [
+    `[user]\nname = ${quoted(user.git_name || user.username)}\nemail = ${quoted(user.git_email || user.email)}`,
+    ...stored.flatMap(({ url, token }) => token instanceof SecretError ? [failingHelper(url)] : []),
+    ...key instanceof SecretError ? [`[knot]\nkeyError = ${quoted(key.message)}`] : [],
+  ];
   return {
-    identity: `[user]\nname = ${quoted(user.git_name || user.username)}\nemail = ${
-      quoted(user.git_email || user.email)
-    }`,
-    secrets: [...lines, "", ...key ? [key.trim()] : [], ""].join("\n"),
+    identity: identity.join("\n"),
+    secrets: [...lines, "", ...typeof key === "string" ? [key.trim()] : [], ""].join("\n"),
   };
+}
+
+/** Configures a credential helper that prints the error and makes Git give up. The host stays out of the command. */
+function failingHelper(url: string): string {
+  const { message } = SecretError.unreadable("your Git credential for this host");
+  return `[credential ${quoted(url)}]\nhelper = ${quoted(`!echo "${message}" >&2; echo quit=1; :`)}`;
 }
 
 /** Takes the token out of `https://TOKEN@host/…`, so that it reaches neither the clone nor the environment. */

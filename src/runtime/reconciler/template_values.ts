@@ -1,5 +1,6 @@
 import type { Node } from "../../cluster/node/mod.ts";
 import { readFields } from "../../cluster/records/mod.ts";
+import { SecretError } from "../../model/accounts/mod.ts";
 import type { Template } from "../../model/resources/mod.ts";
 import type { Space } from "../../model/spaces/mod.ts";
 import type { JobValues } from "../../model/templates/mod.ts";
@@ -30,7 +31,7 @@ export interface TemplateValuesDeps {
   readonly node: Node;
   readonly server: ServerValues;
   /** Returns the variables that apply on this server, including protected ones. */
-  readonly variables: () => Readonly<Record<string, string>>;
+  readonly variables: () => JobValues["var"];
   /** Decrypts a secret field of a user record. */
   readonly decrypt: (ciphertext: string) => string | undefined;
 }
@@ -47,6 +48,8 @@ export class TemplateValues {
   of(space: RenderableSpace, template: Pick<Template, "id" | "name" | "custom_fields">) {
     const { node, server: { wildcardDomain = "", nomad, configured, ...server }, variables, decrypt } = this.#deps;
     const user = readFields(node.get("user", space.user_id) ?? { fields: {} }, USER);
+    const service_password = decrypt(user.service_password) ??
+      SecretError.unreadable(`the service password of ${user.username}`);
     return {
       space: {
         id: space.space_id,
@@ -56,7 +59,7 @@ export class TemplateValues {
         first_boot: space.state?.has_started !== true,
       },
       template: { id: template.id, name: template.name },
-      user: { id: space.user_id, ...user, service_password: decrypt(user.service_password) ?? "" },
+      user: { id: space.user_id, ...user, service_password },
       server: {
         ...server,
         agent_endpoint: "",

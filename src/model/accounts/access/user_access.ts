@@ -13,6 +13,7 @@ import { hasScopedToken } from "./scopes.ts";
 import { newSecret } from "../credentials/secret.ts";
 import { servicePasswordField } from "../credentials/service_password.ts";
 import type { Sealer } from "../secrets/sealer.ts";
+import { rejectOnSecretError, SecretError } from "../secrets/secret_error.ts";
 import type { SessionStore } from "../sign_in/session_store.ts";
 import type { TokenStore } from "../credentials/token_store.ts";
 import { passwordHashOf } from "../credentials/imported_password.ts";
@@ -20,10 +21,12 @@ import { passwordHashOf } from "../credentials/imported_password.ts";
 const NO_PERMISSION = { kind: "forbidden", reason: "This action requires the Manage Users permission" } as const;
 const OUTRANKED = { kind: "forbidden", reason: "You cannot manage a user who has a permission that you lack" } as const;
 
-/** Secrets that only their owner may read. */
+/** Secrets that only their owner may read. One that this server cannot decrypt is absent, never empty. */
 export interface UserSecrets {
-  readonly service_password: string;
-  readonly ssh_private_key: string;
+  readonly service_password?: string;
+  readonly ssh_private_key?: string;
+  /** Explains why a secret is absent. */
+  readonly secrets_error?: string;
 }
 
 /** The stored fields for a new password. */
@@ -78,15 +81,22 @@ export class UserAccess {
     const user = node.get("user", principal.userId);
     if (!user) return undefined;
     const sealed = readFields(user, { service_password: "", ssh_private_key: "" });
-    const opened = (text: string) => hasScopedToken(principal) ? "" : sealer.open(text) ?? "";
-    return { service_password: opened(sealed.service_password), ssh_private_key: opened(sealed.ssh_private_key) };
+    const opened = (text: string) => hasScopedToken(principal) ? "" : sealer.open(text);
+    const secrets = {
+      service_password: opened(sealed.service_password),
+      ssh_private_key: opened(sealed.ssh_private_key),
+    };
+    if (secrets.service_password !== undefined && secrets.ssh_private_key !== undefined) return secrets;
+    const subject = secrets.service_password === undefined ? "your service password" : "your Git key";
+    return { ...secrets, secrets_error: SecretError.unreadable(subject).message };
   }
 
   /** Replaces the caller's service password with a random one, which {@link secrets} then returns. */
   async generateServicePassword(principal: Principal): Promise<UpdateOutcome> {
     const { node, sealer, entropy, audit } = this.#deps, { userId: id, username } = principal;
-    const fields = servicePasswordField(sealer, entropy);
-    const outcome = updated(await node.write([{ op: "update", kind: "user", id, fields }]));
+    const outcome = await rejectOnSecretError(async () =>
+      updated(await node.write([{ op: "update", kind: "user", id, fields: servicePasswordField(sealer, entropy) }]))
+    );
     if (outcome.kind !== "updated") return outcome;
     const details = `Generated a service password for ${username}`, properties = { id, changed: "service_password" };
     audit.record(auditEventOf(principal, { event: "User Update", details, properties }));
@@ -103,10 +113,11 @@ export class UserAccess {
     if (!user) return { kind: "not_found" };
     const unproved = await this.checkCurrentPassword(user, currentPassword);
     if (unproved) return unproved;
-    const { username } = readFields(user, { username: "" });
+    const { username, totp_secret } = readFields(user, { username: "", totp_secret: "" });
+    const secret = sealer.open(totp_secret);
+    if (secret === undefined) return SecretError.unreadable("your two-factor secret").rejection;
     const details = `Viewed the recovery codes of ${username}`;
     audit.record(auditEventOf(principal, { event: "User Recovery Codes", details, properties: { id: user.id } }));
-    const secret = sealer.open(readFields(user, { totp_secret: "" }).totp_secret) ?? "";
     return { kind: "codes", codes: secret === "" ? [] : [...recoveryCodes(secret, user).values()] };
   }
 

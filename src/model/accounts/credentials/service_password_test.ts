@@ -12,7 +12,7 @@ Deno.test("the first admin and later users get different service passwords, whic
   await setup.setUp({ token: setup.token, username: "root", email: "root@example.com", password: PASSWORD }, CALLER);
   await fixture.user("ann");
   const users = fixture.node.list("user");
-  const [first, second] = users.map(({ id }) => access.secrets({ ...OPERATOR, userId: id })!.service_password);
+  const [first, second] = users.map(({ id }) => access.secrets({ ...OPERATOR, userId: id })!.service_password!);
   for (const password of [first, second]) assert.match(password, GENERATED);
   assert.notEqual(first, second);
   assert.doesNotMatch(JSON.stringify(users), GENERATED);

@@ -1,7 +1,9 @@
 import type { Entropy, Logger } from "../../../base/mod.ts";
 import type { Node, WriteOutcome } from "../../../cluster/node/mod.ts";
 import { readFields, type RecordView } from "../../../cluster/records/mod.ts";
+import { newSecret } from "../credentials/secret.ts";
 import { ClusterSecret } from "./cluster_secret.ts";
+import { rejectOnSecretError, SecretError } from "./secret_error.ts";
 import type { Sealer } from "./sealer.ts";
 
 /** Singleton record for the cluster key. Absent until the first rotation. */
@@ -22,7 +24,8 @@ export interface ClusterKeyDeps {
 /** The key that admits new servers. After the first rotation, the replicated key overrides the configured one. */
 export class ClusterKey {
   readonly #deps: ClusterKeyDeps;
-  #current: string;
+  /** Undefined while this server cannot decrypt the replicated key. */
+  #current: string | undefined;
 
   constructor(deps: ClusterKeyDeps) {
     this.#deps = deps;
@@ -33,7 +36,9 @@ export class ClusterKey {
     });
   }
 
+  /** The current key. @throws {SecretError} if this server cannot decrypt it */
   get present(): string {
+    if (this.#current === undefined) throw SecretError.unreadable("the current cluster key");
     return this.#current;
   }
 
@@ -44,6 +49,10 @@ export class ClusterKey {
    * secret, because a stolen disk exposes both
    */
   async change(key: string, { isCompromised = false } = {}): Promise<WriteOutcome> {
+    return await rejectOnSecretError(() => this.#change(key, { isCompromised }));
+  }
+
+  async #change(key: string, { isCompromised }: { isCompromised: boolean }): Promise<WriteOutcome> {
     const { node, sealer, entropy, use } = this.#deps;
     const before = this.#record;
     const fields = { key: sealer.seal(key) };
@@ -53,9 +62,7 @@ export class ClusterKey {
       { op: before === undefined ? "create" : "update", ...CLUSTER_KEY_RECORD, fields, sets },
       ...(isCompromised ? [new ClusterSecret({ node, entropy }).renewal()] : []),
     ]);
-    if (isCompromised && outcome.kind !== "committed") {
-      use(this.#current, this.#record && new Set(this.#record.sets.members));
-    }
+    if (isCompromised && outcome.kind !== "committed") this.#apply();
     return outcome;
   }
 
@@ -70,21 +77,28 @@ export class ClusterKey {
   #refresh(): void {
     const record = this.#record;
     if (record === undefined) return;
-    const { sealer, log, configured, use } = this.#deps;
-    const key = sealer.open(readFields(record, { key: "" }).key) ?? "";
-    if (key === "") {
+    const { node, sealer, log, configured } = this.#deps;
+    const key = sealer.open(readFields(record, { key: "" }).key) || undefined;
+    const hasChanged = key !== this.#current;
+    // A server that the last rotation does not list has joined since, which took the current key in its file.
+    this.#current = key ?? (record.sets.members.includes(node.status().nodeId) ? undefined : configured);
+    this.#apply();
+    if (key === undefined) {
       return log.error(
         "Cannot decrypt the current cluster key: set server.encrypt to the same value as on the other servers",
-        {},
+        { admitsNewServers: this.#current !== undefined },
       );
     }
-    const hasChanged = key !== this.#current;
-    this.#current = key;
-    use(key, new Set(record.sets.members));
     if (!hasChanged || key === configured) return;
     log.warn("The cluster key was rotated and server.cluster.key is outdated; using the current key", {
       wayOut: 'set server.cluster.key to the output of "knot cluster key"',
     });
+  }
+
+  /** Activates the current key. Without one, a random key admits nobody, whereas the configured key may be retired. */
+  #apply(): void {
+    const { entropy, use } = this.#deps, record = this.#record;
+    use(this.#current ?? newSecret(entropy), record && new Set(record.sets.members));
   }
 
   get #record(): RecordView | undefined {

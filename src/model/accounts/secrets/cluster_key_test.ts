@@ -69,13 +69,23 @@ Deno.test("the cluster's secret can be changed in the same write", async () => {
   assert.notEqual(node.get("cluster", "secret")!.fields.secret, before);
 });
 
-Deno.test("the rotated key is stored encrypted, and is ignored if it cannot be decrypted", async () => {
+Deno.test("the rotated key is stored encrypted, and a member that cannot decrypt it admits nobody", async () => {
   const node = new MemoryNode(systemClock);
+  node.setStatus({ members: [memberStatus("aa", { id: node.status().nodeId })] });
   await keyOn(node).key.change(NEW);
   assert.ok(!JSON.stringify(node.get("cluster", "key")).includes(NEW));
-  const { key, lines } = keyOn(node, { encrypt: "" });
-  assert.equal(key.present, OLD);
+  const { key, lines, used, members } = keyOn(node, { encrypt: "" });
+  assert.throws(() => key.present, /Cannot decrypt the current cluster key.*server\.encrypt/);
+  assert.equal(used.length, 1);
+  assert.notEqual(used[0], OLD);
+  assert.deepEqual(members, [[node.status().nodeId]], "only the members of the rotation stay trusted");
   assert.match(lines.join(), /set server\.encrypt/);
+});
+
+Deno.test("a server that joined after the rotation keeps the key that admitted it, even if it cannot decrypt", async () => {
+  const node = new MemoryNode(systemClock);
+  await keyOn(node).key.change(NEW);
+  assert.deepEqual(keyOn(node, { configured: NEW, encrypt: "" }).used, [NEW]);
 });
 
 Deno.test("a compromised key stops admitting servers before the rotation is committed", async () => {

@@ -1,14 +1,17 @@
-import type { Clock, Entropy, Logger } from "../../../base/mod.ts";
+import type { Clock, Entropy } from "../../../base/mod.ts";
+import { type Node, settingsOf } from "../../../cluster/node/mod.ts";
 import { readFields, type RecordView } from "../../../cluster/records/mod.ts";
 import { newTotpSecret, totpStep } from "../credentials/one_time_code.ts";
 import { recoveryCodes, useOfCode } from "../credentials/recovery_codes.ts";
 import type { Sealer } from "../secrets/sealer.ts";
+import { reveal } from "../secrets/secret_error.ts";
+import { otherMembers } from "../settings/members.ts";
 
 /** Dependencies of {@link SecondFactor}. */
 export interface SecondFactorDeps {
   readonly clock: Clock;
   readonly entropy: Entropy;
-  readonly log: Logger;
+  readonly node: Node;
   readonly sealer: Sealer;
   readonly totp: { readonly enabled: boolean; readonly window: number };
 }
@@ -39,22 +42,27 @@ export class SecondFactor {
     this.#deps = deps;
   }
 
-  /** Checks a one-time or recovery code. Enrolls a user who has no secret, and accepts any code if TOTP is disabled. */
+  /** Whether enrolled users need a code, which they do while any member enables TOTP, even one that is down. */
+  get isRequired(): boolean {
+    const { totp, node } = this.#deps;
+    return totp.enabled || otherMembers(node.status()).some((member) => settingsOf(member)?.totp);
+  }
+
+  /**
+   * Checks a one-time or recovery code. A user without a secret is enrolled only if this server itself enables TOTP, so
+   * that one misconfigured member cannot enroll the accounts of scripts.
+   *
+   * @throws {SecretError} if the user's secret cannot be decrypted or stored
+   */
   check(user: RecordView, code: string): CodeCheck {
     const { totp, sealer, entropy, clock } = this.#deps;
-    if (!totp.enabled) return { kind: "accepted", fields: {} };
     const stored = readFields(user, { totp_secret: "", totp_step: 0 });
+    if (!(stored.totp_secret === "" ? totp.enabled : this.isRequired)) return { kind: "accepted", fields: {} };
     if (stored.totp_secret === "") {
       const secret = newTotpSecret(entropy);
       return { kind: "accepted", fields: { totp_secret: sealer.seal(secret) }, enrolledSecret: secret };
     }
-    const secret = sealer.open(stored.totp_secret);
-    if (secret === undefined) {
-      this.#deps.log.warn("Cannot decrypt a TOTP secret: it was encrypted with a different server.encrypt key", {
-        userId: user.id,
-      });
-      return { kind: "rejected" };
-    }
+    const secret = reveal(sealer, stored.totp_secret, "your two-factor secret");
     const step = totpStep({ secret, code, window: totp.window, wallMs: clock.wallMs() });
     if (step === undefined) return this.#checkRecoveryCode(recoveryCodes(secret, user), code);
     const used = Math.max(stored.totp_step, this.#usedSteps.get(user.id) ?? 0);

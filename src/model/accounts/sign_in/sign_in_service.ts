@@ -13,6 +13,7 @@ import { recoveryCodes } from "../credentials/recovery_codes.ts";
 import { isActive } from "../access/permission_set.ts";
 import { STALE_ACCESS_MESSAGE } from "../access/stale_access.ts";
 import type { Sealer } from "../secrets/sealer.ts";
+import { rejectOnSecretError } from "../secrets/secret_error.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { SecondFactor, type Verified } from "./second_factor.ts";
 import type { SignInAge } from "./sign_in_age.ts";
@@ -51,8 +52,6 @@ export interface SignInDeps {
 
 /** Signs users in: limits attempts, verifies their credentials and opens sessions. */
 export class SignIn {
-  /** Whether this server requires two-factor authentication. */
-  readonly usesTotp: boolean;
   /** Password sign-in is disabled on this server. */
   readonly ssoOnly: boolean;
   readonly #deps: SignInDeps;
@@ -64,13 +63,17 @@ export class SignIn {
 
   constructor(deps: SignInDeps) {
     this.#deps = deps;
-    this.usesTotp = deps.totp.enabled;
     this.ssoOnly = deps.ssoOnly ?? false;
     this.#accountLimiter = new AttemptLimiter(ACCOUNT_LIMITS, () => deps.clock.monotonicMs());
     this.#sessionLimiter = new AttemptLimiter(NEW_SESSION_LIMITS, () => deps.clock.monotonicMs());
     this.#deduplicator = new SignInDeduplicator(deps.clock);
     this.#secondFactor = new SecondFactor(deps);
     this.#browsers = new KnownBrowsers({ secret: new ClusterSecret(deps), entropy: deps.entropy });
+  }
+
+  /** Whether enrolled users need a one-time code on this server. */
+  get usesTotp(): boolean {
+    return this.#secondFactor.isRequired;
   }
 
   async signIn(input: SignInInput, caller: Caller): Promise<SignInOutcome> {
@@ -140,9 +143,13 @@ export class SignIn {
       attempt.refund();
       return { kind: "rate_limited", retryAfterSeconds };
     }
-    const code = this.#secondFactor.check(user, totpCode);
+    const code = await rejectOnSecretError(() => this.#secondFactor.check(user, totpCode));
+    if (code.kind !== "accepted") this.#sessionLimiter.refund(user.id);
+    if (code.kind === "unavailable") {
+      this.#reject(caller, { userId, reason: "this server's server.encrypt does not fit the TOTP secret" });
+      return code;
+    }
     if (code.kind === "rejected") {
-      this.#sessionLimiter.refund(user.id);
       failedAttempts.add("one_time_code");
       return this.#reject(caller, { userId, reason: "wrong one-time code" });
     }

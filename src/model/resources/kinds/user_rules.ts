@@ -8,6 +8,8 @@ import {
   permissionsOfRoles,
   type Principal,
   type Rejection,
+  rejectOnSecretError,
+  reveal,
   servicePasswordField,
   sshKeyFields,
 } from "../../accounts/mod.ts";
@@ -69,13 +71,18 @@ export function userRules(
     return { kind: "invalid", fields: change.given.active === false ? { active: reason } : { roles: reason } };
   };
 
-  /** Encrypts changed secrets. Empty values from a caller who cannot read secrets mean "unchanged". */
+  /**
+   * Encrypts changed secrets. Empty values from a caller who cannot read secrets mean "unchanged".
+   *
+   * @throws {SecretError} for an empty value over one that cannot be decrypted, which the caller cannot have seen
+   */
   const sealed = (record: RecordView, given: Partial<UserInput>, { seesSecrets }: { seesSecrets: boolean }) => {
     const stored = readFields(record, { service_password: "", ssh_private_key: "" });
     const changed = SEALED.filter((name) => {
       const text = given[name];
+      if (text === "") return seesSecrets && reveal(sealer, stored[name], `the stored ${name}`) !== "";
       // Encryption uses a random nonce, so re-encrypting the same value would look like a change.
-      return text !== undefined && (text !== "" || seesSecrets) && text !== sealer.open(stored[name]);
+      return text !== undefined && text !== sealer.open(stored[name]);
     });
     return Object.fromEntries(changed.map((name) => [name, sealer.seal(given[name] ?? "")]));
   };
@@ -108,28 +115,29 @@ export function userRules(
       }
       return holdsAll(principal, permissionsOfRoles(node, added(change, "roles"))) ? lastAdmin(change) : OUTRANKED;
     },
-    async store(change): Promise<Stored | Rejection> {
-      const { principal, record, given } = change;
-      const { password, current_password = "", service_password: _service, ssh_private_key: _key, ...open } = given;
-      if (record === undefined) {
-        const prepared = await access.newPassword(password ?? "", { isOwn: true });
-        if (prepared.kind !== "hashed") return prepared;
-        const secrets = { ...prepared.fields, ...servicePasswordField(sealer, entropy) };
-        return { values: { ...open, timezone: open.timezone || timezone, ...secrets } };
-      }
-      const own = isOwn(principal, record);
-      const isGuarded = own &&
-        (password !== undefined || given.email !== undefined || given.oidc_subject !== undefined);
-      const unproved = isGuarded ? await access.checkCurrentPassword(record, current_password) : undefined;
-      if (unproved) return unproved;
-      const changed = password === undefined ? undefined : await access.newPassword(password, { isOwn: own });
-      if (changed !== undefined && changed.kind !== "hashed") return changed;
-      const secrets = sealed(record, given, { seesSecrets: seesSecrets(change) });
-      const link = given.oidc_subject === undefined ? {} : oidcIdentityFields(oidcIssuer ?? "", given.oidc_subject);
-      const quota = given.groups !== undefined && { quota_groups: given.groups }; // See `limitsOf()`.
-      const values = { ...open, ...quota, ...link, ...secrets, ...changed?.fields };
-      return { values: { ...values, ...sshKeyFields(record, values) } };
-    },
+    store: (change) =>
+      rejectOnSecretError(async (): Promise<Stored | Rejection> => {
+        const { principal, record, given } = change;
+        const { password, current_password = "", service_password: _service, ssh_private_key: _key, ...open } = given;
+        if (record === undefined) {
+          const prepared = await access.newPassword(password ?? "", { isOwn: true });
+          if (prepared.kind !== "hashed") return prepared;
+          const secrets = { ...prepared.fields, ...servicePasswordField(sealer, entropy) };
+          return { values: { ...open, timezone: open.timezone || timezone, ...secrets } };
+        }
+        const own = isOwn(principal, record);
+        const isGuarded = own &&
+          (password !== undefined || given.email !== undefined || given.oidc_subject !== undefined);
+        const unproved = isGuarded ? await access.checkCurrentPassword(record, current_password) : undefined;
+        if (unproved) return unproved;
+        const changed = password === undefined ? undefined : await access.newPassword(password, { isOwn: own });
+        if (changed !== undefined && changed.kind !== "hashed") return changed;
+        const secrets = sealed(record, given, { seesSecrets: seesSecrets(change) });
+        const link = given.oidc_subject === undefined ? {} : oidcIdentityFields(oidcIssuer ?? "", given.oidc_subject);
+        const quota = given.groups !== undefined && { quota_groups: given.groups }; // See `limitsOf()`.
+        const values = { ...open, ...quota, ...link, ...secrets, ...changed?.fields };
+        return { values: { ...values, ...sshKeyFields(record, values) } };
+      }),
     /** Serialize and recheck changes that remove an admin, so two admins cannot demote each other concurrently. */
     commit: (change, write) =>
       removesAdmin(change) ? mutex.run(async () => lastAdmin(change) ?? await write()) : write(),

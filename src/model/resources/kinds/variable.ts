@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { Permission, type Rejection } from "../../accounts/mod.ts";
+import { Permission, type Rejection, rejectOnSecretError, type Sealer } from "../../accounts/mod.ts";
 import { line, textOfBytes } from "../../../base/mod.ts";
 import { readFields, type RecordView } from "../../../cluster/records/mod.ts";
 import { zoneAllowed } from "../../templates/mod.ts";
@@ -76,12 +76,13 @@ export const variable = defineKind({
         record !== undefined && local !== undefined && local !== (record.kind === LOCAL) && !hasLegacyLocalMark(record)
           ? LOCAL_STAYS
           : undefined,
-      store({ record, given: { local, value, ...values } }): Stored | Rejection {
-        const placed = storedValue(record, { value, isProtected: values.protected }, sealer);
-        if ((placed.protected_value?.length ?? 0) > SEALED_CHARACTERS_MAX) return TOO_LONG;
-        if (record && hasLegacyLocalMark(record)) return { values: { ...values, ...placed, local } };
-        return { values: { ...values, ...placed }, recordKind: local ? LOCAL : SHARED };
-      },
+      store: ({ record, given: { local, value, ...values } }) =>
+        rejectOnSecretError((): Stored | Rejection => {
+          const placed = storedValue(record, { value, isProtected: values.protected }, sealer);
+          if ((placed.protected_value?.length ?? 0) > SEALED_CHARACTERS_MAX) return TOO_LONG;
+          if (record && hasLegacyLocalMark(record)) return { values: { ...values, ...placed, local } };
+          return { values: { ...values, ...placed }, recordKind: local ? LOCAL : SHARED };
+        }),
       matchesRequest(record, input) {
         if (!isUnchangedSinceCreation(record, "value")) return true; // Do not act as an oracle for a value that has since changed.
         const { value = "" } = Object(input);
@@ -107,7 +108,7 @@ function hasLegacyLocalMark(record: RecordView): boolean {
 function storedValue(
   record: RecordView | undefined,
   given: { readonly value: string | undefined; readonly isProtected: boolean | undefined },
-  sealer: { seal(text: string): string; open(stored: string): string | undefined },
+  sealer: Sealer,
 ): { value?: string; protected_value?: string } {
   const before = readFields(record ?? { fields: {} }, { value: "", protected: false, protected_value: "" });
   if (!(given.isProtected ?? before.protected)) {

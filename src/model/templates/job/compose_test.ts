@@ -34,7 +34,7 @@ Deno.test("Compose keys and spellings set the corresponding fields and no others
     ["ports: [{target: 80, published: '81'}]\nexpose: [53/udp]", { ports: [tcp(81, 80)], expose: ["53/udp"] }],
     ["user: 1000:1000\nworking_dir: /app\ninit: false", { user: "1000:1000", workingDir: "/app", init: false }],
     [`command: sh -c 'a && b' "c \\"d" e\\ f ''`, { command: ["sh", "-c", "a && b", 'c "d', "e f", ""] }],
-    ["command: echo ${{ .var.registry_password }}", { command: ["echo", JOB_VALUES.var.registry_password] }],
+    ["command: echo ${{ .var.registry_password }}", { command: ["echo", String(JOB_VALUES.var.registry_password)] }],
     ["entrypoint: /init -v", { entrypoint: ["/init", "-v"] }],
     ["entrypoint: ''", { entrypoint: [] }],
     ["entrypoint:", {}],

@@ -1,7 +1,7 @@
 import { escapeHtml, escapeJs, escapeQuery } from "./escapers.ts";
 import { printf } from "./printf.ts";
 import { TemplateError } from "./tokens.ts";
-import { isTrue, Missing, numberOf, sizeOf, Text, textOf, type Value, ValueMap } from "./value.ts";
+import { available, isTrue, Missing, numberOf, sizeOf, Text, textOf, type Value, ValueMap } from "./value.ts";
 
 /** A function that templates can call. */
 export interface TemplateFunction {
@@ -207,7 +207,7 @@ function json(value: Value, at: number): Text {
     i === 0 ? '"' : ',"',
     { text: name, name: "a key", escapes: 1 },
     '":',
-    ...json(entry, at).parts,
+    ...json(available(entry, at), at).parts,
   ]);
   return new Text(["{", ...parts, "}"]);
 }

@@ -2,7 +2,7 @@ import { call, costOf } from "./functions.ts";
 import { parseTemplate } from "./parse.ts";
 import type { Block, Expression, Invocation, Jump, Program, Step, Variable } from "./syntax.ts";
 import { TemplateError } from "./tokens.ts";
-import { type DataPart, escaped, isTrue, Missing, textOf, type Value, ValueMap } from "./value.ts";
+import { available, type DataPart, escaped, isTrue, Missing, textOf, type Value, ValueMap } from "./value.ts";
 
 /** Limit of the output, and separately of all values in it. */
 export const RENDERED_CHARACTERS_MAX = 256 * 1024;
@@ -211,7 +211,7 @@ class Renderer {
         return variable.value;
       }
       case "field":
-        return this.#field(expression, dot);
+        return available(this.#field(expression, dot), expression.at);
       case "call": {
         const { called, args, at } = expression;
         const values: Value[] = [];
@@ -220,7 +220,7 @@ class Renderer {
           if (isTrue(values[values.length - 1]) === called.stopsAt) break;
         }
         this.#spend(EXPRESSION_WORK + costOf(called, values), at);
-        return call(called, values, at);
+        return available(call(called, values, at), at);
       }
     }
   }
@@ -247,7 +247,7 @@ interface Scope {
 /** Yields the entries of a map in key order, or the integers below a number. */
 function* entriesOf(value: Value, at: number): Generator<[Value, Value]> {
   if (value instanceof ValueMap) {
-    for (const [key, entry] of value.sorted) yield [value.keyText(key), entry];
+    for (const [key, entry] of value.sorted) yield [value.keyText(key), available(entry, at)];
   } else if (typeof value === "number") {
     for (let i = 0; i < value; i++) yield [i, i];
   } else {

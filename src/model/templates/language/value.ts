@@ -132,6 +132,19 @@ export class Missing {
   }
 }
 
+/** A defined name whose value cannot be read. Unlike other missing values, it is an error in a condition too. */
+export class Unavailable extends Missing {
+  constructor(reason: string) {
+    super(() => reason, 0);
+  }
+}
+
+/** Returns a value that may be used. @throws {TemplateError} if it is {@link Unavailable} */
+export function available(value: Value, at: number): Value {
+  if (value instanceof Unavailable) throw new TemplateError(value.describe(), at);
+  return value;
+}
+
 /** Evaluates a condition: false, 0 and empty values are false. */
 export function isTrue(value: Value): boolean {
   if (value instanceof Text) return value.parts.some((part) => (typeof part === "string" ? part : part.text) !== "");

@@ -25,6 +25,8 @@ esac 2>/dev/null
 END
 cat >"$dir/key"
 cat >"$dir/ssh" <<'END'
+# The server sets knot.keyError if it cannot decrypt the user's key.
+[ -s "$(dirname "$0")/key" ] || git config knot.keyError >&2
 ssh -G "$@" 2>/dev/null | grep -q '^stricthostkeychecking ask' && set -- -o StrictHostKeyChecking=accept-new "$@"
 # Naming one key disables the default keys, so those are named too.
 for key in "$(dirname "$0")/key" ~/.ssh/id_ed25519 ~/.ssh/id_ecdsa ~/.ssh/id_rsa; do

@@ -34,7 +34,7 @@ export function authRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       case "rate_limited":
         throw new ApiError(429, "rate_limited", "Too many failed sign-in attempts; try again later", outcome);
       case "unavailable":
-        throw new ApiError(503, "unavailable", outcome.reason, { retryAfterSeconds: 1 });
+        throw new ApiError(503, outcome.code ?? "unavailable", outcome.reason, { retryAfterSeconds: 1 });
     }
   };
 

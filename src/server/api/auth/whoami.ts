@@ -62,7 +62,9 @@ export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       if (outcome.kind !== "updated") throw rejectionError(outcome, "user");
       setCopiesHeader(c, outcome);
     }
-    return { service_password: access.secrets(principal)?.service_password ?? "" };
+    const { service_password, secrets_error = "" } = access.secrets(principal) ?? { service_password: "" };
+    if (service_password === undefined) throw new ApiError(503, "wrong_encryption_key", secrets_error);
+    return { service_password };
   };
 
   const access = auth.signedIn();

@@ -44,13 +44,14 @@ const NO_SECRETS = { service_password: "", ssh_private_key: "" };
 
 /** The schema of what {@link extraUserFields} adds. */
 export function extraUserSchema({ isListed }: { isListed: boolean }): z.ZodRawShape {
-  const texts = isListed ? [] : [...Object.keys(NO_SECRETS), "totp_secret"];
+  const secret = z.string().optional().describe("Absent if this server cannot decrypt it; see secrets_error");
+  const secrets = { service_password: secret, ssh_private_key: secret, secrets_error: z.string().optional() };
   return {
     current: z.boolean(),
     sso_expires_at: z.string().optional(),
     ...UsageBody.shape,
     number_spaces_deployed_in_zone: number,
-    ...Object.fromEntries(texts.map((name) => [name, z.string()])),
+    ...!isListed && { ...secrets, totp_secret: z.string() },
   };
 }
 

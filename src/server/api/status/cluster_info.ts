@@ -1,6 +1,13 @@
 import { z } from "zod";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
-import { isGone, keyFingerprints, type MemberStatus, type Node, problemJson } from "../../../cluster/node/mod.ts";
+import {
+  isGone,
+  keyFingerprints,
+  type MemberStatus,
+  type Node,
+  problemJson,
+  settingsSummary,
+} from "../../../cluster/node/mod.ts";
 import { isCordoned, type Space } from "../../../model/spaces/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import type { ApiDeps } from "../deps.ts";
@@ -31,10 +38,12 @@ export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMi
     }, async (c) => {
       const seenBy = isEnabled(c.req.query("opinions")) ? await viewsOfEach(node) : undefined;
       const spacesByServer = Map.groupBy(spaces.service.list(OPERATOR), (space) => space.node_id);
-      const members = node.status().members.map((member) =>
+      const status = node.status();
+      const members = status.members.map((member) =>
         memberBody(member, {
           spaces: spacesByServer.get(member.id) ?? [],
           isCordoned: isCordoned(node, member.id),
+          settings: settingsSummary(member, status.problems),
           nowMs: clock.wallMs(),
           seenBy: seenBy && (seenBy.get(member.id) ?? {}),
         })
@@ -56,7 +65,8 @@ export function clusterInfoRoutes({ node, clock, spaces }: ApiDeps, auth: AuthMi
 /** Serializes a member. `metadata` has only string values and omits unknown ones. */
 function memberBody(
   member: MemberStatus,
-  { spaces, isCordoned, nowMs, seenBy }: {
+  { spaces, isCordoned, nowMs, seenBy, settings }: {
+    settings: string;
     isCordoned: boolean;
     spaces: readonly Space[];
     nowMs: number;
@@ -78,6 +88,7 @@ function memberBody(
     in_sync: member.inSync?.toString(),
     self: String(member.self),
     problem: member.problem,
+    settings,
     cordoned: String(isCordoned),
     full_disk: advertised?.services?.fullDisk || undefined,
     packets_blocked: String(member.packetsBlocked),

@@ -26,7 +26,7 @@ export function servicePasswordRoutes(site: Site): Hono<SignedIn> {
   const versionOf = (userId: string) => site.node.get("user", userId)?.timestampOf("service_password") ?? "";
   const routes = new Hono<SignedIn>();
   routes.get("/", (c) => {
-    const password = access.secrets(c.var.principal)?.service_password ?? "";
+    const { service_password: password, secrets_error } = access.secrets(c.var.principal) ?? { service_password: "" };
     const content = (
       <>
         <PageTitle title="Service password" up={{ label: "My account", path: "/account" }} />
@@ -35,7 +35,9 @@ export function servicePasswordRoutes(site: Site): Hono<SignedIn> {
             <p>
               Templates use this password as <code>.user.service_password</code>. It does not sign you in to knot.
             </p>
-            {password === ""
+            {password === undefined
+              ? <p class="notice bad" role="alert">{secrets_error}</p>
+              : password === ""
               ? <p class="notice warn">You have no service password, so templates receive an empty one.</p>
               : <CommandLine command={password} />}
           </div>

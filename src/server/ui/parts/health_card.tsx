@@ -1,5 +1,5 @@
 import type { Child, FC } from "hono/jsx";
-import type { NodeStatus } from "../../../cluster/node/mod.ts";
+import { type NodeStatus, serverName, settingsSummary } from "../../../cluster/node/mod.ts";
 import { clusterSummary } from "../cluster_summary.ts";
 import { asSentence } from "../form_errors.ts";
 
@@ -74,5 +74,16 @@ export function clusterChecks(status: NodeStatus): HealthCheck[] {
     check(alive, "alive"),
     check(inSync, "in sync"),
     { isOk: true, text: `Running ${versions.length === 1 ? "version" : "versions"} ${versions.join(", ")}` },
+    ...total > 1 ? [settingsCheck(status)] : [],
   ];
+}
+
+function settingsCheck({ members, problems }: NodeStatus): HealthCheck {
+  const bySummary = Map.groupBy(members, (member) => settingsSummary(member, problems));
+  const findings = (["different", "unknown"] as const).filter((summary) => bySummary.has(summary))
+    .map((summary) => `${summary} on ${bySummary.get(summary)!.map(serverName).join(", ")}`);
+  return {
+    isOk: !bySummary.has("different"),
+    text: `Settings are ${findings.join(", and ") || "the same on all servers"}`,
+  };
 }

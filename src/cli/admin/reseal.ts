@@ -1,0 +1,74 @@
+import { Command, InvalidArgumentError } from "commander";
+import { pause, printable, systemClock } from "../../base/mod.ts";
+import type { Admin } from "../../ops/admin/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io/io.ts";
+import type { WithAdmin } from "./connection.ts";
+
+/** Long enough for a member to restart. */
+const DEFAULT_TIMEOUT_SECONDS = 30;
+const POLL_INTERVAL_MS = 500;
+
+const HELP = `
+To replace server.encrypt without downtime, restart one server at a time after steps 1, 2 and 4:
+  1. Add the output of "knot genkey" to server.encrypt_previous on every server.
+  2. Swap the two keys on every server, so that server.encrypt is the new one.
+  3. Run this command on one server. It is safe to interrupt and repeat.
+  4. Remove the old key from every server. Keep a copy for older backups.
+
+The command also encrypts secrets that were stored before server.encrypt was set.`;
+
+interface Flags {
+  readonly timeout: number;
+  readonly acceptLoss?: true;
+}
+
+/** `knot admin reseal`: re-encrypts all stored secrets with `server.encrypt`. */
+export function adminResealCommand(io: Io, withAdmin: WithAdmin): Command {
+  const command = new Command("reseal")
+    .description("re-encrypt all stored secrets with server.encrypt, so that previous keys can be removed")
+    .option("--timeout <SECONDS>", "time to wait for other servers", parseSeconds, DEFAULT_TIMEOUT_SECONDS)
+    .option("--accept-loss", "a key is lost: let users replace the secrets that no server can decrypt")
+    .addHelpText("after", HELP);
+  return command.action((flags: Flags) => withAdmin(command, (admin) => reseal(io, admin, flags)));
+}
+
+/** Repeats steps until every server has confirmed, or until nothing has changed for the timeout. */
+async function reseal(io: Io, admin: Admin, { timeout, acceptLoss }: Flags): Promise<string> {
+  let total = 0, shown = "", changedMs = systemClock.monotonicMs();
+  for (let isFirst = true;; isFirst = false) {
+    const outcome = await admin.reseal({ acceptLoss: isFirst && acceptLoss === true });
+    if (outcome.kind === "failed") throw new CommandFailure(`Cannot reseal: ${outcome.reason}`);
+    const { resealed, remaining, unreadable } = outcome, waitingFor = outcome.waitingFor.map((line) => printable(line));
+    total += resealed;
+    if (remaining === 0 && waitingFor.length === 0) return conclude({ total, unreadable });
+    const progress = waitingFor.length > 0
+      ? waitingFor.map((line) => `Waiting: ${line}\n`).join("")
+      : `Re-encrypted ${total} secrets, ${remaining} to go\n`;
+    if (progress !== shown) io.stderr(shown = progress);
+    if (resealed > 0) changedMs = systemClock.monotonicMs();
+    else if (systemClock.monotonicMs() - changedMs < timeout * 1000) await pause(systemClock, POLL_INTERVAL_MS);
+    else {
+      throw new CommandFailure([
+        `The reseal is incomplete after ${timeout} s without progress. Keep the old key, and run the command again`,
+        ...waitingFor,
+      ]);
+    }
+  }
+}
+
+function conclude({ total, unreadable }: { total: number; unreadable: number }): string {
+  const done = `Re-encrypted ${total} replicated secrets, and every server has re-encrypted its local ones`;
+  if (unreadable === 0) {
+    return `${done}.\nYou can remove server.encrypt_previous now. Take a new backup: older ones need the old key.`;
+  }
+  throw new CommandFailure([
+    `${done}, but no key of this server decrypts ${unreadable} others (see "knot admin check")`,
+    "Add their key to server.encrypt_previous and run the command again, or add --accept-loss if that key is lost",
+  ]);
+}
+
+function parseSeconds(text: string): number {
+  if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError("It must be a whole number of seconds.");
+  return Number(text);
+}
