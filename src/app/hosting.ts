@@ -50,7 +50,7 @@ import {
   SpaceService,
   SpaceSharing,
 } from "../model/spaces/mod.ts";
-import type { Spaces } from "../runtime/subsystem/mod.ts";
+import { OperationService, type Spaces } from "../runtime/subsystem/mod.ts";
 import { portEnvironment } from "../server/proxy/mod.ts";
 import { SshServer } from "../server/ssh/mod.ts";
 import { createSnapshots, type SnapshotBackend } from "../runtime/snapshots/mod.ts";
@@ -271,6 +271,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
 
   return {
     service,
+    operations: new OperationService({ node, audit, moves: moves.service, snapshots }),
     moves: moves.service,
     snapshots,
     maintenance: maintenance.service,

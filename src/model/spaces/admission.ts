@@ -3,7 +3,6 @@ import type { Node } from "../../cluster/node/mod.ts";
 import type { RecordView } from "../../cluster/records/mod.ts";
 import type { Template } from "../resources/mod.ts";
 import { SCHEDULERS } from "../templates/mod.ts";
-import { rejectWhileMoving } from "./move.ts";
 import type { RunPolicies } from "./policy.ts";
 import { fitsComputeQuota, type Quota, type QuotaDeps, quotaOf, usesCompute } from "./quota.ts";
 import { canHost, describeClosedHosts, hostsFor } from "./placement.ts";
@@ -11,6 +10,7 @@ import { type LifecycleAction, type Space, type SpaceStatus, statusOf } from "./
 import { isStranded } from "./stranded.ts";
 import { findExcludedShare } from "./template_access.ts";
 import { checkStartAgainstTemplate } from "./updates.ts";
+import { conflictOf } from "./conflicts.ts";
 
 /** The remedy if a single space exceeds the limit. */
 const ASK_ADMIN = "ask an admin for more";
@@ -27,8 +27,8 @@ export function checkAction(deps: AdmissionDeps, space: Space, action: Lifecycle
   if (action === "stop") {
     return status === "stopped" ? { kind: "wrong_state", reason: "The space is not running" } : undefined;
   }
-  const moving = rejectWhileMoving(space);
-  if (moving !== undefined) return moving;
+  const conflict = conflictOf(node, space, action === "update" ? "update" : "start");
+  if (conflict !== undefined) return conflict;
   if (action === "restart" && !isActive) {
     return { kind: "wrong_state", reason: "The space is not running. Start it instead" };
   }

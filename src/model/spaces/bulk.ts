@@ -1,7 +1,7 @@
 /** Stops or updates many spaces, each with the checks and the audit entry of a single request. */
 import { z } from "zod";
 import { OPERATOR, type Principal, type Rejection, type UpdateOutcome } from "../accounts/mod.ts";
-import { check, forEachYielding, pause } from "../../base/mod.ts";
+import { check, forEachYielding } from "../../base/mod.ts";
 import type { WriteOptions } from "../../cluster/node/mod.ts";
 import { checkAction, invalid } from "./admission.ts";
 import { authorize, canManageFor } from "./authorize.ts";
@@ -12,13 +12,14 @@ import type { ChangeDeps } from "./change.ts";
 import { findSpace, type Space, statusOf } from "./space.ts";
 import { isComparisonPending } from "./spec_hash.ts";
 import { checkStoppedUpdate, isOutdated, isUpdating } from "./updates.ts";
+import { waitUntil } from "./wait.ts";
 
 /** This many IDs fit into a request body. A filter has no limit. */
 export const BULK_IDS_MAX = 1_000;
 /** Concurrent requests, whose writes share commits. */
 const BATCH_SIZE = 16;
 /** Hosts compare their containers with a changed template within about a second. */
-const COMPARISON_TIMEOUT_MS = 10_000, COMPARISON_POLL_MS = 250;
+const COMPARISON_TIMEOUT_MS = 10_000;
 
 /** An action and the spaces that it applies to. Unknown keys are errors, because they would widen the selection. */
 export const BulkRequest = z.strictObject({
@@ -121,9 +122,7 @@ export class BulkAction {
       return space !== undefined && this.#isUncompared(space) && !isUpdating(space) &&
         hostStateOf(node, space) === "reachable";
     };
-    for (let waitedMs = 0; waitedMs < COMPARISON_TIMEOUT_MS && ids.some(isAwaited); waitedMs += COMPARISON_POLL_MS) {
-      await pause(clock, COMPARISON_POLL_MS);
-    }
+    await waitUntil(node, ids, () => !ids.some(isAwaited), { clock, timeoutMs: COMPARISON_TIMEOUT_MS });
   }
 
   #isUncompared(space: Space): boolean {

@@ -8,8 +8,8 @@ import { type Space, spaceOf } from "./space.ts";
 
 /**
  * Something that a user does to a space. `start` includes restarts, and `relocate` is a change of its template or server.
- * `snapshot` includes a fork of its current files. `write_files` is `knot spaces cp`, the file API and SFTP. `shell` is
- * every way to run a program: commands, terminals, SSH and the browser editor.
+ * `snapshot` includes a fork of its current files. `write_files` is `knot spaces cp`, imports and the file API. `shell`
+ * is every way to run a program: commands, terminals, SSH and the browser editor. `sftp` is a session within SSH.
  */
 export type Access =
   | "start"
@@ -25,7 +25,8 @@ export type Access =
   | "rebuild"
   | "read_files"
   | "write_files"
-  | "shell";
+  | "shell"
+  | "sftp";
 
 /** The accesses that no operation on a space's volumes can run beside. */
 const VOLUME_ACCESSES = [
@@ -50,18 +51,20 @@ export const CONFLICTS = {
   move: [...VOLUME_ACCESSES, "start"],
   /** A restore that is requested during a snapshot waits for it. */
   snapshot: ["relocate", "transfer"],
-  /** Also a fork or recovery. Whatever a program wrote now would stay behind in the volumes that are replaced. */
-  restore: [...VOLUME_ACCESSES, "shell"],
+  /** Whatever a program wrote now would stay behind in the volumes that are replaced. */
+  restore: [...VOLUME_ACCESSES, "shell", "sftp"],
+  /** Also a recovery. A start waits until the new space has its files, and so does a login. */
+  fork: VOLUME_ACCESSES,
   /** The rest of the space is unaffected, so its programs keep running. */
-  path_restore: VOLUME_ACCESSES,
+  path_restore: [...VOLUME_ACCESSES, "sftp"],
   /** A rebuild supersedes a setup. */
   setup: ["setup"],
   /** A file that is copied into the old dev container would be lost with it. */
-  rebuild: ["setup", "rebuild", "write_files"],
+  rebuild: ["setup", "rebuild", "write_files", "sftp"],
   /** A drain is copying the shared volume with another space. */
   sibling_move: ["start", "update", "restore", "write_files"],
   /** Another space is restoring a path in the shared volume. */
-  sibling_restore: ["restore", "write_files"],
+  sibling_restore: ["restore", "write_files", "sftp"],
 } as const satisfies Record<string, readonly Access[]>;
 
 /** A rejection that names the operation in the way. */
@@ -102,7 +105,7 @@ function operationsInProgress(node: Pick<Node, "get">, space: Space): RecordedOp
 }
 
 function rowOf({ restore }: Space, { kind }: RecordedOperation): keyof typeof CONFLICTS {
-  if (kind === "fork" || kind === "recovery") return "restore";
+  if (kind === "recovery") return "fork";
   return kind === "restore" && restore?.action.kind === "path" ? "path_restore" : kind;
 }
 

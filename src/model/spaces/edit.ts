@@ -3,13 +3,12 @@ import { check } from "../../base/mod.ts";
 import type { Value, WriteOptions } from "../../cluster/node/mod.ts";
 import { checkSetupSupport } from "../resources/mod.ts";
 import { checkCustomFields, checkTemplate, checkTemplateChange, invalid } from "./admission.ts";
-import { rejectWhileMoving } from "./move.ts";
 import { auditSpace, type ChangeDeps, newRequestId } from "./change.ts";
 import { describeClosedHosts, hostsFor } from "./placement.ts";
 import { NEVER_STARTED, type Space, statusOf } from "./space.ts";
 import { SpaceChange } from "./space_input.ts";
 import { checkTemplateAccess } from "./template_access.ts";
-import { rejectWhileRestoring } from "./snapshot_state.ts";
+import { conflictOf } from "./conflicts.ts";
 
 /** Applies {@link SpaceChange} input. The caller authorizes the edit and holds the owner's quota lock. */
 export async function editSpace(
@@ -27,8 +26,9 @@ export async function editSpace(
     given.template_id ?? space.template_id,
   );
   const node_id = selected_node_id ?? space.node_id;
-  const moving = rejectWhileMoving(space) ?? rejectWhileRestoring(space);
-  if (moving && (node_id !== space.node_id || (template && template.id !== space.template_id))) return moving;
+  const isRelocation = node_id !== space.node_id || (template && template.id !== space.template_id);
+  const conflict = isRelocation && conflictOf(node, space, "relocate");
+  if (conflict) return conflict;
   if (given.template_id !== undefined && given.template_id !== space.template_id) {
     const rejection = checkTemplate(node, template, node.get("user", space.user_id)) ??
       checkTemplateChange(deps, { ...space, node_id }, template!);

@@ -60,6 +60,8 @@ export { hostForCopy, lostNameOf, recoverSpace } from "./fork.ts";
 export * from "./snapshot_state.ts";
 export { newRequestId } from "./change.ts";
 export { type Access, conflictOf, CONFLICTS } from "./conflicts.ts";
+export { cancelOperation } from "./cancel.ts";
+export { waitForChange, waitUntil } from "./wait.ts";
 export * from "./operation.ts";
 export * from "./operations.ts";
 export { setupRunId } from "./setup_operation.ts";

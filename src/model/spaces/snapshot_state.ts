@@ -37,12 +37,16 @@ const RestoreState = z.object({
   /** The space keeps running while `restoring`, and must not run while `switching` to other volumes. */
   phase: z.enum(["restoring", "switching", "done", "failed"]),
   reason: z.string(),
+  /** The runtime names of the new volumes, and the space's container from before their creation. */
+  filling: z.object({ volumes: z.array(z.string()), container_id: z.string() }).optional(),
   /** Set while `switching`: the volumes before and after, and whether the space was running. */
   change: z.object({ from: Names, to: Names, run: z.boolean() }).optional(),
   /** Reverts the last restore that changed anything. */
   undo: RestoreAction.optional(),
   /** That restore was itself an undo, so `undo` redoes the one before it. */
   is_undone: z.boolean().optional(),
+  /** `undo` overwrites files in a volume of the owner. */
+  is_undo_shared: z.boolean().optional(),
   /** The restore of a path has begun to overwrite files, so it can no longer be cancelled. */
   is_overwriting: z.boolean().optional(),
 });
@@ -122,14 +126,6 @@ export function blockedByRestore(space: SnapshotFields): string | undefined {
   }
   if (isRestoring(space)) return undefined;
   return `The space has no files yet. ${space.restore_state?.reason}. Restore one of its snapshots to retry.`;
-}
-
-/** Returns the rejection for changes that conflict with a restore in progress. */
-export function rejectWhileRestoring(
-  space: SnapshotFields & { readonly name: string },
-): { readonly kind: "wrong_state"; readonly reason: string } | undefined {
-  if (!isRestoring(space)) return undefined;
-  return { kind: "wrong_state", reason: `Space "${space.name}" is being restored. Wait for the restore to finish` };
 }
 
 /** Checks whether a space that still exists has taken this one's place. */

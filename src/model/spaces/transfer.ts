@@ -15,11 +15,10 @@ import { auditedFields } from "./audited_fields.ts";
 import { authorize } from "./authorize.ts";
 import { handoverFields } from "./handover.ts";
 import { findUser } from "./lookup.ts";
-import { rejectWhileMoving } from "./move.ts";
 import type { ChangeDeps } from "./change.ts";
 import { usesCompute } from "./quota.ts";
 import { detailsOf, findSpace, type Space } from "./space.ts";
-import { rejectWhileRestoring } from "./snapshot_state.ts";
+import { conflictOf } from "./conflicts.ts";
 
 /** A taken name is retried with `-1` to `-10`, as in upstream knot. */
 const SUFFIXES = 10;
@@ -50,7 +49,7 @@ export async function transferSpace(
     if (recipient === undefined || recipient.fields.active === false) {
       return invalid("user_id", `"${checked.value.user_id}" is not an active user`);
     }
-    return checkSpace(deps, space) ?? rejectWhileMoving(space) ?? rejectWhileRestoring(space) ??
+    return checkSpace(deps, space) ?? conflictOf(node, space, "transfer") ??
       checkRecipient(deps, space, recipient) ??
       await changeOwner(deps, principal, { space, recipient, write });
   });

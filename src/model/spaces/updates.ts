@@ -2,12 +2,11 @@
 import { OPERATOR, type Rejection } from "../accounts/mod.ts";
 import { mixedVersionError } from "../../cluster/node/mod.ts";
 import { SCHEDULERS } from "../templates/mod.ts";
-import { rejectWhileMoving } from "./move.ts";
 import type { QuotaDeps } from "./quota.ts";
-import { rejectWhileRestoring } from "./snapshot_state.ts";
 import { hasNewTemplate, type LifecycleAction, type Space, statusOf } from "./space.ts";
 import { isUpdateAvailable } from "./spec_hash.ts";
 import { checkTemplateAccess, receivesTemplateValues } from "./template_access.ts";
+import { conflictOf } from "./conflicts.ts";
 
 type UpdateDeps = Pick<QuotaDeps, "node" | "resources">;
 
@@ -61,7 +60,7 @@ export function checkStoppedUpdate({ node }: UpdateDeps, space: Space): Rejectio
   const members = node.status().members.filter(({ id }) => id === space.node_id);
   const reason = mixedVersionError({ members }, "rollouts", "Updating a space without starting it");
   if (reason !== undefined) return { kind: "wrong_state", reason };
-  return rejectWhileMoving(space) ?? rejectWhileRestoring(space) ??
+  return conflictOf(node, space, "update") ??
     checkTemplateAccess(node, space, "cannot be updated");
 }
 

@@ -11,7 +11,14 @@ import {
 } from "../../model/accounts/mod.ts";
 import { BoundedMap, type CancelTimer, type Clock } from "../../base/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { authorize, type ConnectAction, findSpace, type Space } from "../../model/spaces/mod.ts";
+import {
+  type Access,
+  authorize,
+  conflictOf,
+  type ConnectAction,
+  findSpace,
+  type Space,
+} from "../../model/spaces/mod.ts";
 import { ConnectError, type ConnectOptions, type ConnectRequest, spaceMoved } from "./connection.ts";
 
 /** Interval at which open connections are authorized again. Polling also catches credentials that expire. */
@@ -19,6 +26,7 @@ const RECHECK_INTERVAL_MS = 1_000;
 /** Pages and clients repeat some actions every few seconds, so those are audited once per period. */
 const AUDIT_PERIOD_MS = 10 * 60_000;
 const ALWAYS_AUDITED: readonly ConnectAction[] = ["terminal", "ssh", "exec", "files", "export"];
+const SHELL_ACTIONS: readonly ConnectAction[] = ["terminal", "ssh", "editor", "exec"];
 /** Exceeding this bound only causes repeated audit entries. */
 const RECENT_AUDITS_MAX = 10_000;
 
@@ -36,7 +44,10 @@ interface Watch {
   readonly onRevoked: (error: ConnectError) => void;
 }
 
-/** Authorizes and audits connections, and revokes them when their session, token, key, user, permission or share ends. */
+/**
+ * Authorizes and audits connections, and revokes them when their session, token, key, user, permission or share ends.
+ * It also rejects and revokes the connections that conflict with an operation, such as a terminal during a restore.
+ */
 export class AccessGuard {
   readonly #deps: AccessGuardDeps;
   readonly #watches = new Set<Watch>();
@@ -50,29 +61,31 @@ export class AccessGuard {
   /**
    * Authorizes a request against the current records, and returns its space.
    *
-   * @throws {ConnectError} `not_found`, `forbidden` or `unavailable`
+   * @throws {ConnectError} `not_found`, `forbidden` or `unavailable`; `rejected` for a conflict
    */
   check(request: ConnectRequest): Space {
     const space = findSpace(this.#deps.node, request.spaceId);
     if (space === undefined) throw notFound();
     this.#requireRecentSignIn(request.caller?.userId);
     this.#require(this.#principalOf(request), space, request.action);
+    this.rejectConflict(space, accessOf(request));
     return space;
   }
 
   /**
    * Authorizes a new connection, and audits it unless the caller owns the space.
    *
-   * @throws {ConnectError} `not_found`, `forbidden` or `unavailable`
+   * @throws {ConnectError} `not_found`, `forbidden` or `unavailable`; `rejected` for a conflict
    */
   admit(
     principal: Principal | undefined,
     space: Space,
     action: ConnectAction,
-    { isResume }: ConnectOptions = {},
+    { isResume, isWrite }: ConnectOptions = {},
   ): void {
     this.#requireRecentSignIn(principal?.userId);
     this.#require(principal, space, action);
+    this.rejectConflict(space, accessOf({ action, isWrite }));
     if (principal?.userId === space.user_id) return;
     const name = typeof action === "string" ? action : `web port ${action.webPort}`;
     const isFrequent = isResume || !ALWAYS_AUDITED.includes(action);
@@ -85,6 +98,12 @@ export class AccessGuard {
     this.#deps.accounts.audit.record(
       principal ? auditEventOf(principal, event) : { ...event, actor: "", actorType: "User" },
     );
+  }
+
+  /** @throws {ConnectError} `rejected` if an access conflicts with an operation in progress */
+  rejectConflict(space: Space, access: Access | undefined): void {
+    const conflict = access && conflictOf(this.#deps.node, space, access);
+    if (conflict) throw new ConnectError("rejected", conflict.reason);
   }
 
   /**
@@ -170,8 +189,9 @@ export class AccessGuard {
         if (space.node_id !== watch.hostId) this.#revoke(watch, spaceMoved(space));
       } catch (cause) {
         const reason = this.#expiryOf(watch.request.caller?.userId) ?? ACCESS_ENDED;
-        if (cause instanceof ConnectError && cause.code === "unavailable") this.#revoke(watch, cause);
-        else this.#revoke(watch, new ConnectError("forbidden", reason, { cause }));
+        if (cause instanceof ConnectError && ["unavailable", "rejected"].includes(cause.code)) {
+          this.#revoke(watch, cause);
+        } else this.#revoke(watch, new ConnectError("forbidden", reason, { cause }));
       }
     }
     this.#schedule();
@@ -181,6 +201,11 @@ export class AccessGuard {
     this.#watches.delete(watch);
     watch.onRevoked(error);
   }
+}
+
+/** Returns a connection's column in the conflict table. Nothing conflicts with those that only read. */
+function accessOf({ action, isWrite }: Pick<ConnectRequest, "action" | "isWrite">): Access | undefined {
+  return SHELL_ACTIONS.includes(action) ? "shell" : isWrite ? "write_files" : undefined;
 }
 
 function notFound(): ConnectError {

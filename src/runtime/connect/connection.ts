@@ -43,6 +43,8 @@ export interface ConnectOptions {
   readonly sshKey?: string;
   /** Marks an attempt to resume a session. Clients retry every second, so not every attempt is audited. */
   readonly isResume?: boolean;
+  /** Whether a `files` connection changes files. An entry server that runs knot 0.4 does not say. */
+  readonly isWrite?: boolean;
 }
 
 /** A serializable description of who wants which access. Holds record IDs, never secrets. */

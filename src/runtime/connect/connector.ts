@@ -1,7 +1,7 @@
 import type { Principal } from "../../model/accounts/mod.ts";
 import { type Clock, withTimeout } from "../../base/mod.ts";
 import type { LogLine, LogOptions, PullProgress } from "../drivers/mod.ts";
-import { type ConnectAction, rejectWhileMoving, type Space } from "../../model/spaces/mod.ts";
+import type { ConnectAction, Space } from "../../model/spaces/mod.ts";
 import type { AccessGuard } from "./access_guard.ts";
 import { type ActivitySink, withActivity } from "./activity.ts";
 import { archiveVolumes, type ExportedVolume, exportVolumes, writeFiles } from "./archives.ts";
@@ -116,8 +116,14 @@ export class SpaceConnector implements Connector {
       void command.ended.then(() => this.#commands.delete(command));
       return command;
     };
+    // The guard has checked every other connection. The file API runs commands, of which a host cannot tell the purpose.
+    const rejectUnannouncedWrite = () => {
+      const isUnannounced = request.action === "files" && request.isWrite === undefined;
+      if (isUnannounced) this.#deps.guard.rejectConflict(localSpaces.hosted(spaceId), "write_files");
+    };
     return {
       exec(command) {
+        rejectUnannouncedWrite();
         if (command.service !== undefined) return execInService(running(), command.service, command).then(track);
         // scp, rsync and git resolve remote paths against the home directory.
         const isSshCommand = request.action === "ssh" && command.command.length > 0;
@@ -139,13 +145,10 @@ export class SpaceConnector implements Connector {
       usage: () => inside(({ driver, instance }) => driver.usage(instance)),
       pullProgress: () => Promise.resolve(pullProgress(spaceId)),
       readFiles: (path) => inside(({ driver, instance }) => driver.files.read(instance, path)),
-      writeFiles: (target, archive) =>
-        inside((local) => {
-          // Engines also write into stopped containers, and such files would miss the copy.
-          const moving = rejectWhileMoving(local.space);
-          if (moving) throw new ConnectError("rejected", moving.reason);
-          return writeFiles(local, target, archive);
-        }),
+      writeFiles(target, archive) {
+        rejectUnannouncedWrite();
+        return inside((local) => writeFiles(local, target, archive));
+      },
       isDirectory: (path) => inside(({ driver, instance }) => driver.files.isDirectory(instance, path)),
       exportVolumes: async () => {
         const stored = await this.#deps.storedVolumes(localSpaces.hosted(spaceId), signal);

@@ -2,7 +2,7 @@ import type { Login } from "../agent/mod.ts";
 import { type Clock, pause } from "../../base/mod.ts";
 import type { DriverInstance, DriverRegistry } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { findSpace, hasNewOwner, type Space, statusOf } from "../../model/spaces/mod.ts";
+import { findSpace, hasNewOwner, type Space, statusOf, waitForChange } from "../../model/spaces/mod.ts";
 import { ConnectError, type ExecRequest, type LocalSpace, spaceMoved } from "./connection.ts";
 import { agentLogin, drainProcesses, launch, type LaunchDefaults, type LaunchedProcess } from "./launch.ts";
 
@@ -63,7 +63,7 @@ export class LocalSpaces {
       const space = this.hosted(spaceId);
       const status = statusOf(space);
       const hasDriver = drivers.available.some(({ name }) => name === space.state?.engine);
-      if (status === "starting") await nextChange(node, spaceId, signal);
+      if (status === "starting") await waitForChange(node, spaceId, { clock, signal });
       else if (status !== "running") {
         throw space.state?.reason ? new ConnectError("not_running", space.state.reason) : notRunning(space);
       } else if (!hasDriver && clock.monotonicMs() < deadlineMs) await pause(clock, DRIVER_POLL_MS, signal);
@@ -118,18 +118,4 @@ export class LocalSpaces {
 
 function notRunning({ name }: Space): ConnectError {
   return new ConnectError("not_running", `Space "${name}" is not running. Start it first`);
-}
-
-function nextChange(node: Node, spaceId: string, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const done = () => {
-      unsubscribe();
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    const unsubscribe = node.onChange(({ kind, id }) => {
-      if (kind === "space" && id === spaceId) done();
-    });
-    signal.addEventListener("abort", done);
-  });
 }

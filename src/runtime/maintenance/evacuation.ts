@@ -3,10 +3,10 @@
 import { pause } from "../../base/mod.ts";
 import { OPERATOR, type Rejection } from "../../model/accounts/mod.ts";
 import {
+  conflictOf,
   findSpace,
   isInProgress,
   moveStatusOf,
-  rejectWhileRestoring,
   type Space,
   type SpaceService,
   statusOf,
@@ -105,8 +105,8 @@ export class Evacuation {
     if (space?.node_id !== this.#deps.nodeId) {
       return { status: "moved", message: space ? "Moved by another request" : "Deleted in the meantime" };
     }
-    const restoring = rejectWhileRestoring(space);
-    if (restoring) throw new Error(restoring.reason);
+    const conflict = conflictOf(this.#deps.node, space, "move");
+    if (conflict) throw new Error(conflict.reason);
     const volumes = await this.#userVolumesOf(space), bindings = volumes.map(({ binding }) => binding);
     const preferredId = [...this.#copied.values()].at(0)?.to.node_id;
     const targets = await findTargets(this.#deps, space, { limits, bindings, preferredId });

@@ -1,7 +1,7 @@
 /** The source's side of one move. */
 
 import { isDeepStrictEqual } from "node:util";
-import { type Clock, type Entropy, pause } from "../../base/mod.ts";
+import type { Clock, Entropy } from "../../base/mod.ts";
 import { type ByteStream, receiveValues, sendBytes, sendJson } from "../../channels/mod.ts";
 import type { Driver, DriverName, VolumeAccess } from "../drivers/mod.ts";
 import type { Node, Value, Write } from "../../cluster/node/mod.ts";
@@ -16,7 +16,7 @@ import {
   type VolumeCopies,
   type VolumeLosses,
 } from "../volumes/mod.ts";
-import { findSpace, type MoveState, newRequestId, type Space } from "../../model/spaces/mod.ts";
+import { findSpace, type MoveState, newRequestId, type Space, waitUntil } from "../../model/spaces/mod.ts";
 import { ArchiveDigest } from "./archive_digest.ts";
 import { describeMismatch, listBucket, type ListingDigest, listVolume } from "./listing.ts";
 import {
@@ -32,7 +32,6 @@ import { freeze, handOver, obstacleTo } from "./transitions.ts";
 
 /** Covers a start that was already in progress, and a long grace period. */
 const SETTLE_TIMEOUT_MS = 15 * 60_000;
-const SETTLE_POLL_MS = 100;
 
 /** The dependencies of an {@link OutgoingMove}. */
 export interface SenderDeps extends InventoryDeps {
@@ -218,12 +217,9 @@ export class OutgoingMove {
   }
 
   async #awaitPhase(phases: readonly string[]): Promise<void> {
-    for (let waitedMs = 0; !this.#isInPhase(phases); waitedMs += SETTLE_POLL_MS) {
-      if (waitedMs >= SETTLE_TIMEOUT_MS) {
-        throw new Error(`The space is still ${this.#space().state?.phase} after ${waitedMs / 60_000} minutes`);
-      }
-      await pause(this.#deps.clock, SETTLE_POLL_MS, this.#abort.signal);
-    }
+    const { node, clock } = this.#deps, limits = { clock, signal: this.#abort.signal, timeoutMs: SETTLE_TIMEOUT_MS };
+    if (await waitUntil(node, [this.#spaceId], () => this.#isInPhase(phases), limits)) return;
+    throw new Error(`The space is still ${this.#space().state?.phase} after ${SETTLE_TIMEOUT_MS / 60_000} minutes`);
   }
 
   /** Checks that the reconciler has handled the last request and reached one of the phases. */

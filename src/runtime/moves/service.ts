@@ -12,19 +12,19 @@ import {
   type UpdateOutcome,
 } from "../../model/accounts/mod.ts";
 import { check, type Clock, type Entropy, formatBytes, withTimeout } from "../../base/mod.ts";
-import { hasCapability, mixedVersionError, type Node, type Value } from "../../cluster/node/mod.ts";
+import { hasCapability, mixedVersionError, type Node } from "../../cluster/node/mod.ts";
 import type { Resources } from "../../model/resources/mod.ts";
 import {
   authorize,
+  cancelOperation,
   checkTemplateAccess,
+  conflictOf,
   describeClosedHosts,
   type Host,
   hostsFor,
   isInProgress,
   type MoveStatus,
   moveStatusOf,
-  rejectWhileMoving,
-  rejectWhileRestoring,
   type Space,
 } from "../../model/spaces/mod.ts";
 import type { MoveController } from "./controller.ts";
@@ -141,8 +141,11 @@ export class MoveService {
       ...userVolumes && { user_volumes: userVolumes },
     };
     const details = `Requested a move of space ${space.name} to ${target.hostname} in zone ${target.zone}`;
-    const outcome = await this.#write(principal, space, { move }, { event: "Space Move", details });
-    return outcome.kind === "updated" ? { ...outcome, kind: "requested", id: move.id } : outcome;
+    const { node, audit } = this.#deps, id = space.space_id;
+    const outcome = updated(await node.write([{ op: "update", kind: "space", id, fields: { move } }]));
+    if (outcome.kind !== "updated") return outcome;
+    audit.record(auditEventOf(principal, { event: "Space Move", details, properties: { id } }));
+    return { ...outcome, kind: "requested", id: move.id };
   }
 
   /** Requests cancellation. The move still completes if the host has already handed the space over. */
@@ -153,8 +156,7 @@ export class MoveService {
     if (!move || !isInProgress(move)) {
       return { kind: "wrong_state", reason: `Space "${space.name}" is not being moved` };
     }
-    const details = `Cancelled the move of space ${space.name}`;
-    return await this.#write(principal, space, { move_cancelled: move.id }, { event: "Space Move Cancel", details });
+    return await cancelOperation(this.#deps, principal, space, move.id);
   }
 
   /** Returns the latest move with its progress, or undefined if the space never had one. */
@@ -195,7 +197,7 @@ export class MoveService {
         reason: `The host of space "${space.name}" has left the cluster, so its volumes cannot be copied`,
       };
     }
-    return rejectWhileMoving(space) ?? rejectWhileRestoring(space) ??
+    return conflictOf(node, space, "move") ??
       checkTemplateAccess(node, space, "cannot be moved") ?? this.#chooseTarget(space, checked.value);
   }
 
@@ -225,17 +227,6 @@ export class MoveService {
         }. ` +
           `Available: ${choices}`,
       );
-  }
-
-  async #write(
-    principal: Principal,
-    { space_id: id }: Space,
-    fields: Record<string, Value>,
-    entry: { event: string; details: string },
-  ): Promise<UpdateOutcome> {
-    const outcome = updated(await this.#deps.node.write([{ op: "update", kind: "space", id, fields }]));
-    if (outcome.kind === "updated") this.#deps.audit.record(auditEventOf(principal, { ...entry, properties: { id } }));
-    return outcome;
   }
 
   #askHost<T>(space: Space, service: string, timeoutMs: number, local: () => T | Promise<T>): Promise<T | undefined> {

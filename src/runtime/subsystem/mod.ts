@@ -7,10 +7,14 @@ import type { MoveService } from "../moves/mod.ts";
 import type { Reconciler } from "../reconciler/mod.ts";
 import type { UnusedVolumes, VolumeLedger, VolumeLosses } from "../volumes/mod.ts";
 import type { Snapshots } from "../snapshots/mod.ts";
+import type { OperationService } from "./operations.ts";
+
+export { OperationService } from "./operations.ts";
 
 /** The spaces subsystem of one server. */
 export interface Spaces {
   readonly service: SpaceService;
+  readonly operations: OperationService;
   readonly moves: MoveService;
   readonly snapshots: Snapshots;
   readonly maintenance: MaintenanceService;

@@ -1,8 +1,8 @@
 import type { Accounts } from "../../model/accounts/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { findSpace, idleStatusOf, idleWarningText, statusOf } from "../../model/spaces/mod.ts";
+import { conflictOf, findSpace, idleStatusOf, idleWarningText, statusOf } from "../../model/spaces/mod.ts";
 import type { ProvenLogin } from "./authentication.ts";
-import { SshConnection, type SshTransport } from "../ssh_protocol/mod.ts";
+import { SshConnection, type SshTarget, type SshTransport } from "../ssh_protocol/mod.ts";
 import { auditLogin } from "./audit.ts";
 import type { LoginDeps } from "./login.ts";
 import type { SshMetrics } from "./metrics.ts";
@@ -47,7 +47,7 @@ export async function serveConnection(
   const connection: SshConnection = new SshConnection({
     transport,
     clientIp: login.ip,
-    target,
+    target: withSftpConflicts(node, spaceId, target),
     metrics,
     warnings: warnings.concat(warning ?? [], accounts.signInAge.warning(login.principal.userId) ?? []),
   });
@@ -59,6 +59,29 @@ export async function serveConnection(
   transport.onClose(() => metrics.connections.dec());
   auditLogin(accounts.audit, { ...login, sessionId, verifiedBy: "server" });
   login.accept();
+}
+
+/** Rejects and ends SFTP sessions that conflict with an operation. The host cannot tell them from other SSH traffic. */
+function withSftpConflicts(node: Node, spaceId: string, target: SshTarget): SshTarget {
+  const findConflict = (): Error | undefined => {
+    const space = findSpace(node, spaceId), conflict = space && conflictOf(node, space, "sftp");
+    return conflict && new Error(conflict.reason);
+  };
+  return {
+    exec: (request) => target.exec(request),
+    dial: (address) => target.dial(address),
+    listen: (address) => target.listen(address),
+    async sftp() {
+      const conflict = findConflict();
+      if (conflict) throw conflict;
+      const stream = await target.sftp();
+      void stream.closed.then(node.onChange(({ kind }) => {
+        const conflict = kind === "space" && findConflict();
+        if (conflict) stream.reset(conflict);
+      }));
+      return stream;
+    },
+  };
 }
 
 /** Reports a space's idle warnings and its stop. Returns a function that unsubscribes. */

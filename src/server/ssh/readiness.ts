@@ -1,7 +1,7 @@
 import type { Node } from "../../cluster/node/mod.ts";
-import { findSpace, SETUP_STEP_TITLES, setupOf, type Space, statusOf } from "../../model/spaces/mod.ts";
+import { findSpace, SETUP_STEP_TITLES, setupOf, type Space, statusOf, waitForChange } from "../../model/spaces/mod.ts";
 import type { Login } from "./login.ts";
-import { nextChange, type WakeDeps, wakeSpace } from "./wake.ts";
+import { type WakeDeps, wakeSpace } from "./wake.ts";
 
 /** Logins wait for the setup until the space has run for this long. A script that hangs must not lock its user out. */
 const SETUP_WAIT_MS = 60_000;
@@ -32,7 +32,7 @@ export async function prepareSpace(
     const { step } = setupOf(node, space);
     if (step !== "" && step !== reportedStep) onProgress(`${SETUP_STEP_TITLES[step]}...`);
     reportedStep = step;
-    await nextChange(deps, space.space_id, setupWaitMs(node, space), signal);
+    await waitForChange(node, space.space_id, { clock: deps.clock, signal, timeoutMs: setupWaitMs(node, space) });
   }
   for (const warning of setupWarnings(node, current())) onProgress(warning);
   return [];

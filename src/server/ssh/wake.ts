@@ -1,4 +1,4 @@
-import { type Clock, pause } from "../../base/mod.ts";
+import type { Clock } from "../../base/mod.ts";
 import { ConnectError } from "../../runtime/connect/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import {
@@ -8,6 +8,7 @@ import {
   type SpaceService,
   type SpaceStatus,
   statusOf,
+  waitUntil,
 } from "../../model/spaces/mod.ts";
 import type { Login } from "./login.ts";
 
@@ -39,12 +40,9 @@ export async function wakeSpace(
     return space;
   };
   const waitWhile = async (status: SpaceStatus) => {
-    const deadlineMs = deps.clock.monotonicMs() + WAKE_TIMEOUT_MINUTES * 60_000;
-    while (statusOf(current()) === status) {
-      const remainingMs = deadlineMs - deps.clock.monotonicMs();
-      if (remainingMs <= 0) throw failure(`still ${status} after ${WAKE_TIMEOUT_MINUTES} minutes`);
-      await nextChange(deps, id, remainingMs, signal);
-    }
+    const limits = { clock: deps.clock, signal, timeoutMs: WAKE_TIMEOUT_MINUTES * 60_000 };
+    if (await waitUntil(deps.node, [id], () => statusOf(current()) !== status, limits)) return;
+    throw failure(`still ${status} after ${WAKE_TIMEOUT_MINUTES} minutes`);
   };
 
   await waitWhile("stopping");
@@ -57,17 +55,4 @@ export async function wakeSpace(
   }
   await waitWhile("starting");
   if (!isUp(current())) throw failure(reasonOf(current()) || "the space was stopped while starting");
-}
-
-/** Waits until a space's record changes, or for `timeoutMs`. Throws if `signal` aborts. */
-export async function nextChange(
-  { node, clock }: WakeDeps,
-  spaceId: string,
-  timeoutMs: number,
-  signal: AbortSignal,
-): Promise<void> {
-  const changed = new AbortController();
-  const unsubscribe = node.onChange(({ id }) => id === spaceId && changed.abort());
-  await pause(clock, timeoutMs, AbortSignal.any([signal, changed.signal])).finally(unsubscribe);
-  signal.throwIfAborted();
 }

@@ -25,6 +25,7 @@ export const sessionRequest: z.ZodType<ConnectRequest> = z.object({
   spaceId: z.string(),
   action: z.union([z.enum(NAMED_CONNECT_ACTIONS), z.object({ webPort: z.int() })]),
   sshKey: z.string().optional(),
+  isWrite: z.boolean().optional(),
   caller: z.object({
     userId: z.string(),
     credential: z.union([

@@ -6,18 +6,17 @@ import { mixedVersionError, type Value } from "../../../cluster/node/mod.ts";
 import { type Principal, updated } from "../../../model/accounts/mod.ts";
 import {
   checkTemplateAccess,
+  conflictOf,
   hostStateOf,
   newRequestId,
   NewSpace,
   pendingSeedOf,
-  rejectWhileMoving,
-  rejectWhileRestoring,
   type RestoreAction,
   type Space,
 } from "../../../model/spaces/mod.ts";
 import { SCHEDULERS } from "../../../model/templates/mod.ts";
 import { coverageOf, NO_VOLUMES } from "../coverage.ts";
-import { findSnapshot, findWholeSnapshot } from "../history.ts";
+import { findSnapshot, findWholeSnapshot, locate } from "../history.ts";
 import { historySubjects } from "../repository.ts";
 import { listPath } from "./browser.ts";
 import {
@@ -76,7 +75,8 @@ export class SnapshotRequests {
     rejectIf(isSeed && `Space "${space.name}" has no files yet. Restore a whole snapshot first`);
     await listPath(this.#deps, snapshot, path);
     const action = { kind: "path", snapshot_id, path, mode: "merge" } as const;
-    return await this.#requestRestore(principal, space, { action }, `${path} from snapshot ${snapshot_id}`);
+    const request = { action, is_shared: !locate(snapshot, path).part.isOwn };
+    return await this.#requestRestore(principal, space, request, `${path} from snapshot ${snapshot_id}`);
   }
 
   /** Requests that the last restore be reverted, and returns the request's ID. That can be undone in turn. */
@@ -86,7 +86,8 @@ export class SnapshotRequests {
       throw new SnapshotError({ kind: "wrong_state", reason: `Space "${space.name}" has no restore to undo` });
     }
     const [reversal, last] = space.restore_state?.is_undone ? ["redo", "undo"] as const : ["undo", "restore"] as const;
-    return await this.#requestRestore(principal, space, { action, reversal }, `the files from before the last ${last}`);
+    const request = { action, reversal, is_shared: space.restore_state?.is_undo_shared === true };
+    return await this.#requestRestore(principal, space, request, `the files from before the last ${last}`);
   }
 
   /** Creates the space of a {@link ForkInput}, and returns its ID. Its host then restores the files. */
@@ -116,7 +117,7 @@ export class SnapshotRequests {
     rejectIf(
       coverageOf(this.#deps, space).disabled ?? mixedVersionError({ members }, "snapshots", "Taking a snapshot"),
     );
-    this.#rejectBusy(space);
+    this.#rejectBusy(space, "snapshot");
     rejectIf(!space.state?.has_started && `Space "${space.name}" has never been started, so it has no files`);
     rejectIf(space.details?.directories.length === 0 && NO_VOLUMES);
     // From the clock, so that it exceeds the requests that this server has not received yet.
@@ -127,16 +128,16 @@ export class SnapshotRequests {
   #restorable(principal: Principal, target: Space): Space {
     const space = authorized(this.#deps, principal, target, "manage");
     rejectMixedVersions(this.#deps, "Restoring a space");
-    this.#rejectBusy(space);
+    this.#rejectBusy(space, "restore");
     return space;
   }
 
-  #rejectBusy(space: Space): void {
+  #rejectBusy(space: Space, access: "snapshot" | "restore"): void {
     rejectIf(
       hostStateOf(this.#deps.node, space) !== "reachable" &&
         `The host of space "${space.name}" is unreachable. Recover the space, or fork or download one of its snapshots`,
     );
-    rejectIf(rejectWhileMoving(space) ?? rejectWhileRestoring(space));
+    rejectIf(conflictOf(this.#deps.node, space, access));
   }
 
   async #requestRestore(
