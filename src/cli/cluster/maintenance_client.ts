@@ -53,7 +53,7 @@ type Operations = Omit<MaintenanceClient, typeof Symbol.asyncDispose>;
 function localClient(admin: Admin, { server, errorPrefix }: Subject): Operations {
   const valueOf = <T>(outcome: { kind: "ok"; value: T | null } | { kind: "failed"; reason: string }): T => {
     if (outcome.kind === "ok" && outcome.value !== null) return outcome.value;
-    const reason = outcome.kind === "failed" ? outcome.reason : "the server has not been drained since it last started";
+    const reason = outcome.kind === "failed" ? outcome.reason : "the server has not been drained";
     throw new CommandFailure(printable(`${errorPrefix}: ${reason}`));
   };
   return {

@@ -65,6 +65,7 @@ const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindD
   ["setup_log", { sets: [], uniqueNames: {} }],
   ["kept_volume", { sets: [], uniqueNames: {} }],
   ["volume_copy", { sets: [], uniqueNames: {} }],
+  ["drain", { sets: [], uniqueNames: {} }],
 ]);
 
 /** All record kinds that this version defines. */

@@ -13,10 +13,11 @@ import {
   TargetQuery,
 } from "./protocol.ts";
 import { answerTargetQuery, type TargetDeps } from "./targets.ts";
+import { loadProgress } from "./progress.ts";
 
 const CLOSE_TIMEOUT_MS = 1_000;
 
-/** Runs one drain at a time, and keeps the report of the last one until the server stops. */
+/** Runs one drain at a time, and keeps the report of the last one. */
 export class DrainController {
   readonly #deps: DrainDeps & TargetDeps;
   #drain: Drain | undefined;
@@ -29,6 +30,14 @@ export class DrainController {
     deps.links.serveCall(TARGET_SERVICE, TargetQuery, (query) => answerTargetQuery(deps, query));
   }
 
+  /** Loads the latest drain, and continues it if a restart of this server has interrupted it. */
+  resume(): void {
+    const progress = loadProgress(this.#deps.node);
+    if (progress === undefined) return;
+    this.#drain = new Drain(this.#deps, progress);
+    if (this.#drain.isRunning) this.#finished = this.#drain.run({ isResumed: true });
+  }
+
   /** Starts a drain, or reports the one that is running. */
   async start(input: DrainInput): Promise<DrainReport> {
     const { node, nodeId } = this.#deps;
@@ -38,20 +47,20 @@ export class DrainController {
       if (!isCordoned(node, nodeId)) throw new Error(`The server cannot record its cordon (${kind})`);
     }
     if (!this.#drain?.isRunning) {
-      this.#drain = new Drain(this.#deps, input);
-      this.#finished = this.#drain.run();
+      this.#drain = Drain.create(this.#deps, input);
+      this.#finished = this.#drain.run({ isResumed: false });
     }
     return this.#drain.report();
   }
 
   /** Returns the report of the latest drain, after cancelling it if requested. */
-  status({ cancel }: { readonly cancel: boolean }): DrainReport | null {
-    if (cancel) this.#drain?.cancel();
+  async status({ cancel }: { readonly cancel: boolean }): Promise<DrainReport | null> {
+    if (cancel) await this.#drain?.cancel();
     return this.#drain?.report() ?? null;
   }
 
   async close(): Promise<void> {
-    this.#drain?.abandon();
+    this.#drain?.suspend();
     await withTimeout(this.#deps.clock, CLOSE_TIMEOUT_MS, this.#finished);
   }
 }

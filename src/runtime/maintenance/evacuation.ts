@@ -1,22 +1,27 @@
 /** Moves one space, or all the spaces that share a user's volumes, off this server. */
 
-import { pause } from "../../base/mod.ts";
+import type { Entropy } from "../../base/mod.ts";
 import { OPERATOR, type Rejection } from "../../model/accounts/mod.ts";
 import {
   conflictOf,
   findSpace,
   isInProgress,
   moveStatusOf,
+  newRequestId,
   type Space,
   type SpaceService,
   statusOf,
+  waitForChange,
+  waitUntil,
 } from "../../model/spaces/mod.ts";
 import type { MoveService } from "../moves/mod.ts";
 import type { Workloads } from "../reconciler/mod.ts";
 import { bindingOf, listUserVolumes, supersedeUserVolume, updateSpace, type UserVolume } from "../volumes/mod.ts";
-import type { DrainInput, DrainItem } from "./protocol.ts";
+import type { DrainInput, DrainItem, DrainReport } from "./protocol.ts";
 import { findTargets, type Target, type TargetDeps } from "./targets.ts";
+import type { Destination, DrainMove, EvacuationState } from "./progress.ts";
 
+/** How often an evacuation reads the progress of a move, and checks whether its drain is cancelled. */
 const POLL_MS = 250;
 /** Covers a start in progress, and a long grace period. */
 const STOP_TIMEOUT_MS = 15 * 60_000;
@@ -24,13 +29,14 @@ const STOP_TIMEOUT_MS = 15 * 60_000;
 const START_TIMEOUT_MS = 2 * 60_000;
 /** Another target is only tried after a failure that did not stop the space. */
 const ATTEMPTS_MAX = 3;
-const CANCELLED = "The drain was cancelled";
+const CANCELLED = "The drain was cancelled", MOVED_BY_OTHER = "Moved by another request";
 
 /** Dependencies of an {@link Evacuation}. */
 export interface EvacuationDeps extends TargetDeps {
   readonly moves: MoveService;
   readonly service: Pick<SpaceService, "act">;
   readonly workloads: Workloads;
+  readonly entropy: Entropy;
 }
 
 type Outcome = Pick<DrainItem, "status" | "message">;
@@ -38,24 +44,21 @@ type Outcome = Pick<DrainItem, "status" | "message">;
 /** The drain that an evacuation is part of. */
 export interface EvacuationContext {
   readonly limits: DrainInput;
+  /** Empty, unless a restart has interrupted the evacuation. The evacuation changes it in place. */
+  readonly state: EvacuationState;
   /** Aborts when the server stops. */
   readonly signal: AbortSignal;
   isCancelled(): boolean;
-  reportSpace(spaceId: string, outcome: Outcome): void;
-  reportVolume(name: string, outcome: Outcome): void;
+  /** Stores `state`, or throws. */
+  save(): Promise<void>;
+  reportSpace(spaceId: string, outcome: Outcome, progress?: DrainReport["progress"]): void;
+  reportVolume(volume: Pick<UserVolume, "name" | "binding">, outcome: Outcome): void;
 }
 
 /** A user's volume that a space could take along. */
 interface MovableVolume extends UserVolume {
   /** The space mounts it, or would at its next start. */
   readonly isMounted: boolean;
-}
-
-/** A space that has to stay stopped from the copy of its owner's volumes until its own move. */
-interface HeldSpace {
-  /** The request that keeps it stopped. Any other one means that a user has intervened. */
-  readonly request: string;
-  readonly wasRunning: boolean;
 }
 
 /**
@@ -65,67 +68,77 @@ interface HeldSpace {
 export class Evacuation {
   readonly #deps: EvacuationDeps;
   readonly #context: EvacuationContext;
-  readonly #held = new Map<string, HeldSpace>();
-  /** The volumes that have been copied, by binding. */
-  readonly #copied = new Map<string, { readonly volume: UserVolume; readonly to: Target }>();
-  /** The names of the copied volumes whose original may have changed since. */
-  readonly #diverged = new Set<string>();
-  /** The names of the volumes that were left because their target has one of its own. */
-  readonly #rejected = new Set<string>();
+  readonly #state: EvacuationState;
 
   constructor(deps: EvacuationDeps, context: EvacuationContext) {
     this.#deps = deps;
     this.#context = context;
+    this.#state = context.state;
   }
 
   /** Moves the spaces in turn, and reports each one. Only throws if the server stops or its runtime fails. */
   async run(spaces: readonly Space[]): Promise<void> {
-    const { signal, reportSpace } = this.#context;
+    const { held, move } = this.#state;
+    for (const [id, entry] of Object.entries(held)) {
+      // A crash came between saving the hold and saving its stop.
+      if (entry.request === undefined && this.#find(id)?.wanted.run === false) {
+        entry.request = this.#require(id).wanted.request;
+      }
+    }
+    const interrupted = move && await this.#follow(move).catch(() => undefined); // The space may have been deleted.
+    if (interrupted?.status === "moved") await this.#conclude(move!.spaceId, interrupted);
     // A space without volumes here must not reach the target first, where it would create empty ones.
     const hasRun = ({ space_id }: Space) => Number(this.#deps.ledger.get(space_id) !== undefined);
     for (const { space_id: id } of spaces.toSorted((a, b) => hasRun(b) - hasRun(a))) {
-      const outcome = await this.#evacuate(id).catch((error: Error): Outcome => ({
-        status: "left",
-        message: error.message,
-      }));
-      signal.throwIfAborted();
-      const warning = await this.#resume(id);
-      reportSpace(id, { ...outcome, message: warning ? `${outcome.message}. ${warning}` : outcome.message });
+      if (interrupted?.status === "moved" && id === move!.spaceId) continue;
+      await this.#conclude(id, await this.#evacuate(id).catch(({ message }: Error) => ({ status: "left", message })));
     }
-    for (const id of this.#held.keys()) await this.#resume(id); // Spaces that were left before they were stopped.
+    this.#context.signal.throwIfAborted();
+    for (const id of Object.keys(held)) await this.#resume(id); // Spaces that were left before they were stopped.
     await this.#supersedeOriginals();
+  }
+
+  async #conclude(id: string, outcome: Outcome): Promise<void> {
+    this.#context.signal.throwIfAborted();
+    const warning = await this.#resume(id);
+    this.#context.reportSpace(id, {
+      ...outcome,
+      message: warning ? `${outcome.message}. ${warning}` : outcome.message,
+    });
   }
 
   async #evacuate(id: string): Promise<Outcome> {
     const { limits, reportSpace } = this.#context;
     this.#assertNotCancelled();
     reportSpace(id, { status: "moving", message: "Choosing a target" });
-    await this.#until(() => !isInProgress(moveStatusOf(this.#find(id) ?? {})) || this.#context.isCancelled());
+    while (isInProgress(moveStatusOf(this.#find(id) ?? {})) && !this.#context.isCancelled()) await this.#pause(id);
     const space = this.#find(id);
     if (space?.node_id !== this.#deps.nodeId) {
-      return { status: "moved", message: space ? "Moved by another request" : "Deleted in the meantime" };
+      return { status: "moved", message: space ? MOVED_BY_OTHER : "Deleted in the meantime" };
     }
+    this.#assertNotCancelled();
     const conflict = conflictOf(this.#deps.node, space, "move");
     if (conflict) throw new Error(conflict.reason);
     const volumes = await this.#userVolumesOf(space), bindings = volumes.map(({ binding }) => binding);
-    const preferredId = [...this.#copied.values()].at(0)?.to.node_id;
+    const preferredId = Object.values(this.#state.copied).at(0)?.to.node_id;
     const targets = await findTargets(this.#deps, space, { limits, bindings, preferredId });
-    let reason = "";
+    const failures = new Set<string>();
     for (const target of targets.slice(0, ATTEMPTS_MAX)) {
       this.#assertNotCancelled();
       if (target.sharesScheduler) return await this.#handOver(id, target);
-      const failure = await this.#move(id, target, volumes);
-      if (failure === undefined) return { status: "moved", message: `Moved to ${describe(target)}` };
-      reason = failure;
-      if (this.#find(id)?.move_state?.resume !== undefined) break;
+      const moveId = newRequestId(this.#deps.entropy), outcome = await this.#move({ id, moveId }, target, volumes);
+      if (outcome.status === "moved") return outcome;
+      failures.add(outcome.message);
+      const { move_state: last, move_cancelled } = this.#require(id);
+      if (move_cancelled === moveId || (last?.id === moveId && last.resume !== undefined)) break;
     }
-    throw new Error(reason);
+    throw new Error([...failures].join(". "));
   }
 
   /** Makes another server of the same scheduler the host, as a takeover does. The workload keeps running. */
   async #handOver(id: string, target: Target): Promise<Outcome> {
     const { node, nodeId } = this.#deps;
-    if (!await this.#until(() => this.#isSettled(id), STOP_TIMEOUT_MS)) {
+    if (!await this.#settle([id], STOP_TIMEOUT_MS)) {
       throw new Error("It is still starting or stopping");
     }
     await updateSpace(
@@ -136,43 +149,72 @@ export class Evacuation {
     return { status: "moved", message: `Handed over to ${describe(target)}, which uses the same scheduler` };
   }
 
-  /** Moves a space with those of its owner's volumes that the target lacks. Returns the reason of a failure. */
-  async #move(id: string, target: Target, offered: readonly MovableVolume[]): Promise<string | undefined> {
-    const { moves, nodeId } = this.#deps, { reportSpace, reportVolume } = this.#context;
-    const volumes = offered.filter(({ isMounted }) => isMounted || target.takesUnmounted);
-    const carried = volumes.filter(({ binding }) => !target.existing.includes(binding));
+  /** Moves a space with those of its owner's volumes that the target lacks. */
+  async #move(
+    { id, moveId }: { id: string; moveId: string },
+    { existing, takesUnmounted, node_id, hostname, zone }: Target,
+    offered: readonly MovableVolume[],
+  ): Promise<Outcome> {
+    const { moves } = this.#deps;
+    const movable = offered.filter(({ isMounted }) => isMounted || takesUnmounted);
+    const carried = movable.filter(({ binding }) => !existing.includes(binding));
     // No other space is stopped for a move that would be rejected.
-    const plan = await moves.plan(OPERATOR, this.#require(id), { node_id: target.node_id });
-    if (plan.kind !== "planned") return describeRejection(plan);
+    const plan = await moves.plan(OPERATOR, this.#require(id), { node_id });
+    if (plan.kind !== "planned") return { status: "left", message: describeRejection(plan) };
     this.#noteIntervention(id);
     await this.#hold(carried.flatMap(({ users }) => users).filter(({ space_id }) => space_id !== id));
+    const volumes = movable.map(({ name, binding, isMounted }) => ({
+      name,
+      binding,
+      isMounted,
+      isCarried: !existing.includes(binding),
+    }));
+    const move = this.#state.move = { id: moveId, spaceId: id, to: { node_id, hostname, zone }, volumes };
+    await this.#context.save();
     const userVolumes = Object.fromEntries(carried.map(({ binding, name }) => [binding, name]));
-    const request = await moves.request(OPERATOR, this.#require(id), { node_id: target.node_id }, { userVolumes });
-    if (request.kind !== "requested") return describeRejection(request);
+    const request = await moves.request(OPERATOR, this.#require(id), { node_id }, { id: moveId, userVolumes });
+    return request.kind === "requested"
+      ? await this.#follow(move)
+      : { status: "left", message: describeRejection(request) };
+  }
+
+  /** Waits for the end of a move, and records what it has copied. The space's registers may describe another move. */
+  async #follow(move: DrainMove): Promise<Outcome> {
+    const { moves, nodeId } = this.#deps, { spaceId: id } = move;
     let report = await moves.report(this.#require(id));
-    for (; isInProgress(report); report = await moves.report(this.#require(id))) {
-      reportSpace(id, { status: "moving", message: report!.message });
+    for (; report?.move_id === move.id && isInProgress(report); report = await moves.report(this.#require(id))) {
+      this.#context.reportSpace(id, { status: "moving", message: report.message }, report.progress);
       const space = this.#require(id);
-      if (this.#context.isCancelled() && space.move_cancelled !== request.id) await moves.cancel(OPERATOR, space);
-      await this.#pause();
+      if (this.#context.isCancelled() && space.move_cancelled !== move.id) await moves.cancel(OPERATOR, space);
+      await this.#pause(id);
     }
-    const held = this.#held.get(id), space = this.#require(id);
+    delete this.#state.move;
+    const held = this.#state.held[id], space = this.#require(id);
     // A move that stops a space replaces its request.
-    if (held && space.wanted.request === request.id) this.#held.set(id, { ...held, request: request.id });
-    if (space.node_id === nodeId) return report!.message;
+    if (held && space.wanted.request === move.id) held.request = move.id;
+    if (space.node_id === nodeId) {
+      const message = report?.move_id === move.id ? report.message : "Another request replaced the drain's move";
+      return { status: "left", message };
+    }
+    if (space.move_state?.id !== move.id) return { status: "moved", message: MOVED_BY_OTHER };
+    this.#recordVolumes(move, space);
+    return { status: "moved", message: `Moved to ${describe(move.to)}` };
+  }
+
+  #recordVolumes({ volumes, to }: DrainMove, space: Space): void {
+    const { copied, rejected } = this.#state, { reportVolume } = this.#context;
     for (const volume of volumes) {
-      if (carried.includes(volume)) {
-        this.#copied.set(volume.binding, { volume, to: target });
-        reportVolume(volume.name, { status: "moved", message: `Copied to ${describe(target)}` });
-      } else if (this.#copied.get(volume.binding)?.to.node_id !== target.node_id) {
+      if (volume.isCarried) {
+        copied[volume.binding] = { name: volume.name, to, isDiverged: false };
+        reportVolume(volume, { status: "moved", message: `Copied to ${describe(to)}` });
+      } else if (copied[volume.binding]?.to.node_id !== to.node_id) {
         const use = volume.isMounted ? `, which space "${space.name}" mounts now` : "";
-        const message = `${target.hostname} already has the user's volume${use}. ` +
+        const message = `${to.hostname} already has the user's volume${use}. ` +
           "Save this one with knot spaces volumes download";
-        this.#rejected.add(volume.name);
-        reportVolume(volume.name, { status: "left", message });
+        rejected.push(volume.name);
+        reportVolume(volume, { status: "left", message });
       }
     }
-    return undefined;
   }
 
   /** Lists the owner's volumes that a space mounts, and those that no space mounts and that have no outcome yet. */
@@ -188,79 +230,77 @@ export class Evacuation {
     const readsAny = !this.#deps.drivers.require(engine!).capabilities.shared;
     return owned.map((volume) => ({ ...volume, isMounted: mounted.includes(volume.binding) }))
       .filter(({ isMounted, users, binding, name }) =>
-        isMounted || (readsAny && users.length === 0 && !this.#copied.has(binding) && !this.#rejected.has(name))
+        isMounted ||
+        (readsAny && users.length === 0 && !(binding in this.#state.copied) && !this.#state.rejected.includes(name))
       );
   }
 
   /** Stops the spaces, and remembers which of them to start again. */
   async #hold(spaces: readonly Space[]): Promise<void> {
     const ids = [...new Set(spaces.map(({ space_id }) => space_id))];
-    for (const id of ids.filter((id) => !this.#held.has(id))) {
+    const { held } = this.#state;
+    for (const id of ids.filter((id) => !(id in held))) {
       const wasRunning = ["running", "starting"].includes(statusOf(this.#require(id)));
+      held[id] = { wasRunning };
+      await this.#context.save(); // First, so that a crash cannot leave the space stopped.
       const outcome = wasRunning ? await this.#deps.service.act(OPERATOR, id, "stop") : undefined;
       if (outcome && outcome.kind !== "updated") throw new Error(describeRejection(outcome));
-      this.#held.set(id, { request: this.#require(id).wanted.request, wasRunning });
+      held[id].request = this.#require(id).wanted.request;
     }
-    if (!await this.#until(() => ids.every((id) => this.#isSettled(id)), STOP_TIMEOUT_MS)) {
+    if (!await this.#settle(ids, STOP_TIMEOUT_MS)) {
       throw new Error("Another space that mounts its owner's volumes did not stop");
     }
   }
 
   /** Starts a space that the drain stopped, wherever it is now. Returns a warning if it should run but does not. */
   async #resume(id: string): Promise<string | undefined> {
-    const held = this.#held.get(id), space = this.#find(id);
-    this.#held.delete(id);
-    if (held?.wasRunning && space?.wanted.request === held.request) {
-      const outcome = await this.#deps.service.act(OPERATOR, id, "start");
-      if (outcome.kind !== "updated") return `It was not started again: ${describeRejection(outcome)}`;
-    }
+    const held = this.#state.held[id], space = this.#find(id);
+    const outcome = held?.wasRunning && space !== undefined && space.wanted.request === held.request
+      ? await this.#deps.service.act(OPERATOR, id, "start")
+      : undefined;
+    delete this.#state.held[id];
+    if (outcome && outcome.kind !== "updated") return `It was not started again: ${describeRejection(outcome)}`;
     if (space === undefined || space.node_id === this.#deps.nodeId) return undefined;
-    if (!await this.#until(() => this.#isSettled(id), START_TIMEOUT_MS)) return "It has not started there yet";
+    if (!await this.#settle([id], START_TIMEOUT_MS)) return "It has not started there yet";
     const state = this.#find(id)?.state;
     return state?.phase === "failed" ? `It does not start there: ${state.reason}` : undefined;
   }
 
   /** Reports the copied volumes as left if a user has started a held space, which may have written to them. */
   #noteIntervention(id: string): void {
-    const space = this.#require(id), held = this.#held.get(id);
+    const space = this.#require(id), held = this.#state.held[id];
     if (held === undefined || held.request === space.wanted.request) return;
-    this.#held.delete(id);
-    for (const { volume, to } of this.#copied.values()) {
-      const message = `Space "${space.name}" ran after the volume was copied to ${to.hostname}. ` +
+    delete this.#state.held[id];
+    for (const [binding, copy] of Object.entries(this.#state.copied)) {
+      const message = `Space "${space.name}" ran after the volume was copied to ${copy.to.hostname}. ` +
         "Save its later changes with knot spaces volumes download";
-      this.#diverged.add(volume.name);
-      this.#context.reportVolume(volume.name, { status: "left", message });
+      copy.isDiverged = true;
+      this.#context.reportVolume({ binding, name: copy.name }, { status: "left", message });
     }
   }
 
   /** Lets a later drain bring the volumes back, which the outdated originals would prevent. */
   async #supersedeOriginals(): Promise<void> {
-    if (this.#copied.size === 0) return;
+    const { copied } = this.#state;
+    if (Object.keys(copied).length === 0) return;
     for (const volume of await listUserVolumes(this.#deps)) {
-      const isCopied = this.#copied.get(volume.binding)?.volume.name === volume.name &&
-        !this.#diverged.has(volume.name);
+      const copy = copied[volume.binding], isCopied = copy?.name === volume.name && !copy.isDiverged;
       if (isCopied && volume.users.length === 0) await supersedeUserVolume(this.#deps.ledger, volume);
     }
   }
 
-  #isSettled(id: string): boolean {
-    const space = this.#find(id);
-    if (space === undefined) return true;
-    return space.wanted.request === (space.state?.request ?? "") && !["starting", "stopping"].includes(statusOf(space));
+  /** Waits until none of the spaces is starting or stopping, and returns whether that happened in time. */
+  #settle(ids: readonly string[], timeoutMs: number): Promise<boolean> {
+    const { node, clock } = this.#deps, { signal } = this.#context;
+    const isSettled = (space: Space | undefined) =>
+      space === undefined ||
+      (space.wanted.request === (space.state?.request ?? "") && !["starting", "stopping"].includes(statusOf(space)));
+    return waitUntil(node, ids, () => ids.every((id) => isSettled(this.#find(id))), { clock, signal, timeoutMs });
   }
 
-  /** Polls a condition, and returns whether it was met in time. */
-  async #until(isMet: () => boolean, timeoutMs = Infinity): Promise<boolean> {
-    for (let waitedMs = 0; !isMet(); waitedMs += POLL_MS) {
-      if (waitedMs >= timeoutMs) return false;
-      await this.#pause();
-    }
-    return true;
-  }
-
-  async #pause(): Promise<void> {
-    await pause(this.#deps.clock, POLL_MS, this.#context.signal);
-    this.#context.signal.throwIfAborted();
+  async #pause(id: string): Promise<void> {
+    const { node, clock } = this.#deps;
+    await waitForChange(node, id, { clock, signal: this.#context.signal, timeoutMs: POLL_MS });
   }
 
   #assertNotCancelled(): void {
@@ -278,7 +318,7 @@ export class Evacuation {
   }
 }
 
-function describe({ hostname, zone }: Target): string {
+function describe({ hostname, zone }: Destination): string {
   return `${hostname} in zone ${zone}`;
 }
 

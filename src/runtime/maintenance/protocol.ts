@@ -1,6 +1,7 @@
 /** The link services of drains. Reports use the names of the REST API. */
 
 import { z } from "zod";
+import { OperationReport } from "../../model/spaces/mod.ts";
 
 /** Starts a drain of the called server, unless one is running. Takes a {@link DrainInput}, and returns its report. */
 export const START_SERVICE = "drain.start";
@@ -20,7 +21,8 @@ export type DrainInput = z.output<typeof DrainInput>;
 /** The request of {@link STATUS_SERVICE}. */
 export const StatusRequest = z.object({ cancel: z.boolean() });
 
-const DrainItem = z.object({
+/** A space or a user's volume in a drain. */
+export const DrainItem = z.object({
   kind: z.enum(["space", "volume"]),
   name: z.string(),
   username: z.string(),
@@ -30,9 +32,19 @@ const DrainItem = z.object({
 /** A space or a user's volume in a drain. */
 export type DrainItem = z.output<typeof DrainItem>;
 
-/** The status of a drain. It is kept in the drained server's memory, and never replicated. */
+/**
+ * The status of a drain, in the shape of a space's operations. The drained server stores it, and never replicates it. The
+ * defaults are for a server that runs knot 0.4.
+ */
 export const DrainReport = z.object({
+  id: z.string().default(""),
+  kind: z.literal("drain").default("drain"),
   phase: z.enum(["running", "done", "cancelled", "failed"]),
+  step: z.string().default("").describe('"moving", or "resuming" after a restart of the server, or ""'),
+  reason: z.string().default("").describe("Why the drain failed"),
+  can_cancel: z.boolean().default(false),
+  is_cancelling: z.boolean().default(false),
+  progress: OperationReport.shape.progress.default(null).describe("The progress of one of the current moves"),
   message: z.string(),
   moved: z.int().describe("The number of spaces and volumes that have moved"),
   left: z.int().describe("The number that could not move"),

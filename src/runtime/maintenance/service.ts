@@ -92,7 +92,7 @@ export class MaintenanceService {
     return { kind: "ok", value: result.value! };
   }
 
-  /** Returns the report of a server's latest drain, or null if it has had none since it started. */
+  /** Returns the report of a server's latest drain, or null if it has had none. knot 0.4 forgets it in a restart. */
   async drainStatus(principal: Principal, name: string, { cancel = false } = {}): Promise<Result<DrainReport | null>> {
     const member = this.#find(principal, name);
     if ("kind" in member) return member;
@@ -141,7 +141,7 @@ export class MaintenanceService {
     const { node } = this.#deps;
     // An older server would keep placing spaces on a cordoned one.
     const reason = to.isCordoned && mixedVersionError(node.status(), "cordon", "Cordoning or draining a server");
-    if (reason) return { kind: "wrong_state", reason };
+    if (reason) return { kind: "wrong_state", code: "upgrade_required", reason };
     if (isCordoned(node, member.id) === to.isCordoned) return undefined;
     const outcome = updated(await node.write([cordonWrite(node, member.id, { is_cordoned: to.isCordoned })]));
     if (outcome.kind !== "updated") return isCordoned(node, member.id) === to.isCordoned ? undefined : outcome;
@@ -153,17 +153,20 @@ export class MaintenanceService {
     member: MemberStatus,
     service: string,
     request: unknown,
-    local: () => DrainReport | null | Promise<DrainReport>,
+    local: () => Promise<DrainReport | null>,
   ): Promise<Result<DrainReport | null>> {
     const { links, clock } = this.#deps;
     try {
-      const call = member.self ? Promise.resolve(local()) : links.call(member.id, service, request);
+      const call = member.self ? local() : links.call(member.id, service, request);
       const response = await withTimeout(clock, CALL_TIMEOUT_MS, call.then((report) => report ?? null));
       if (response === undefined) throw new Error(`no response within ${CALL_TIMEOUT_MS / 1_000} s`);
-      return { kind: "ok", value: DrainReport.nullable().parse(response) };
+      const report = DrainReport.nullable().parse(response);
+      const can_cancel = report?.phase === "running" && !report.is_cancelling; // knot 0.4 omits it.
+      return { kind: "ok", value: report && { ...report, can_cancel } };
     } catch (error) {
       return {
         kind: "unavailable",
+        code: "server_unreachable",
         reason: `The request to ${hostnameOf(member)} failed: ${printable((error as Error).message)}`,
       };
     }
@@ -208,6 +211,7 @@ function rejectIfGone(member: MemberStatus): Rejection | undefined {
   const hostname = hostnameOf(member);
   return {
     kind: "wrong_state",
+    code: "server_unreachable",
     reason: `${hostname} is unreachable, so it cannot move its spaces. Start it, or bring them back from their ` +
       `snapshots with "knot spaces recover --node ${hostname}"`,
   };

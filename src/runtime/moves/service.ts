@@ -25,13 +25,13 @@ import {
   isInProgress,
   type MoveStatus,
   moveStatusOf,
+  newRequestId,
   type Space,
 } from "../../model/spaces/mod.ts";
 import type { MoveController } from "./controller.ts";
 import type { MoveInventory } from "../volumes/mod.ts";
 import { INVENTORY_SERVICE, type MoveLinks, type MoveProgress, PROGRESS_SERVICE } from "./protocol.ts";
 
-const MOVE_ID_BYTES = 8;
 const INVENTORY_TIMEOUT_MS = 8_000;
 const PROGRESS_TIMEOUT_MS = 1_000;
 
@@ -125,17 +125,17 @@ export class MoveService {
       "Check your files before you delete the source's copy.";
   }
 
-  /** Records a request, which the host executes once it receives it. Only a drain adds `userVolumes`. */
+  /** Records a request, which the host executes once it receives it. Only a drain gives the options. */
   async request(
     principal: Principal,
     space: Space,
     input: unknown,
-    { userVolumes }: { readonly userVolumes?: Record<string, string> } = {},
+    { id: moveId, userVolumes }: { readonly id?: string; readonly userVolumes?: Record<string, string> } = {},
   ): Promise<({ kind: "requested"; id: string } & Replicated) | Rejection> {
     const target = this.#admit(principal, space, input);
     if ("kind" in target) return target;
     const move = {
-      id: this.#deps.entropy(MOVE_ID_BYTES).toHex(),
+      id: moveId ?? newRequestId(this.#deps.entropy),
       from: space.node_id,
       to: target.node_id,
       ...userVolumes && { user_volumes: userVolumes },
@@ -154,7 +154,7 @@ export class MoveService {
     if (access.kind !== "allowed") return access;
     const move = moveStatusOf(space);
     if (!move || !isInProgress(move)) {
-      return { kind: "wrong_state", reason: `Space "${space.name}" is not being moved` };
+      return { kind: "wrong_state", code: "operation_not_found", reason: `Space "${space.name}" is not being moved` };
     }
     return await cancelOperation(this.#deps, principal, space, move.id);
   }
@@ -190,10 +190,11 @@ export class MoveService {
     const checked = check(MoveInput, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const reason = mixedVersionError(node.status(), "moves", "Moving a space");
-    if (reason) return { kind: "wrong_state", reason };
+    if (reason) return { kind: "wrong_state", code: "upgrade_required", reason };
     if (!node.status().members.some(({ id }) => id === space.node_id)) {
       return {
         kind: "wrong_state",
+        code: "server_unreachable",
         reason: `The host of space "${space.name}" has left the cluster, so its volumes cannot be copied`,
       };
     }

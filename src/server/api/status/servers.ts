@@ -16,7 +16,7 @@ export function serverRoutes({ spaces: { maintenance } }: ApiDeps, auth: AuthMid
   const drainStatus = (options: { cancel: boolean }) => async (c: Context<SignedIn>) => {
     const report = valueOf(await maintenance.drainStatus(c.var.principal, c.req.param("id")!, options));
     if (report === null) {
-      throw new ApiError(404, "operation_not_found", "The server has not been drained since it last started");
+      throw new ApiError(404, "operation_not_found", "The server has not been drained");
     }
     return report;
   };
