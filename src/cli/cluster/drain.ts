@@ -9,16 +9,13 @@ import { printJson } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
 import { spacesTable } from "./affected.ts";
 import { type MaintenanceClient, openMaintenance } from "./maintenance_client.ts";
-
-const POLL_INTERVAL_MS = 500;
-/** How long polling continues while the status is unavailable. */
-const RECONNECT_TIMEOUT_MS = 30_000;
-const CLEAR_LINE = "\r\x1b[K";
+import { follow, hasEnded } from "../spaces/progress.ts";
 
 const HELP = `
 Each space moves as with knot spaces move, preferably within its zone, and its owner's volumes go with it. A volume at
 the target is never overwritten. The exit code is 1 if anything was left; fix the cause and run the command again.
-Interrupting the command does not cancel the drain. The server stays cordoned until knot cluster uncordon.
+Neither interrupting the command nor restarting the server cancels the drain.
+The server stays cordoned until knot cluster uncordon.
 
 Examples:
   knot cluster drain knot2
@@ -55,7 +52,7 @@ export function clusterDrainCommand(io: Io, connector: AdminConnector): Command 
       errorPrefix: `Cannot ${action} "${server}"`,
     });
     const first = status || cancel ? await client.drainStatus({ cancel }) : await start(io, client, options);
-    const report = wait && !status ? await follow(io, client, first) : first;
+    const report = wait && !status && first.phase === "running" ? await followDrain(io, client) : first;
     if (json) printJson(io, report);
     else io.stdout(formatReport(report));
     if (status || cancel || report.phase === "running" || (report.phase === "done" && report.left === 0)) return;
@@ -77,29 +74,24 @@ async function start(io: Io, client: MaintenanceClient, { zone, to, yes }: Drain
 }
 
 /** Prints a line for each item that ends. A terminal also gets the progress of the current move. */
-async function follow(io: Io, client: MaintenanceClient, first: DrainReport): Promise<DrainReport> {
+function followDrain(io: Io, client: MaintenanceClient): Promise<DrainReport> {
   const printed = new Set<string>();
-  let report = first, respondedMs = io.nowMs();
-  while (true) {
-    if (io.stdoutIsTerminal) io.stderr(CLEAR_LINE);
-    if (report.phase !== "running") return report;
-    for (const item of report.items.filter(({ status }) => status !== "waiting")) {
-      const key = `${item.status} ${labelOf(item)}`;
-      if (printed.has(key) || (item.status === "moving" && io.stdoutIsTerminal)) continue;
-      printed.add(key);
-      io.stderr(`${printable(`${labelOf(item)}: ${item.status === "moving" ? "Moving" : item.message}`)}\n`);
-    }
-    const moving = report.items.find(({ status }) => status === "moving");
-    const line = printable(moving ? `${report.message}. ${moving.name}: ${moving.message}` : report.message);
-    if (io.stdoutIsTerminal) io.stderr(line.slice(0, (io.columns ?? 80) - 1));
-    await io.pause(POLL_INTERVAL_MS);
-    try {
-      report = await client.drainStatus({ cancel: false });
-      respondedMs = io.nowMs();
-    } catch (error) {
-      if (io.nowMs() - respondedMs >= RECONNECT_TIMEOUT_MS) throw error;
-    }
-  }
+  return follow(io, {
+    read: () => client.drainStatus({ cancel: false }),
+    isEnded: hasEnded,
+    isTransient: () => true, // The drained server may be restarting, and then continues.
+    describe(report) {
+      for (const item of report.items.filter(({ status }) => status !== "waiting")) {
+        const key = `${item.status} ${labelOf(item)}`;
+        if (printed.has(key) || (item.status === "moving" && io.stdoutIsTerminal)) continue;
+        printed.add(key);
+        io.stderr(`${printable(`${labelOf(item)}: ${item.status === "moving" ? "Moving" : item.message}`)}\n`);
+      }
+      const moving = report.items.find(({ status }) => status === "moving");
+      const message = moving ? `${report.message}. ${moving.name}: ${moving.message}` : report.message;
+      return io.stdoutIsTerminal ? { message } : undefined;
+    },
+  });
 }
 
 function formatReport({ message, items, notes }: DrainReport): string {

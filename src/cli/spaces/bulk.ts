@@ -8,7 +8,8 @@ import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
 import { addFilterOptions, filterOf, type FilterOptions } from "./filters.ts";
-import { LOST_MS_MAX, qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
+import { qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
+import { poll } from "./progress.ts";
 
 /** Small enough for a response within the request timeout, even on a slow disk. */
 const REQUEST_SPACES_MAX = 200;
@@ -137,15 +138,11 @@ async function askToProceed(io: Io, action: BulkAction, planned: readonly Result
 /** Polls until each requested space has finished or failed. Those on an unreachable host stay `requested`. */
 async function awaitResults(io: Io, remote: Remote, action: BulkAction, sent: readonly Result[]): Promise<Result[]> {
   const results = [...sent], pending = new Set([...results.keys()].filter((at) => results[at].result === "requested"));
-  const total = pending.size, endMs = io.nowMs() + WAIT_MS_MAX;
+  const total = pending.size;
   const call = { path: "/api/spaces?all_zones=true", errorPrefix: "Cannot follow the requests, which continue" };
-  for (let seenMs = io.nowMs(), reportedMs = seenMs; pending.size > 0 && io.nowMs() < endMs;) {
-    await io.pause(POLL_MS);
-    const list = await remote.read(call).catch((error: Error) => {
-      if (error.cause === undefined || io.nowMs() - seenMs >= LOST_MS_MAX) throw error;
-    });
-    if (list === undefined) continue;
-    seenMs = io.nowMs();
+  let reportedMs = io.nowMs();
+  if (total === 0) return results;
+  for await (const list of poll(io, () => remote.read(call), { intervalMs: POLL_MS, timeoutMs: WAIT_MS_MAX })) {
     const spaces = new Map(rowsOf(list).map((space) => [space.space_id, space])), before = pending.size;
     for (const at of pending) {
       const outcome = outcomeOf(action, results[at], spaces.get(results[at].space_id));
@@ -154,10 +151,11 @@ async function awaitResults(io: Io, remote: Remote, action: BulkAction, sent: re
       pending.delete(at);
     }
     if (io.stdoutIsTerminal && pending.size < before) io.stderr(`${total - pending.size} of ${total} finished …\n`);
+    if (pending.size === 0) break;
     const delayed = [...pending].map((at) => spaces.get(results[at].space_id)).find((space) => space?.reason);
-    if (delayed === undefined || seenMs - reportedMs < DELAY_REPORT_MS) continue;
+    if (delayed === undefined || io.nowMs() - reportedMs < DELAY_REPORT_MS) continue;
     io.stderr(`Waiting for ${countOf(pending.size)}. ${printable(`${qualifiedNameOf(delayed)}: ${delayed.reason}`)}\n`);
-    reportedMs = seenMs;
+    reportedMs = io.nowMs();
   }
   for (const at of pending) results[at] = { ...results[at], result: "failed", reason: "Not finished after an hour" };
   return results;

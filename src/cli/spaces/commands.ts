@@ -23,6 +23,7 @@ import { dismissLossCommand } from "./volume_loss.ts";
 import { listCommand, showCommand } from "./inspect.ts";
 import { actionCommand, bulkCommand } from "./lifecycle.ts";
 import { createCommand, deleteCommand, editCommand } from "./manage.ts";
+import { cancelCommand, waitCommand } from "./operations.ts";
 
 /** `knot spaces …`: manages spaces on any server. */
 export function spacesCommand(io: Io): Command {
@@ -49,6 +50,8 @@ export function spacesCommand(io: Io): Command {
     .addCommand(restoreCommand(io))
     .addCommand(forkCommand(io))
     .addCommand(recoverCommand(io))
+    .addCommand(waitCommand(io))
+    .addCommand(cancelCommand(io))
     .addCommand(deleteCommand(io))
     .addCommand(undeleteCommand(io))
     .addCommand(volumesCommand(io))

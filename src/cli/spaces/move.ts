@@ -8,6 +8,7 @@ import { remoteOf } from "../client/remote.ts";
 import { addressOf, settled } from "./space.ts";
 import { chooseMoveZone } from "./zones.ts";
 import { followProgress } from "./progress.ts";
+import { confirm } from "../io/confirm.ts";
 
 interface MoveOptions {
   readonly zone?: string;
@@ -54,7 +55,7 @@ async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: M
     errorPrefix,
   });
   io.stderr(`${describePlan(name, plan).map(printable).join("\n")}\n`);
-  if (!yes) await confirm(io, errorPrefix);
+  if (!yes) await confirmMove(io, errorPrefix);
   const { move_id } = await remote.read({ method: "POST", path, json: { node_id: plan.to.node_id }, errorPrefix });
   if (!wait) return await readReport(io, name);
   const report = await follow(io, name);
@@ -102,10 +103,9 @@ function describePlan(name: string, plan: MovePlan): string[] {
   ];
 }
 
-async function confirm(io: Io, errorPrefix: string): Promise<void> {
+async function confirmMove(io: Io, errorPrefix: string): Promise<void> {
   if (!io.stdinIsTerminal) throw new CommandFailure(`${errorPrefix}: confirm with --yes`, "usage");
-  io.stderr("Move the space? [y/N] ");
-  if (!/^y(es)?$/i.test((await io.readLine() ?? "").trim())) throw new CommandFailure("The space was not moved");
+  if (!await confirm(io, "Move the space?")) throw new CommandFailure("The space was not moved");
 }
 
 function follow(io: Io, name: string): Promise<MoveReport> {

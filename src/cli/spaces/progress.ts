@@ -1,3 +1,5 @@
+/** The one way in which commands wait for work on a server. */
+
 import { printable } from "../../base/mod.ts";
 import type { Io } from "../io/io.ts";
 
@@ -6,28 +8,90 @@ const POLL_INTERVAL_MS = 500;
 const RECONNECT_TIMEOUT_MS = 60_000;
 const CLEAR_LINE = "\r\x1b[K";
 
-/** The status of a move, snapshot or restore. */
-interface TaskReport {
+/** Options of {@link poll}. */
+export interface PollOptions {
+  readonly intervalMs?: number;
+  /** The time after which polling ends. By default it never does. */
+  readonly timeoutMs?: number;
+  /** Selects the errors that are retried for a minute. By default these are network errors. */
+  readonly isTransient?: (error: Error) => boolean;
+}
+
+/** Yields the result of `read` immediately, and then twice a second. Survives a restart of the connected server. */
+export async function* poll<T>(io: Io, read: () => Promise<T>, options: PollOptions = {}): AsyncGenerator<T> {
+  const { intervalMs = POLL_INTERVAL_MS, timeoutMs = Infinity, isTransient = (error) => error.cause !== undefined } =
+    options;
+  const endMs = io.nowMs() + timeoutMs;
+  for (let respondedMs = io.nowMs();; await io.pause(intervalMs)) {
+    const result = await read().then((value) => ({ value }), (error: Error) => {
+      if (!isTransient(error) || io.nowMs() - respondedMs >= RECONNECT_TIMEOUT_MS) throw error;
+    });
+    if (result) {
+      respondedMs = io.nowMs();
+      yield result.value;
+    }
+    if (io.nowMs() >= endMs) return;
+  }
+}
+
+/** What {@link follow} shows about work in progress. Without a terminal, only a new `step` prints a line. */
+export interface Progress {
+  readonly message: string;
+  readonly step?: string;
+}
+
+/** Options of {@link follow}. */
+export interface FollowOptions<T> extends PollOptions {
+  readonly read: () => Promise<T>;
+  readonly isEnded: (value: T) => boolean;
+  /** Omit it to wait silently. It may print lines of its own. */
+  readonly describe?: (value: T) => Progress | undefined;
+}
+
+/**
+ * Polls until some work ends, and shows its progress: on one line in a terminal, otherwise with a line per step. Returns
+ * the last value, which after a timeout is one that has not ended.
+ */
+export async function follow<T>(io: Io, { read, isEnded, describe, ...options }: FollowOptions<T>): Promise<T> {
+  let last: T | undefined, shown: string | undefined;
+  const clearLine = (): void => {
+    if (!io.stdoutIsTerminal || shown === undefined) return;
+    io.stderr(CLEAR_LINE);
+    shown = undefined;
+  };
+  try {
+    for await (last of poll(io, read, options)) {
+      clearLine();
+      if (isEnded(last)) break;
+      const progress = describe?.(last), step = progress?.step || progress?.message;
+      if (progress === undefined || step === shown) continue;
+      const line = printable(progress.message);
+      io.stderr(io.stdoutIsTerminal ? line.slice(0, (io.columns ?? 80) - 1) : `${line}\n`);
+      shown = step;
+    }
+  } finally {
+    clearLine();
+  }
+  return last ?? await read();
+}
+
+/** The status of a move, snapshot or restore, as their own routes report it. */
+export interface TaskReport {
   readonly phase: string;
   readonly message: string;
   readonly progress: { readonly step: string } | null;
 }
 
-/** Shows progress until a task ends: on one line in a terminal, otherwise with a line per step. */
-export async function followProgress<Report extends TaskReport>(io: Io, read: () => Promise<Report>): Promise<Report> {
-  let shownStep = "";
-  for (let respondedMs = io.nowMs();; await io.pause(POLL_INTERVAL_MS)) {
-    const report = await read().catch((error: Error) => {
-      const isNetworkError = error.cause !== undefined;
-      if (!isNetworkError || io.nowMs() - respondedMs >= RECONNECT_TIMEOUT_MS) throw error;
-    });
-    if (!report) continue;
-    respondedMs = io.nowMs();
-    if (io.stdoutIsTerminal) io.stderr(CLEAR_LINE);
-    if (["done", "failed", "cancelled"].includes(report.phase)) return report;
-    const step = report.progress?.step ?? report.message;
-    if (io.stdoutIsTerminal) io.stderr(printable(report.message));
-    else if (step !== shownStep) io.stderr(`${printable(report.message)}\n`);
-    shownStep = step;
-  }
+/** Checks whether a phase of any kind of operation is a final one. */
+export function hasEnded({ phase }: { readonly phase: string }): boolean {
+  return ["done", "failed", "cancelled"].includes(phase);
+}
+
+/** Follows a move, snapshot or restore. */
+export function followProgress<Report extends TaskReport>(io: Io, read: () => Promise<Report>): Promise<Report> {
+  return follow(io, {
+    read,
+    isEnded: hasEnded,
+    describe: ({ message, progress }) => ({ message, step: progress?.step }),
+  });
 }

@@ -5,8 +5,7 @@ import type { Io } from "../io/io.ts";
 import { type Remote, remoteOf } from "../client/remote.ts";
 import { jsonLines, safeForTerminal } from "./output.ts";
 import { addressOf } from "./space.ts";
-
-const POLL_INTERVAL_MS = 250;
+import { follow } from "./progress.ts";
 
 interface SpaceWithSetup {
   readonly state: string;
@@ -98,11 +97,11 @@ export async function followSetup(
 ): Promise<string> {
   const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
   const waitWhile = async (status: string) => {
-    while (true) {
-      const { state, setup = { status: "none", error: "" } } = await remote.read<SpaceWithSetup>({ path, errorPrefix });
-      if (setup.status !== status || !["starting", "running"].includes(state)) return setup;
-      await io.pause(POLL_INTERVAL_MS);
-    }
+    const { setup = { status: "none", error: "" } } = await follow(io, {
+      read: () => remote.read<SpaceWithSetup>({ path, errorPrefix }),
+      isEnded: ({ state, setup }) => setup?.status !== status || !["starting", "running"].includes(state),
+    });
+    return setup;
   };
   const { status: first } = await waitWhile("pending");
   if (first === "none" || first === "pending") return first;

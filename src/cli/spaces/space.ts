@@ -2,14 +2,10 @@ import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { type Fields, type Remote, remoteOf } from "../client/remote.ts";
+import { poll } from "./progress.ts";
 
-/** Status polling interval. */
-const POLL_MS = 500;
 /** Allows pulling a multi-gigabyte image over a slow connection. */
 export const WAIT_MS_MAX = 60 * 60_000;
-
-/** How long to tolerate connection errors while polling. */
-export const LOST_MS_MAX = 60_000;
 /** After this long, the cause of a delay is also printed without a terminal. */
 const QUIET_MS = 30_000;
 
@@ -35,18 +31,9 @@ export async function settled(
   io: Io,
   { name, errorPrefix, state }: { name: string; errorPrefix: string; state: string },
 ): Promise<Fields> {
-  const endMs = io.nowMs() + WAIT_MS_MAX, quietUntilMs = io.nowMs() + QUIET_MS;
-  let printed = "", seenMs = io.nowMs();
-  while (io.nowMs() < endMs) {
-    const space = await remote.read({ path: addressOf(name), errorPrefix }).catch((error: Error) => {
-      const isLost = error.cause !== undefined && io.nowMs() - seenMs < LOST_MS_MAX;
-      if (!isLost) throw error;
-    });
-    if (space === undefined) {
-      await io.pause(POLL_MS);
-      continue;
-    }
-    seenMs = io.nowMs();
+  const quietUntilMs = io.nowMs() + QUIET_MS, read = () => remote.read({ path: addressOf(name), errorPrefix });
+  let printed = "";
+  for await (const space of poll(io, read, { timeoutMs: WAIT_MS_MAX })) {
     if (space.state === state) return space;
     const reason = typeof space.reason === "string" ? space.reason : "";
     if (space.state === "failed" || space.state === "stopped") { // A schedule, for example, can stop a starting space.
@@ -58,7 +45,6 @@ export async function settled(
       io.stderr(`${printable(status)} …\n`);
       printed = status;
     }
-    await io.pause(POLL_MS);
   }
   throw new CommandFailure(`${errorPrefix}: timed out after an hour. Check its status with knot spaces show ${name}`);
 }

@@ -1,0 +1,141 @@
+/** The commands that wait for and cancel any long-running work on a space. */
+
+import { Command, InvalidArgumentError, Option } from "commander";
+import { printable } from "../../base/mod.ts";
+import type { OperationReport } from "../../model/spaces/mod.ts";
+import { CommandFailure } from "../failure.ts";
+import type { Io } from "../io/io.ts";
+import { printJson } from "../io/print_json.ts";
+import { OperationsClient, type SpaceActivity } from "./operations_client.ts";
+import { follow, hasEnded, type Progress } from "./progress.ts";
+
+const KINDS: readonly OperationReport["kind"][] = [
+  "move",
+  "snapshot",
+  "restore",
+  "fork",
+  "recovery",
+  "setup",
+  "rebuild",
+];
+const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { "": 1, s: 1, m: 60, h: 3_600 };
+
+const WAIT_HELP = `
+The exit code is 1 if that work fails or is cancelled, or after the timeout. If nothing is in progress, the command
+reports how the latest request ended. Interrupting the command cancels nothing.
+
+Example:
+  knot spaces restore web-shop --snapshot latest --yes --no-wait && knot spaces wait web-shop --timeout 10m`;
+
+const CANCEL_HELP = `
+A cancelled move or restore leaves the space as it was. A cancelled fork or recovery leaves the new space without files.
+The exit code is 1 if nothing is in progress, or if the work is too far advanced to be cancelled.
+
+Example:
+  knot spaces cancel web-shop --kind restore`;
+
+/** Creates `knot spaces wait`. */
+export function waitCommand(io: Io): Command {
+  return new Command("wait")
+    .description("wait for a space's start, stop, setup, rebuild, move, snapshot, restore, fork or recovery")
+    .argument("<NAME>", "name or ID")
+    .option("--timeout <DURATION>", "give up after this long, such as 90s or 10m", parseDurationMs)
+    .option("--json", "print the space's state and operations as JSON")
+    .addHelpText("after", WAIT_HELP)
+    .action(async (name: string, { timeout, json }: { timeout?: number; json?: true }) => {
+      const client = await OperationsClient.open(io, name, `Cannot wait for space "${name}"`);
+      const followed = new Set<string>();
+      let wasStarting = false;
+      const activity = await follow(io, {
+        read: () => client.read(),
+        timeoutMs: timeout,
+        isEnded: isIdle,
+        describe(activity) {
+          for (const operation of activity.operations) if (!hasEnded(operation)) followed.add(operation.kind);
+          wasStarting ||= activity.space.state === "starting";
+          return describeActivity(activity);
+        },
+      });
+      const { space: { state, reason }, operations } = activity;
+      if (json) printJson(io, { state, operations });
+      if (!isIdle(activity)) {
+        throw new CommandFailure(
+          printable(`Timed out waiting for space "${name}". ${describeActivity(activity).message}`),
+        );
+      }
+      const relevant = operations.filter(({ kind, is_latest }) => is_latest || followed.has(kind));
+      const failures = relevant.filter(({ phase }) => phase !== "done").map(({ message }) => message);
+      if (state === "failed" || (wasStarting && state === "stopped" && failures.length === 0)) {
+        failures.push(`The space is not running. ${reason || "It was stopped by another request"}`);
+      }
+      if (failures.length > 0) throw new CommandFailure(failures.map((line) => printable(`Space "${name}": ${line}`)));
+      if (!json) printLines(io, [...relevant.map(({ message }) => message), `Space "${name}" is ${state}`]);
+    });
+}
+
+/** Creates `knot spaces cancel`. */
+export function cancelCommand(io: Io): Command {
+  return new Command("cancel")
+    .description("cancel a space's setup, rebuild, move, snapshot, restore, fork or recovery")
+    .argument("<NAME>", "name or ID")
+    .addOption(new Option("--kind <KIND>", "cancel only this kind of work (default: all)").choices(KINDS))
+    .option("--no-wait", "return once the request is recorded")
+    .option("--json", "print the cancelled operations as JSON")
+    .addOption(new Option("-y, --yes").hideHelp()) // Scripts pass it out of habit. A cancellation loses no files.
+    .addHelpText("after", CANCEL_HELP)
+    .action(async (name: string, { kind, wait, json }: { kind?: string; wait: boolean; json?: true }) => {
+      const client = await OperationsClient.open(io, name, `Cannot cancel the work on space "${name}"`);
+      const ongoing = (await client.read()).operations.filter((one) =>
+        !hasEnded(one) && (kind ?? one.kind) === one.kind
+      );
+      if (ongoing.length === 0) throw new CommandFailure(`Space "${name}" has no ${kind ?? "operation"} in progress`);
+      const failures: string[] = [], accepted = new Set<string>();
+      for (const operation of ongoing) {
+        await client.cancel(operation).then(() => accepted.add(operation.id), (error) => {
+          if (!(error instanceof CommandFailure)) throw error;
+          failures.push(error.message);
+        });
+      }
+      const { operations } = await follow(io, {
+        read: async () => {
+          const { space, operations } = await client.read();
+          return { space, operations: operations.filter(({ id }) => accepted.has(id)) };
+        },
+        // A host that is down finds the request when it returns, which may be never.
+        isEnded: ({ space, operations }) => !wait || operations.every(hasEnded) || space.host_state !== "reachable",
+        describe: describeActivity,
+      });
+      const late = operations.filter(({ phase }) => phase === "done" || phase === "failed");
+      failures.push(
+        ...late.map(({ kind, message }) => printable(`The ${kind} of space "${name}" ended first. ${message}`)),
+      );
+      if (json) printJson(io, { operations });
+      else printLines(io, operations.filter((one) => !late.includes(one)).map((one) => describeCancelled(name, one)));
+      if (failures.length > 0) throw new CommandFailure(failures);
+    });
+}
+
+function isIdle({ space, operations }: SpaceActivity): boolean {
+  return operations.every(hasEnded) && !["starting", "stopping", "waiting"].includes(space.state) && !space.is_updating;
+}
+
+function describeActivity({ space: { state, reason, is_updating }, operations }: SpaceActivity): Progress {
+  const operation = operations.find((operation) => !hasEnded(operation));
+  if (operation) return { message: operation.message, step: operation.progress ? operation.step : undefined };
+  return { message: `The space is ${is_updating ? "being updated" : state}${reason && `: ${reason}`}` };
+}
+
+function describeCancelled(name: string, { kind, phase, message }: OperationReport): string {
+  if (phase !== "cancelled" || (kind !== "fork" && kind !== "recovery")) return message;
+  return `${message}. Space "${name}" has no files: fill it with knot spaces restore, or delete it`;
+}
+
+function printLines(io: Io, lines: readonly string[]): void {
+  io.stdout(lines.map((line) => `${printable(line)}\n`).join(""));
+}
+
+function parseDurationMs(text: string): number {
+  const [, amount, unit] = /^(\d{1,9})([smh]?)$/.exec(text) ?? [];
+  if (amount === undefined) throw new InvalidArgumentError("Use a duration such as 90s, 10m or 1h.");
+  return Number(amount) * SECONDS_PER_UNIT[unit] * 1_000;
+}
