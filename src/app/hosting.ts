@@ -245,6 +245,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     claims,
     copies,
     losses,
+    collector,
     sealer,
     audit,
     clock,
@@ -300,6 +301,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
       volumes.start();
       moves.start();
       snapshots.start();
+      maintenance.start();
       drivers.start();
       sessions.start();
       provisioner.start();

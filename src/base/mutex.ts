@@ -8,4 +8,20 @@ export class Mutex {
     this.#last = result.catch(() => {});
     return result;
   }
+
+  /** Waits for the earlier tasks, and holds the mutex until the result is disposed of. Throws if `signal` aborts first. */
+  lock(signal: AbortSignal): Promise<Disposable> {
+    return new Promise((resolve, reject) => {
+      const giveUp = () => reject(signal.reason);
+      signal.throwIfAborted();
+      signal.addEventListener("abort", giveUp);
+      void this.run(() =>
+        new Promise<void>((release) => {
+          signal.removeEventListener("abort", giveUp);
+          if (signal.aborted) release();
+          else resolve({ [Symbol.dispose]: release });
+        })
+      );
+    });
+  }
 }

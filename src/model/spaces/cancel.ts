@@ -2,7 +2,7 @@ import type { Node } from "../../cluster/node/mod.ts";
 import { auditEventOf, type AuditService, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
 import { authorize } from "./authorize.ts";
 import { CANCEL_REGISTERS } from "./operation.ts";
-import { recordedOperations, whyNotCancellable } from "./operations.ts";
+import { checkCancellation, recordedOperations } from "./operations.ts";
 import type { Space } from "./space.ts";
 
 /**
@@ -22,8 +22,8 @@ export async function cancelOperation(
   const { kind } = operation, { space_id: id, name } = space;
   const access = authorize(node, principal, space, kind === "snapshot" || kind === "setup" ? "operate" : "manage");
   if (access.kind !== "allowed") return access;
-  const reason = whyNotCancellable(node, space, operation);
-  if (reason !== undefined) return { kind: "wrong_state", reason };
+  const rejection = checkCancellation(node, space, operation);
+  if (rejection !== undefined) return rejection;
   const fields = { [CANCEL_REGISTERS[kind]]: operationId };
   const outcome = updated(await node.write([{ op: "update", kind: "space", id, fields }]));
   if (outcome.kind === "updated") {

@@ -70,6 +70,7 @@ export const CONFLICTS = {
 /** A rejection that names the operation in the way. */
 export interface Conflict {
   readonly kind: "wrong_state";
+  readonly code: "operation_conflict";
   readonly reason: string;
 }
 
@@ -126,5 +127,9 @@ function conflict({ name }: Space, { kind }: RecordedOperation, relation: string
     : kind === "snapshot"
     ? `A snapshot of space "${name}" is being saved`
     : `Space "${name}" is being ${PARTICIPLES[kind]}`;
-  return { kind: "wrong_state", reason: `${activity}${relation}. Wait for the ${kind} to finish, or cancel it` };
+  return {
+    kind: "wrong_state",
+    code: "operation_conflict",
+    reason: `${activity}${relation}. Wait for the ${kind} to finish, or cancel it`,
+  };
 }

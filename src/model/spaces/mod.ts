@@ -59,7 +59,7 @@ export { type DevContainer, DevContainerRegister, RebuildRequest } from "./devco
 export { hostForCopy, lostNameOf, recoverSpace } from "./fork.ts";
 export * from "./snapshot_state.ts";
 export { newRequestId } from "./change.ts";
-export { type Access, conflictOf, CONFLICTS } from "./conflicts.ts";
+export { type Access, type Conflict, conflictOf, CONFLICTS } from "./conflicts.ts";
 export { cancelOperation } from "./cancel.ts";
 export { waitForChange, waitUntil } from "./wait.ts";
 export * from "./operation.ts";

@@ -34,6 +34,7 @@ export const OperationReport = Operation.extend({
     done_bytes: z.number(),
     total_bytes: z.number().describe("An estimate, or 0 if unknown"),
   }).nullable().describe("The progress of the step, if it has any"),
+  is_latest: z.boolean().describe("No other operation, start or stop has been requested since"),
   message: z.string().describe("The phase, step and progress as a sentence"),
 });
 /** An operation with its live progress. */

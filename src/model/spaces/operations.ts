@@ -6,6 +6,7 @@ import { CANCEL_REGISTERS, isOngoing, type Operation, type RecordedOperation } f
 import { setupOperationOf } from "./setup_operation.ts";
 import { hasSwitched, isSnapshotRequested, restorePhaseOf } from "./snapshot_state.ts";
 import type { Space } from "./space.ts";
+import type { Rejection } from "../accounts/mod.ts";
 
 /**
  * Lists a space's operations, the ongoing ones first. The registers hold only the latest of each of these: move; restore,
@@ -14,7 +15,7 @@ import type { Space } from "./space.ts";
 export function operationsOf(node: Pick<Node, "get" | "status">, space: Space): Operation[] {
   return recordedOperations(node, space).map((recorded) => {
     const { id, kind, phase, step, reason } = recorded, is_cancelling = isCancelling(space, recorded);
-    const can_cancel = !is_cancelling && whyNotCancellable(node, space, recorded) === undefined;
+    const can_cancel = !is_cancelling && checkCancellation(node, space, recorded) === undefined;
     return { id, kind, phase, step, reason, can_cancel, is_cancelling };
   }).sort((a, b) => Number(isOngoing(b)) - Number(isOngoing(a)));
 }
@@ -30,23 +31,28 @@ export function isCancelling(space: Space, operation: RecordedOperation): boolea
   return isOngoing(operation) && !operation.isCommitted && space[CANCEL_REGISTERS[operation.kind]] === operation.id;
 }
 
-/** Explains why an operation cannot be cancelled, or returns undefined if it can. */
-export function whyNotCancellable(
+/** Returns the rejection of a request to cancel an operation, or undefined if it can be cancelled. */
+export function checkCancellation(
   node: Pick<Node, "status">,
   { name, node_id }: Space,
   operation: RecordedOperation,
-): string | undefined {
-  const { kind, phase, isCommitted } = operation, subject = `The ${kind} of space "${name}"`;
-  if (phase === "cancelled") return `${subject} has already been cancelled`;
-  if (!isOngoing(operation)) return `${subject} has already ${phase === "done" ? "finished" : "failed"}`;
+): Rejection | undefined {
+  const { kind, phase, isCommitted } = operation;
+  const tooLate = (cause: string): Rejection => ({
+    kind: "wrong_state",
+    reason: `The ${kind} of space "${name}" has ${cause}`,
+  });
+  if (phase === "cancelled") return tooLate("already been cancelled");
+  if (!isOngoing(operation)) return tooLate(`already ${phase === "done" ? "finished" : "failed"}`);
   if (isCommitted) {
     const remedy = kind === "restore" ? ", and then undo it" : "";
-    return `${subject} has passed the point at which it can be cancelled. Wait for it to finish${remedy}`;
+    return tooLate(`passed the point at which it can be cancelled. Wait for it to finish${remedy}`);
   }
   if (kind === "move") return undefined; // Every release that moves spaces also cancels moves.
   const members = node.status().members.filter(({ id }) => id === node_id);
-  return mixedVersionError({ members }, "cancellation", `Cancelling a ${kind}`)
-    ?.replace("every server", "the space's host");
+  const reason = mixedVersionError({ members }, "cancellation", `Cancelling a ${kind}`);
+  if (reason === undefined) return undefined;
+  return { kind: "wrong_state", code: "upgrade_required", reason: reason.replace("every server", "the space's host") };
 }
 
 /** Returns the operation ID of a `snapshot_request`. */

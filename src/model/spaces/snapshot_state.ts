@@ -13,6 +13,8 @@ const SnapshotState = z.object({
   error: z.string(),
   /** Consecutive failed attempts. */
   failures: z.number(),
+  /** The error of the first of those, which may have caused the others. */
+  first_error: z.string().optional(),
   /** The `since_ms` of the stop whose files are saved, or 0. */
   saved_stop_ms: z.number(),
   /** The subjects of the repositories that the space's volumes belong in. Absent until the host has listed them. */

@@ -103,7 +103,7 @@ export class AccessGuard {
   /** @throws {ConnectError} `rejected` if an access conflicts with an operation in progress */
   rejectConflict(space: Space, access: Access | undefined): void {
     const conflict = access && conflictOf(this.#deps.node, space, access);
-    if (conflict) throw new ConnectError("rejected", conflict.reason);
+    if (conflict) throw new ConnectError("rejected", conflict.reason, { cause: conflict });
   }
 
   /**

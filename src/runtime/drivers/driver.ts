@@ -218,6 +218,18 @@ export interface DriverVolumes {
   write(volume: VolumeAccess, archive: ReadableStream<Uint8Array>): Promise<void>;
   /** Starts a temporary workload that mounts volumes of a space, which may be running. */
   startWorker(spec: WorkerSpec): Promise<VolumeWorker>;
+  /**
+   * Removes the temporary workloads that a crash has left behind: a space's workers with these purposes, and whatever
+   * reads or writes these volumes. Returns the volumes that each worker mounted, by purpose. Absent on schedulers, where
+   * such workloads have a deadline.
+   */
+  removeLeftovers?(spaceId: string, scope: LeftoverScope): Promise<Record<string, string[]>>;
+}
+
+/** The temporary workloads of one kind of operation. */
+export interface LeftoverScope {
+  readonly purposes: readonly string[];
+  readonly volumes?: readonly string[];
 }
 
 /** A volume and the space that it was first created for. */

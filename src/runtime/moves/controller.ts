@@ -4,7 +4,7 @@ import { z } from "zod";
 import type { AuditService } from "../../model/accounts/mod.ts";
 import { type Logger, printable, WorkQueue } from "../../base/mod.ts";
 import { StreamError } from "../../channels/mod.ts";
-import { type MoveInventory, takeInventory, updateSpace } from "../volumes/mod.ts";
+import { driverHolding, type MoveInventory, takeInventory, updateSpace } from "../volumes/mod.ts";
 import { findSpace, isInProgress, type MoveRequest, type Space } from "../../model/spaces/mod.ts";
 import { INVENTORY_SERVICE, type MoveProgress, PROGRESS_SERVICE } from "./protocol.ts";
 import { OutgoingMove, type SenderDeps } from "./sender.ts";
@@ -79,8 +79,20 @@ export class MoveController {
   async #advance(spaceId: string): Promise<void> {
     const space = this.#hosted(spaceId);
     if (isInProgress(space?.move_state)) {
+      await this.#removeLeftovers(space!);
       await this.#abandon(spaceId, "The move was interrupted by a failure or restart of the source server");
     } else if (space?.move && space.move.id !== space.move_state?.id) await this.#execute(space, space.move);
+  }
+
+  /** Removes the containers that were reading the volumes when this server crashed. Never rejects. */
+  async #removeLeftovers(space: Space): Promise<void> {
+    const { ledger, log } = this.#deps, { space_id, move_state } = space;
+    const volumes = Object.values({ ...ledger.get(space_id)?.bindings, ...move_state?.user_volumes });
+    try {
+      await driverHolding(this.#deps, space)?.volumes.removeLeftovers?.(space_id, { purposes: ["list"], volumes });
+    } catch (error) {
+      log.warn("Cannot clean up after a move", { space: space_id, error: String(error) });
+    }
   }
 
   async #execute(space: Space, request: MoveRequest): Promise<void> {

@@ -68,7 +68,10 @@ export function sharesFailureDomain(
 export function coverageWarning({ snapshot_state: state }: Space, coverage: Coverage): string {
   if (coverage.disabled !== undefined) return coverage.disabled;
   if (state?.subjects?.length === 0) return NO_VOLUMES;
-  if (state?.error) return `The last snapshot failed. ${state.error}`;
+  if (state?.error) {
+    const { error, first_error } = state, cause = first_error && first_error !== error;
+    return `The last snapshot failed. ${error}${cause ? `. The first failure was: ${first_error}` : ""}`;
+  }
   if (!coverage.isComplete) return "The last snapshot lacks files that could not be read";
   return coverage.isOnHost ? "The last snapshot is stored on the space's own host, and would be lost with it" : "";
 }

@@ -16,7 +16,7 @@ import { SnapshotRequests } from "./service/requests.ts";
 import { SnapshotStatus } from "./service/status.ts";
 import { SnapshotServer } from "./store/server.ts";
 import { StoreClient } from "./store_client.ts";
-import { VolumeReplacements } from "./host/replacements.ts";
+import { type ReplacementDeps, VolumeReplacements } from "./host/replacements.ts";
 
 /** A server's settings, and the implementation that it moves and stores files with. */
 export interface SnapshotBackend {
@@ -35,6 +35,7 @@ export interface SnapshotsDeps
   readonly snapshotBackend?: SnapshotBackend;
   readonly links?: SnapshotLinks;
   readonly sealer: Sealer;
+  readonly collector: ReplacementDeps["collector"];
 }
 
 /** One server's part in snapshots: as entry server, host and snapshot server. */

@@ -7,12 +7,23 @@ import {
   type Operation,
   type OperationReport,
   operationsOf,
+  pendingSeedOf,
   SETUP_STEP_TITLES,
   type SetupStep,
   type Space,
 } from "../../model/spaces/mod.ts";
 import type { MoveProgress, MoveService } from "../moves/mod.ts";
 import type { Snapshots } from "../snapshots/mod.ts";
+
+const REQUEST_REGISTERS: Readonly<Record<Operation["kind"], keyof Space>> = {
+  move: "move",
+  snapshot: "snapshot_request",
+  restore: "restore",
+  fork: "restore",
+  recovery: "restore",
+  setup: "setup_request",
+  rebuild: "setup_request",
+};
 
 /** Dependencies of {@link OperationService}. */
 export interface OperationServiceDeps {
@@ -38,9 +49,9 @@ export class OperationService {
 
   /** Lists a space's operations, with the live progress of the ongoing ones. The caller authorizes. */
   report(space: Space): Promise<OperationReport[]> {
-    const { node } = this.#deps;
+    const { node } = this.#deps, operations = operationsOf(node, space), isLatest = latestOf(node, space, operations);
     return Promise.all(
-      operationsOf(node, space).map(async (operation): Promise<OperationReport> => {
+      operations.map(async (operation): Promise<OperationReport> => {
         const { message, progress } = await this.#activityOf(space, operation), { kind } = operation;
         // Only the host knows that it has begun a snapshot. A pending fork shows the progress of its source's snapshot.
         const phase = kind === "snapshot" && progress ? "running" : operation.phase;
@@ -49,6 +60,7 @@ export class OperationService {
           phase,
           step: progress?.step ?? operation.step,
           progress: progress && { done_bytes: progress.done_bytes, total_bytes: progress.total_bytes },
+          is_latest: isLatest(operation),
           message: this.#describeInterruption(space, operation) ?? message,
         };
       }),
@@ -77,6 +89,20 @@ export class OperationService {
     }
     return `Waiting for the space's host, which is unreachable${is_cancelling ? `, to cancel the ${kind}` : ""}`;
   }
+}
+
+/** Returns a function that tells whether an operation is what a user requested last, going by the registers' timestamps. */
+function latestOf(node: Node, space: Space, operations: readonly Operation[]): (operation: Operation) => boolean {
+  const record = node.get("space", space.space_id), timeOf = (register: string) => record?.timestampOf(register) ?? "";
+  // A move or restore that restarts the space is not a request of its own. The start of a fork waits for its files.
+  const isUsers = !operations.some(({ id }) => id === space.wanted.request) && !pendingSeedOf(space);
+  const startOrStop = isUsers ? timeOf("wanted") : "";
+  const requestTime = ({ kind }: Operation): string => {
+    const time = timeOf(REQUEST_REGISTERS[kind]);
+    return kind === "setup" && space.wanted.run && startOrStop > time ? startOrStop : time;
+  };
+  const newest = [startOrStop, ...operations.map(requestTime)].sort().at(-1);
+  return (operation) => requestTime(operation) === newest;
 }
 
 function describeSetup({ kind, phase, step, reason }: Operation): string {

@@ -31,7 +31,11 @@ export interface AssessedVolume extends SpaceVolume {
 }
 
 /** Lists a runtime's volumes with their verdicts. @throws {DriverError} */
-export async function assessVolumes(deps: AssessmentDeps, driver: Driver): Promise<AssessedVolume[]> {
+export async function assessVolumes(
+  deps: AssessmentDeps,
+  driver: Driver,
+  discarded: readonly string[] = [],
+): Promise<AssessedVolume[]> {
   const { node, ledger, copies } = deps;
   // The runtime is listed before the records are read. A volume is recorded before it is created, so every listed
   // volume then has its record.
@@ -49,6 +53,7 @@ export async function assessVolumes(deps: AssessmentDeps, driver: Driver): Promi
       isUnaccounted: ofPeers.has(name) || (!copy && isUnaccounted({ ledger, locator, driver }, volume, holders)),
       holders: holders.map((entry) => holderFacts({ ledger, locator, driver }, entry, name)),
       move: copy && moveFacts(deps, locator, copy, name),
+      isDiscarded: discarded.includes(name) && !ofPeers.has(name),
       isMounted: mounted.has(name),
       mayBeOutdated,
     });

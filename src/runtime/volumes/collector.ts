@@ -110,6 +110,16 @@ export class VolumeCollector {
     });
   }
 
+  /** Deletes the new volumes of a restore that has ended without using them. @throws {DriverError} */
+  discard(driver: Driver, names: readonly string[]): Promise<void> {
+    return this.#deletions.run(async () => {
+      for (const volume of await assessVolumes(this.#deps, driver, names)) {
+        const { verdict } = volume;
+        if (verdict.kind === "delete" && verdict.reason === "restore_aborted") await this.#delete(driver, volume);
+      }
+    });
+  }
+
   async #work(key: string): Promise<void> {
     const { copies, drivers, losses } = this.#deps;
     if (key === COUNT) {

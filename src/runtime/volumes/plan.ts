@@ -66,6 +66,8 @@ export interface VolumeFacts {
   readonly isUnaccounted: boolean;
   readonly holders: readonly HolderFacts[];
   readonly move?: MoveFacts;
+  /** A restore created the volume, and its host knows that it ended before the space received the volume. */
+  readonly isDiscarded?: boolean;
   /** A container mounts the volume. That container may belong to a space that this server does not know of. */
   readonly isMounted: boolean;
   /** This server is cut off or cannot store records, so it may have missed an undelete. */
@@ -86,11 +88,14 @@ export type Verdict =
   | { readonly kind: "in_use" }
   | { readonly kind: "keep"; readonly reason: KeepReason }
   | { readonly kind: "expire"; readonly reason: ExpiryReason; readonly leftMs: number }
-  | { readonly kind: "delete"; readonly reason: ExpiryReason | "move_aborted" };
+  | { readonly kind: "delete"; readonly reason: ExpiryReason | "move_aborted" | "restore_aborted" };
 
 /** Decides what happens to a volume. It is only deleted on positive evidence; in doubt it is kept and listed. */
 export function planVolume(facts: VolumeFacts): Verdict {
   const { holders, move } = facts, spaces = move ? [...holders, move] : holders;
+  if (facts.isDiscarded && spaces.length === 0 && !facts.isMounted) {
+    return { kind: "delete", reason: "restore_aborted" };
+  }
   const isBound = holders.some(({ location, isDropped }) => location === "here" && !isDropped);
   if (facts.isUnaccounted || isBound || move?.stage === "arriving") return { kind: "in_use" };
   const isPartial = move?.stage === "aborted" && holders.length === 0;

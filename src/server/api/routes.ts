@@ -43,6 +43,7 @@ import { userRoutes } from "./resources/users.ts";
 import { whoamiRoutes } from "./auth/whoami.ts";
 import { volumeLossRoutes } from "./spaces/volume_loss.ts";
 import { snapshotRoutes } from "./spaces/snapshots.ts";
+import { spaceOperationRoutes } from "./spaces/operations.ts";
 
 /** The REST API. */
 export interface Api {
@@ -88,6 +89,7 @@ function declareRoutes(deps: ApiDeps, metrics: Metrics, closing: DisposableStack
     ...deletedSpaceRoutes(deps, spaces),
     ...unusedVolumeRoutes(deps, spaces),
     ...commandRoutes(deps, spaces),
+    ...spaceOperationRoutes(deps, spaces),
     ...spaceMoveRoutes(deps, spaces),
     ...volumeLossRoutes(deps, spaces),
     ...snapshotRoutes(deps, spaces),

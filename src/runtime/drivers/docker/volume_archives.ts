@@ -11,7 +11,8 @@ const MOUNT_POINT = "/volume";
 /** Bounds a transfer, and the life of a helper whose server has crashed. */
 const TRANSFER_TIMEOUT_MS = 12 * 3_600_000;
 const SYNC_TIMEOUT_MS = 10 * 60_000;
-const HELPER_LABEL = "knot.volume-helper";
+/** The label of a helper container. Its value is the name of the volume. */
+export const HELPER_LABEL = "knot.volume-helper";
 
 const Identified = z.object({ Id: z.string() });
 

@@ -1,17 +1,11 @@
-import {
-  type DriverVolumes,
-  type SpaceVolume,
-  type VolumeAccess,
-  type VolumeWorker,
-  type WorkerSpec,
-} from "../driver.ts";
+import type { DriverVolumes, LeftoverScope, SpaceVolume, VolumeAccess, VolumeWorker, WorkerSpec } from "../driver.ts";
 import { type DiskUsage, parseDf } from "../disk_usage.ts";
 import { runScript } from "../script.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
 import type { Engine, VolumeTransfer } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { containerJobOf, pullImage } from "./workload.ts";
-import { removeWorkers, startWorker } from "./workers.ts";
+import { removeLeftovers, removeWorkers, startWorker } from "./workers.ts";
 
 /** The volumes of one container engine. */
 export class DockerVolumes implements DriverVolumes {
@@ -63,6 +57,10 @@ export class DockerVolumes implements DriverVolumes {
 
   startWorker(spec: WorkerSpec): Promise<VolumeWorker> {
     return startWorker(this.#engine, this.#ownership, spec);
+  }
+
+  removeLeftovers(spaceId: string, scope: LeftoverScope): Promise<Record<string, string[]>> {
+    return removeLeftovers(this.#engine, spaceId, scope);
   }
 
   async #transferOf({ name, workload, signal }: VolumeAccess): Promise<VolumeTransfer> {

@@ -9,6 +9,7 @@ import {
   hasSwitched,
   hostStateOf,
   isInProgress,
+  isSnapshotRequested,
   pendingSeedOf,
   restorePhaseOf,
   type RestoreState,
@@ -19,11 +20,18 @@ import { coverageOf } from "../coverage.ts";
 import type { SnapshotProgress } from "../protocol.ts";
 import { storageServers } from "../repository.ts";
 import { restore } from "./restore.ts";
-import { begin, finish } from "./restore_transitions.ts";
+import { begin, finish, isUnfinished } from "./restore_transitions.ts";
 import { assertRestoreFits } from "./capacity.ts";
 import { dueTrigger, type Trigger } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";
 import type { HostDeps, Task } from "./task.ts";
+import {
+  endCancelled,
+  isPendingRestoreCancelled,
+  isSnapshotCancelled,
+  isTaskCancelled,
+  RESTORE_CANCELLED,
+} from "./cancellation.ts";
 
 const RESYNC_INTERVAL_MS = 30_000;
 /** Lets the drivers and peers of a starting server become available. */
@@ -32,6 +40,7 @@ const PREPARE_RETRY_MS = 3_600_000;
 const CLOSE_TIMEOUT_MS = 2_000;
 /** Concurrent tasks that a user waits for. Automatic snapshots run beside them, one at a time. */
 const FOREGROUND_CONCURRENCY = 2;
+const INTERRUPTED = "The space's host failed or restarted during the restore";
 
 /** Dependencies of {@link SnapshotController}. */
 export interface SnapshotControllerDeps extends HostDeps {
@@ -40,7 +49,12 @@ export interface SnapshotControllerDeps extends HostDeps {
 }
 
 interface ActiveTask {
+  readonly trigger: Trigger;
+  /** The space as it was when the task began. */
+  readonly space: Space;
+  /** The controllers of a task's `lifetime` and `signal`. */
   readonly abort: AbortController;
+  readonly cancel: AbortController;
   progress?: SnapshotProgress;
 }
 
@@ -49,6 +63,8 @@ export class SnapshotController {
   readonly #deps: SnapshotControllerDeps;
   readonly #foreground: WorkQueue;
   readonly #background: WorkQueue;
+  /** Ends cancelled requests without waiting for the tasks of other spaces. */
+  readonly #cancellations: WorkQueue;
   readonly #active = new Map<string, ActiveTask>();
   /** Forks that wait for the snapshot of their source. */
   readonly #waiting = new Set<string>();
@@ -65,6 +81,7 @@ export class SnapshotController {
     const options = { clock, onError, work: (spaceId: string) => this.#work(spaceId) };
     this.#foreground = new WorkQueue({ ...options, concurrency: FOREGROUND_CONCURRENCY });
     this.#background = new WorkQueue({ ...options, concurrency: 1 });
+    this.#cancellations = new WorkQueue({ ...options, concurrency: 1, work: (id) => this.#endCancelled(id) });
   }
 
   start(): void {
@@ -81,7 +98,8 @@ export class SnapshotController {
     this.#unsubscribe?.();
     this.#cancelResync();
     for (const { abort } of this.#active.values()) abort.abort();
-    await Promise.all([this.#foreground.close(CLOSE_TIMEOUT_MS), this.#background.close(CLOSE_TIMEOUT_MS)]);
+    const queues = [this.#foreground, this.#background, this.#cancellations];
+    await Promise.all(queues.map((queue) => queue.close(CLOSE_TIMEOUT_MS)));
   }
 
   /** Returns the progress of a space's task, if it has one. */
@@ -101,10 +119,14 @@ export class SnapshotController {
 
   #enqueue(spaceId: string): void {
     this.#waiting.delete(spaceId);
-    const space = this.#hosted(spaceId);
-    if (space === undefined) return this.#active.get(spaceId)?.abort.abort();
+    const space = this.#hosted(spaceId), active = this.#active.get(spaceId);
+    if (space === undefined) return active?.abort.abort();
     if (this.#awaitsSource(space)) this.#waiting.add(spaceId);
-    if (this.#active.has(spaceId)) return;
+    if (endCancelled(space, active?.trigger)) this.#cancellations.add(spaceId);
+    if (active !== undefined) {
+      if (isTaskCancelled(this.#deps.node, active.trigger, active.space, space)) active.cancel.abort();
+      return;
+    }
     const due = this.#dueTask(space);
     if (due !== undefined) (due === "restore" || due === "request" ? this.#foreground : this.#background).add(spaceId);
   }
@@ -112,8 +134,10 @@ export class SnapshotController {
   #dueTask(space: Space): Trigger | undefined {
     const { node, config: { intervalMs } } = this.#deps;
     if (isUnfinished(space.restore_state)) return "restore";
+    if (isSnapshotCancelled(space) || isPendingRestoreCancelled(space)) return undefined;
     if (restorePhaseOf(space) === "pending") {
-      return this.#awaitsSource(space) || isInProgress(space.move_state) ? undefined : "restore";
+      if (this.#awaitsSource(space) || isInProgress(space.move_state)) return undefined;
+      return isSnapshotRequested(space) ? "request" : "restore"; // The snapshot is meant to have the earlier files.
     }
     return dueTrigger(space, coverageOf(this.#deps, space), { nowMs: node.agreedWallMs(), intervalMs });
   }
@@ -130,9 +154,11 @@ export class SnapshotController {
   async #work(spaceId: string): Promise<void> {
     const space = this.#hosted(spaceId), due = space && this.#dueTask(space);
     if (!space || !due || this.#active.has(spaceId)) return;
-    const active: ActiveTask = { abort: new AbortController() }, { signal } = active.abort;
+    const active: ActiveTask = { trigger: due, space, abort: new AbortController(), cancel: new AbortController() };
+    const lifetime = active.abort.signal, signal = AbortSignal.any([lifetime, active.cancel.signal]);
     const task: Task = {
       space,
+      lifetime,
       signal,
       report: (step, progress) => active.progress = { step, done_bytes: 0, total_bytes: 0, ...progress },
     };
@@ -148,37 +174,60 @@ export class SnapshotController {
     this.#enqueue(spaceId);
   }
 
-  async #restore(task: Task): Promise<void> {
-    const { space } = task, seed = pendingSeedOf(space);
-    // A new space has nothing to lose, so it starts over. Any other may have been used since the interruption.
-    if (!space.restore || (isUnfinished(space.restore_state) && (seed === undefined || hasSwitched(space)))) {
-      return await this.#finish(task, {
-        phase: "failed",
-        reason: "The space's host failed or restarted during the restore",
-      });
+  async #endCancelled(spaceId: string): Promise<void> {
+    const space = this.#hosted(spaceId);
+    if (space === undefined) return;
+    // The snapshot may have been running when this server crashed.
+    if (isSnapshotCancelled(space) && !this.#active.has(spaceId) && !isUnfinished(space.restore_state)) {
+      await this.#deps.replacements.cleanUpAfterCrash(space);
     }
-    const { id, action } = space.restore;
+    await updateSpace(
+      this.#deps.node,
+      spaceId,
+      (current) => this.#hosted(spaceId) && endCancelled(current, this.#active.get(spaceId)?.trigger),
+    );
+  }
+
+  async #restore(task: Task): Promise<void> {
+    const { node, replacements } = this.#deps;
+    const { space, signal } = task, { restore: request, restore_state: last } = space, seed = pendingSeedOf(space);
+    if (isUnfinished(last)) {
+      await replacements.cleanUpAfterCrash(space);
+      const isCancelled = space.restore_cancelled === last!.id;
+      // A new space has nothing to lose, so it starts over. Any other may have been used since the interruption.
+      if (!request || seed === undefined || hasSwitched(space) || isCancelled) {
+        const reason = isCancelled && !last!.is_overwriting ? RESTORE_CANCELLED : INTERRUPTED;
+        return await this.#finish(task, { phase: "failed", reason });
+      }
+    }
+    const { id, action } = request!;
     const run = async (): Promise<string[]> => {
+      using _turn = seed?.is_recovery ? await this.#recoveries.lock(signal) : undefined;
       await assertRestoreFits(this.#deps, task, action);
       return await restore(this.#deps, task, action);
     };
-    await updateSpace(this.#deps.node, space.space_id, (current) => begin(current, id));
-    const outcome = await (seed?.is_recovery ? this.#recoveries.run(run) : run()).then(
+    await updateSpace(node, space.space_id, (current) => begin(current, id));
+    const outcome = await run().then(
       (notes) => ({ phase: "done", reason: notes.join(". ") }) as const,
-      (error) => ({ phase: "failed", reason: printable(StreamError.from(error).message) }) as const,
+      (error) => {
+        const reason = signal.aborted ? RESTORE_CANCELLED : printable(StreamError.from(error).message);
+        return { phase: "failed", reason } as const;
+      },
     );
     await this.#finish(task, outcome);
   }
 
   async #finish(
-    { space: { space_id: id, name }, signal }: Task,
+    { space: { space_id: id, name }, lifetime }: Task,
     outcome: Pick<RestoreState, "phase" | "reason">,
   ): Promise<void> {
     const { node, audit, log } = this.#deps;
-    signal.throwIfAborted();
+    lifetime.throwIfAborted();
     await this.#deps.replacements.apply(id); // A crash may have interrupted it after the commit point.
     await updateSpace(node, id, (space) => finish(space, outcome, node.agreedWallMs()));
-    const [event, details] = findSpace(node, id)?.restore_state?.phase === "done"
+    const isDone = findSpace(node, id)?.restore_state?.phase === "done";
+    if (!isDone && outcome.reason === RESTORE_CANCELLED) return; // The user's request has been audited.
+    const [event, details] = isDone
       ? ["Space Restore Completed", `Restored the files of space ${name}`]
       : ["Space Restore Failed", `Cannot restore space ${name}: ${outcome.reason}`];
     log.info("Space restore ended", { space: id, outcome: details });
@@ -189,8 +238,4 @@ export class SnapshotController {
     const space = findSpace(this.#deps.node, spaceId);
     return space?.node_id === this.#deps.nodeId ? space : undefined;
   }
-}
-
-function isUnfinished(state: RestoreState | undefined): boolean {
-  return state?.phase === "restoring" || state?.phase === "switching";
 }

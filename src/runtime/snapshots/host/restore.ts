@@ -1,7 +1,6 @@
 /** The host's side of restores, forks and recoveries. */
 
-import { pause } from "../../../base/mod.ts";
-import { findSpace, pendingSeedOf, type RestoreAction } from "../../../model/spaces/mod.ts";
+import { findSpace, pendingSeedOf, type RestoreAction, waitUntil } from "../../../model/spaces/mod.ts";
 import { parseBinding, updateSpace } from "../../volumes/mod.ts";
 import type { RestoreMode, SnapshotWorker } from "../backend.ts";
 import { findSnapshot, findWholeSnapshot, type History, locate, type SnapshotPart } from "../history.ts";
@@ -13,7 +12,6 @@ import type { HostDeps, Task } from "./task.ts";
 import { runtimeOf, type SpaceRuntime, volumeGroups, workerMounts } from "./volumes.ts";
 
 const STOP_TIMEOUT_MS = 10 * 60_000;
-const STOP_POLL_MS = 100;
 
 /** Carries out an action, and returns what the user should know about its result. */
 export async function restore(deps: HostDeps, task: Task, action: RestoreAction): Promise<string[]> {
@@ -30,7 +28,7 @@ export async function restore(deps: HostDeps, task: Task, action: RestoreAction)
       return [];
     case "volumes":
       await stopForSwitch(deps, task, action.volumes);
-      await deps.replacements.rebind(space, action.volumes);
+      await deps.replacements.rebind(space, action.volumes, task.signal);
       return [];
   }
 }
@@ -57,7 +55,8 @@ async function restoreVolumes(deps: HostDeps, task: Task, snapshotId: string): P
     volumes = parts.flatMap((part) => part.volumes);
   if (volumes.length === 0) return ofUser.notes;
 
-  await deps.replacements.replace(space, { driver, bindings: volumes.map(({ binding }) => binding) }, async (names) => {
+  const bindings = volumes.map(({ binding }) => binding);
+  await deps.replacements.replace(space, { driver, bindings, signal }, async (names) => {
     const mounts = workerMounts(volumes.map((volume) => ({ ...volume, name: names[volume.binding] })));
     {
       await using worker = await deps.workers.start(driver, {
@@ -143,7 +142,10 @@ async function restorePath(
     path: current.directory + path.slice(volume.path.length),
     mode: "mirror",
   } as const;
-  await updateSpace(deps.node, space.space_id, (space) => prepareUndo(space, undo));
+  await updateSpace(deps.node, space.space_id, (current) => {
+    signal.throwIfAborted();
+    return prepareUndo(current, undo);
+  });
   await download(deps, task, { worker, part, paths: [path], mode: action.mode });
 }
 
@@ -176,10 +178,8 @@ async function stopForSwitch(
     return freeze(current, { from, to });
   });
   if (pendingSeedOf(space) !== undefined) return;
-  for (let waitedMs = 0; waitedMs < STOP_TIMEOUT_MS; waitedMs += STOP_POLL_MS) {
-    signal.throwIfAborted();
-    if (stoppedSinceMs(findSpace(node, spaceId) ?? space) !== undefined) return;
-    await pause(clock, STOP_POLL_MS, signal);
+  const hasStopped = () => stoppedSinceMs(findSpace(node, spaceId) ?? space) !== undefined;
+  if (!await waitUntil(node, [spaceId], hasStopped, { clock, signal, timeoutMs: STOP_TIMEOUT_MS })) {
+    throw new Error("The space did not stop");
   }
-  throw new Error("The space did not stop");
 }

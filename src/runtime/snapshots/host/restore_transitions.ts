@@ -16,20 +16,34 @@ type Fields = Record<string, Value>;
 type Names = Readonly<Record<string, string>>;
 
 /** Accepts a request. The previous restore can be undone until this one changes something. */
-export function begin({ restore_state: last }: Space, id: string): Fields {
+export function begin(
+  { restore_state: last }: Space,
+  id: string,
+  status: Pick<RestoreState, "phase" | "reason"> = { phase: "restoring", reason: "" },
+): Fields {
   return {
     restore_state: {
       id,
-      phase: "restoring",
-      reason: "",
-      ...last?.undo && { undo: last.undo, is_undone: last.is_undone === true },
+      ...status,
+      ...last?.undo &&
+        { undo: last.undo, is_undone: last.is_undone === true, is_undo_shared: last.is_undo_shared === true },
     },
   };
 }
 
-/** Records how to revert the files that are about to be overwritten. */
+/** Checks whether the host has begun a restore, and not ended it. */
+export function isUnfinished(state: RestoreState | undefined): boolean {
+  return state?.phase === "restoring" || state?.phase === "switching";
+}
+
+/** Records the volumes that are about to be created, so that the host finds them after a crash. */
+export function announceVolumes({ restore_state, state }: Space, volumes: string[]): Fields {
+  return { restore_state: { ...restore_state, filling: { volumes, container_id: state?.container_id ?? "" } } };
+}
+
+/** Records how to revert the files that are about to be overwritten. This is the commit point of a path's restore. */
 export function prepareUndo(space: Space, undo: RestoreAction): Fields {
-  return { restore_state: { ...space.restore_state, ...undoFields(space, undo) } };
+  return { restore_state: { ...space.restore_state, ...undoFields(space, undo), is_overwriting: true } };
 }
 
 /** Makes the reconciler stop the space and keep it stopped. */
@@ -38,10 +52,17 @@ export function freeze(space: Space, volumes: { from: Names; to: Names }): Field
   return { restore_state: { ...space.restore_state, phase: "switching", change } };
 }
 
-/** Ends a restore, and restarts the space if the restore stopped it. After the commit point, it cannot fail. */
+/** Ends a restore, and restarts the space if the restore stopped it. After the switch, it cannot fail. */
 export function finish(space: Space, outcome: Pick<RestoreState, "phase" | "reason">, nowMs: number): Fields {
-  const { wanted, snapshot_state, user_id } = space, { change, ...state } = space.restore_state!;
-  const result = outcome.phase === "failed" && hasSwitched(space) ? { phase: "done", reason: "" } : outcome;
+  const { wanted, snapshot_state, user_id } = space, { change, filling: _filling, ...state } = space.restore_state!;
+  let result = outcome;
+  if (outcome.phase === "failed" && hasSwitched(space)) result = { phase: "done", reason: "" };
+  else if (outcome.phase === "failed" && state.is_overwriting) {
+    result = {
+      ...outcome,
+      reason: `${outcome.reason}. Some files may have been overwritten: repeat the restore, or undo it`,
+    };
+  }
   if (pendingSeedOf(space) !== undefined) {
     const seeded = {
       is_seeded: true,
@@ -61,5 +82,5 @@ export function finish(space: Space, outcome: Pick<RestoreState, "phase" | "reas
 }
 
 function undoFields({ restore }: Space, undo: RestoreAction): Fields {
-  return { undo, is_undone: restore?.reversal === "undo" };
+  return { undo, is_undone: restore?.reversal === "undo", is_undo_shared: restore?.is_shared === true };
 }

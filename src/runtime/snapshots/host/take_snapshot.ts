@@ -30,7 +30,7 @@ interface Run extends Task {
 export async function takeSnapshot(deps: HostDeps, task: Task, trigger: Trigger): Promise<SnapshotOutcome> {
   const { node, entropy, log } = deps, { space } = task;
   const outcome = await saveVolumes(deps, { ...task, trigger, id: entropy(SNAPSHOT_ID_BYTES).toHex() });
-  task.signal.throwIfAborted();
+  (outcome.error ? task.signal : task.lifetime).throwIfAborted(); // A snapshot that was admitted cannot be cancelled.
   const { id, error, subjects } = outcome, isSettled = error === "" || subjects?.length === 0;
   if (!isSettled) log.warn("Cannot take a snapshot", { space: space.space_id, error });
   await updateSpace(node, space.space_id, ({ snapshot_state: last }) => ({
@@ -38,6 +38,7 @@ export async function takeSnapshot(deps: HostDeps, task: Task, trigger: Trigger)
       ...last,
       at_ms: node.agreedWallMs(),
       error: isSettled ? "" : error,
+      first_error: isSettled ? "" : (last?.error && last.first_error) || error,
       failures: isSettled ? 0 : (last?.failures ?? 0) + 1,
       saved_stop_ms: isSettled ? stoppedSinceMs(space) ?? 0 : 0,
       ...subjects && { subjects },
@@ -78,6 +79,7 @@ async function saveVolumes(deps: HostDeps, run: Run): Promise<SnapshotOutcome> {
     });
     // One volume that exceeds its limit must not leave the others unsaved.
     for (const group of groups) {
+      signal.throwIfAborted();
       await saveGroup(deps, run, { worker, group }).then(
         (saved) => isComplete &&= saved.isComplete,
         (error) => errors.push(error),
@@ -91,7 +93,7 @@ async function saveVolumes(deps: HostDeps, run: Run): Promise<SnapshotOutcome> {
 
 async function saveGroup(
   deps: HostDeps,
-  { id, trigger, space, signal, report }: Run,
+  { id, trigger, space, signal, lifetime, report }: Run,
   { worker, group }: { worker: SnapshotWorker; group: VolumeGroup },
 ): Promise<{ isComplete: boolean }> {
   const { client, histories, clock } = deps, { subjects, name } = group;
@@ -113,9 +115,10 @@ async function saveGroup(
       is_stopped: idleBefore !== Infinity && idleBefore === idleSinceMs(deps, group),
       volumes: group.volumes.map(({ binding, path, directory }) => ({ binding, path, directory })),
     };
+    signal.throwIfAborted();
     report("verifying");
     const ageMs = clock.monotonicMs() - startedMs;
-    await client.call(server.id, { op: "admit", repositoryId, uploadId, entry, name, ageMs }, signal);
+    await client.call(server.id, { op: "admit", repositoryId, uploadId, entry, name, ageMs }, lifetime);
     return { isComplete };
   });
 }

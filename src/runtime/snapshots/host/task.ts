@@ -26,7 +26,9 @@ export interface HostDeps extends CoverageDeps, VolumeSourceDeps {
 export interface Task {
   /** The space as it was when the task began. */
   readonly space: Space;
-  /** Aborts when the space is deleted or gets another host, and at shutdown. */
+  /** Aborts when the space is deleted or gets another host, and at shutdown. The task then records no outcome. */
+  readonly lifetime: AbortSignal;
+  /** Aborts with `lifetime`, and when a user cancels the task before its commit point. */
   readonly signal: AbortSignal;
   report(step: SnapshotProgress["step"], progress?: TransferProgress): void;
 }

@@ -2,7 +2,7 @@
 
 import { posix } from "node:path";
 import { z } from "zod";
-import { check, type Clock, type Entropy } from "../../../base/mod.ts";
+import { check, type Clock, type Entropy, type ErrorCode } from "../../../base/mod.ts";
 import { StreamError } from "../../../channels/mod.ts";
 import { mixedVersionError } from "../../../cluster/node/mod.ts";
 import { auditEventOf, type AuditService, type Principal, type Rejection } from "../../../model/accounts/mod.ts";
@@ -49,9 +49,11 @@ export const spacePath = z.string().max(4096).regex(
   .overwrite((path) => posix.resolve("/", path));
 
 /** Throws the rejection, if there is one. A string is the reason why the current state does not allow the operation. */
-export function rejectIf(rejection: Rejection | string | false | undefined): void {
+export function rejectIf(rejection: Rejection | string | false | undefined, code?: ErrorCode): void {
   if (rejection) {
-    throw new SnapshotError(typeof rejection === "string" ? { kind: "wrong_state", reason: rejection } : rejection);
+    throw new SnapshotError(
+      typeof rejection === "string" ? { kind: "wrong_state", ...code && { code }, reason: rejection } : rejection,
+    );
   }
 }
 
@@ -78,7 +80,7 @@ export function validated<T>(schema: z.ZodType<T>, input: unknown): T {
 
 /** An older server would start a space without its files, or take it over in the middle of a restore. */
 export function rejectMixedVersions({ node }: OperationDeps, feature: string): void {
-  rejectIf(mixedVersionError(node.status(), "snapshots", feature));
+  rejectIf(mixedVersionError(node.status(), "snapshots", feature), "upgrade_required");
 }
 
 /** Records an audit event about a space. */

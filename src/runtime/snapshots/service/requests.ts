@@ -83,7 +83,11 @@ export class SnapshotRequests {
   async undo(principal: Principal, target: Space): Promise<string> {
     const space = this.#restorable(principal, target), action = undoActionOf(space);
     if (action === undefined) {
-      throw new SnapshotError({ kind: "wrong_state", reason: `Space "${space.name}" has no restore to undo` });
+      throw new SnapshotError({
+        kind: "wrong_state",
+        code: "operation_not_found",
+        reason: `Space "${space.name}" has no restore to undo`,
+      });
     }
     const [reversal, last] = space.restore_state?.is_undone ? ["redo", "undo"] as const : ["undo", "restore"] as const;
     const request = { action, reversal, is_shared: space.restore_state?.is_undo_shared === true };
@@ -114,9 +118,8 @@ export class SnapshotRequests {
   #nextSnapshotRequest(space: Space): number {
     const { node } = this.#deps;
     const members = node.status().members.filter(({ id }) => id === space.node_id);
-    rejectIf(
-      coverageOf(this.#deps, space).disabled ?? mixedVersionError({ members }, "snapshots", "Taking a snapshot"),
-    );
+    rejectIf(coverageOf(this.#deps, space).disabled, "feature_disabled");
+    rejectIf(mixedVersionError({ members }, "snapshots", "Taking a snapshot"), "upgrade_required");
     this.#rejectBusy(space, "snapshot");
     rejectIf(!space.state?.has_started && `Space "${space.name}" has never been started, so it has no files`);
     rejectIf(space.details?.directories.length === 0 && NO_VOLUMES);
@@ -136,6 +139,7 @@ export class SnapshotRequests {
     rejectIf(
       hostStateOf(this.#deps.node, space) !== "reachable" &&
         `The host of space "${space.name}" is unreachable. Recover the space, or fork or download one of its snapshots`,
+      "server_unreachable",
     );
     rejectIf(conflictOf(this.#deps.node, space, access));
   }

@@ -14,6 +14,7 @@ import { type CoverageDeps, coverageOf, coverageWarning } from "../coverage.ts";
 import { stoppedSinceMs } from "../host/schedule.ts";
 import { PROGRESS_SERVICE, type SnapshotLinks, SnapshotProgress } from "../protocol.ts";
 import { undoActionOf } from "./requests.ts";
+import { RESTORE_CANCELLED, SNAPSHOT_CANCELLED } from "../host/cancellation.ts";
 
 const PROGRESS_TIMEOUT_MS = 1_000;
 const STEP_TITLES = {
@@ -112,7 +113,8 @@ export class SnapshotStatus {
     const handled = space.snapshot_state?.handled;
     if (handled === undefined) return undefined;
     const { snapshot_id, error: reason } = handled;
-    const message = reason ? `The snapshot failed. ${reason}` : `Saved snapshot ${snapshot_id}`;
+    const failure = reason === SNAPSHOT_CANCELLED ? reason : `The snapshot failed. ${reason}`;
+    const message = reason ? failure : `Saved snapshot ${snapshot_id}`;
     return { phase: reason ? "failed" : "done", snapshot_id, reason, message, progress: null };
   }
 
@@ -132,6 +134,7 @@ export class SnapshotStatus {
       return { ...report, ...await this.#activity(source || space) };
     }
     const { reason } = space.restore_state!;
+    if (reason === RESTORE_CANCELLED) return { ...report, reason, progress: null, message: reason };
     const done = restore.reversal ? REVERSAL_OUTCOMES[restore.reversal] : "Restored the files";
     const outcome = { switching: "Switching volumes", done, failed: "The restore failed" }[phase];
     return { ...report, reason, progress: null, message: reason ? `${outcome}. ${reason}` : outcome };

@@ -162,7 +162,12 @@ async function getFiles(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> 
 async function putFiles(c: Context<SignedIn>, deps: ApiDeps): Promise<Response> {
   const owner = c.req.query("owner") === "folder" ? "user" : "archive";
   const archive = c.req.raw.body ?? new Blob([]).stream();
-  await callSpace(c, deps, "files", (connection) => connection.writeFiles({ directory: pathIn(c), owner }, archive));
+  await callSpace(
+    c,
+    deps,
+    "write_files",
+    (connection) => connection.writeFiles({ directory: pathIn(c), owner }, archive),
+  );
   return c.body(null, 200);
 }
 

@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import { ConnectError, type SpaceConnection } from "../../../runtime/connect/mod.ts";
 import { DriverError } from "../../../runtime/drivers/mod.ts";
-import type { ConnectAction } from "../../../model/spaces/mod.ts";
+import type { Conflict, ConnectAction } from "../../../model/spaces/mod.ts";
 import { ApiError } from "../response/api_error.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
 import { spaceIn } from "./spaces.ts";
@@ -24,6 +24,9 @@ const FAILURES = {
   closed: [503, "space_unreachable"],
 } as const;
 
+/** What a route does in a space. `files` only reads, and `write_files` is the same action for routes that change files. */
+export type RouteAction = ConnectAction | "write_files";
+
 /**
  * Connects to the space that the path names and runs `use`. The connection is closed if `use` throws; otherwise `use`
  * must close it, or hand it to a stream that does.
@@ -33,13 +36,14 @@ const FAILURES = {
 export async function withConnection<T>(
   c: Context<SignedIn>,
   deps: ApiDeps,
-  action: ConnectAction,
+  action: RouteAction,
   use: (connection: SpaceConnection) => T | Promise<T>,
 ): Promise<T> {
   const space = spaceIn(c, deps);
   let connection: SpaceConnection | undefined;
   try {
-    connection = await deps.spaces.connector.connect(c.var.principal, space, action);
+    const isWrite = action === "write_files";
+    connection = await deps.spaces.connector.connect(c.var.principal, space, isWrite ? "files" : action, { isWrite });
     return await use(connection);
   } catch (error) {
     connection?.close();
@@ -62,7 +66,7 @@ export async function withConnection<T>(
 export function callSpace<T>(
   c: Context<SignedIn>,
   deps: ApiDeps,
-  action: ConnectAction,
+  action: RouteAction,
   call: (connection: SpaceConnection) => Promise<T>,
 ): Promise<T> {
   return withConnection(c, deps, action, (connection) => call(connection).finally(() => connection.close()));
@@ -77,7 +81,8 @@ export function throwAsApiError(error: unknown): never {
 /** Converts any failure of a connection to a space. Its `body` also reports failures after a response has begun. */
 export function connectionError(error: unknown): ApiError {
   const failure = ConnectError.from(error), [status, code] = FAILURES[failure.code];
-  return new ApiError(status, code, failure.message);
+  const isConflict = (failure.cause as Partial<Conflict> | undefined)?.code === "operation_conflict";
+  return new ApiError(status, isConflict ? "operation_conflict" : code, failure.message);
 }
 
 /** Streams a response body, and closes the connection when the body ends, fails or is cancelled. */

@@ -56,6 +56,7 @@ const total = z.number().optional();
 export function spaceFileRoutes(deps: ApiDeps, auth: AuthMiddleware) {
   const access = auth.permit(Permission.CopyFiles);
   const handler = <T>(
+    action: "files" | "write_files",
     schema: z.ZodType<T>,
     run: (space: SpaceConnection, request: T, c: Context) => Promise<object>,
     maxBytes?: number,
@@ -63,7 +64,7 @@ export function spaceFileRoutes(deps: ApiDeps, auth: AuthMiddleware) {
   async (c: Context<SignedIn>) => {
     const request = check(schema, await readBody(c, maxBytes, { binaryField: "content" }));
     if (!request.ok) throw rejectionError({ kind: "invalid", fields: request.fields }, "request");
-    using space = await withConnection(c, deps, "files", (connection) => connection);
+    using space = await withConnection(c, deps, action, (connection) => connection);
     try {
       return respond(c, { success: true, ...await run(space, request.value, c) });
     } catch (error) {
@@ -72,7 +73,7 @@ export function spaceFileRoutes(deps: ApiDeps, auth: AuthMiddleware) {
     }
   };
 
-  const read = handler(ReadRequest, async (space, request, c) => {
+  const read = handler("files", ReadRequest, async (space, request, c) => {
     const file = await readFile(space, request);
     const { content, ...range } = request.offset > 0 || request.limit > 0
       ? selectLines(file, request)
@@ -84,6 +85,7 @@ export function spaceFileRoutes(deps: ApiDeps, auth: AuthMiddleware) {
     };
   });
   const write = handler(
+    "write_files",
     BinaryWriteRequest,
     async (space, { mode, mtime_ns, file_perm, symlink_target, ...request }) => {
       if (symlink_target !== "") return await writeSymlink(space, request, symlink_target).then(() => ({}));
@@ -116,12 +118,20 @@ export function spaceFileRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       body: WriteRequest,
       response: Result.extend({ bytes_written: total }),
     }, write),
-    route("POST /api/spaces/:id/files/delete", {
-      access,
-      summary: "Delete a file or directory",
-      body: DeleteRequest,
-      response: Result.extend({ removed: total }),
-    }, handler(DeleteRequest, async (space, request) => ({ removed: await deleteFile(space, request, request) }))),
+    route(
+      "POST /api/spaces/:id/files/delete",
+      {
+        access,
+        summary: "Delete a file or directory",
+        body: DeleteRequest,
+        response: Result.extend({ removed: total }),
+      },
+      handler(
+        "write_files",
+        DeleteRequest,
+        async (space, request) => ({ removed: await deleteFile(space, request, request) }),
+      ),
+    ),
   ];
 }
 

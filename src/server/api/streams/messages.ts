@@ -7,11 +7,10 @@ import { check, type Clock, withTimeout } from "../../../base/mod.ts";
 import { type ByteStream, chunksOf, StreamError } from "../../../channels/mod.ts";
 import { ConnectError, readFile, type SpaceConnection, writeFile } from "../../../runtime/connect/mod.ts";
 import type { LogLine } from "../../../runtime/drivers/mod.ts";
-import type { ConnectAction } from "../../../model/spaces/mod.ts";
 import { BODY_VALUES_MAX, JsonChunks } from "../request/body_values.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
-import { connectionError, withConnection } from "../spaces/connection.ts";
+import { connectionError, type RouteAction, withConnection } from "../spaces/connection.ts";
 import { type Sockets, webSocket } from "./sockets.ts";
 import { route } from "../route.ts";
 
@@ -38,7 +37,7 @@ type Protocol = (socket: ByteStream, space: SpaceConnection, clock: Clock) => Pr
 
 /** Builds the routes. */
 export function messageRoutes(deps: ApiDeps, auth: AuthMiddleware, sockets: Sockets) {
-  const serve = (action: ConnectAction, protocol: Protocol) => (c: Context<SignedIn>) =>
+  const serve = (action: RouteAction, protocol: Protocol) => (c: Context<SignedIn>) =>
     withConnection(
       c,
       deps,
@@ -58,7 +57,7 @@ export function messageRoutes(deps: ApiDeps, auth: AuthMiddleware, sockets: Sock
     route("GET /space-io/:id/copy", {
       access: auth.permit(Permission.CopyFiles, { secret: true }),
       ...webSocket("Copy one file to or from a space"),
-    }, serve("files", copyFile)),
+    }, serve("write_files", copyFile)),
   ];
 }
 

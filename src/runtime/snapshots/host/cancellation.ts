@@ -1,0 +1,48 @@
+/** How a host notices and records that a user has cancelled a snapshot or restore. Pure. */
+
+import type { Node, Value } from "../../../cluster/node/mod.ts";
+import {
+  isCancelling,
+  isSnapshotRequested,
+  recordedOperations,
+  restorePhaseOf,
+  snapshotOperationId,
+  type Space,
+} from "../../../model/spaces/mod.ts";
+import { begin, isUnfinished } from "./restore_transitions.ts";
+import type { Trigger } from "./schedule.ts";
+
+/** The reasons with which cancelled tasks are recorded as failed, because knot 0.4 could not read another phase. */
+export const RESTORE_CANCELLED = "The restore was cancelled", SNAPSHOT_CANCELLED = "The snapshot was cancelled";
+
+/** Checks whether the host has to stop the task that it began for `started`, the space as it was then. */
+export function isTaskCancelled(node: Pick<Node, "get">, trigger: Trigger, started: Space, space: Space): boolean {
+  if (trigger === "request") return isSnapshotCancelled(space);
+  if (trigger !== "restore") return false;
+  // Once a restore is cancelled, another request may replace it before the host has seen the cancellation.
+  if (space.restore?.id !== started.restore?.id) return space.restore_cancelled !== started.restore_cancelled;
+  return recordedOperations(node, space).some((operation) =>
+    operation.id === space.restore?.id && isCancelling(space, operation)
+  );
+}
+
+/** Returns the write that ends the cancelled requests on which no task is working, if there are any. */
+export function endCancelled(space: Space, activeTrigger: Trigger | undefined): Record<string, Value> | undefined {
+  const { restore, restore_state, snapshot_state, snapshot_request: request } = space;
+  if (isSnapshotCancelled(space) && activeTrigger !== "request") {
+    const handled = { request: request!, snapshot_id: "", error: SNAPSHOT_CANCELLED };
+    return { snapshot_state: { at_ms: 0, error: "", failures: 0, saved_stop_ms: 0, ...snapshot_state, handled } };
+  }
+  if (!isPendingRestoreCancelled(space) || isUnfinished(restore_state) || activeTrigger === "restore") return undefined;
+  return begin(space, restore!.id, { phase: "failed", reason: RESTORE_CANCELLED });
+}
+
+/** Checks whether the latest request for a snapshot is cancelled, and the host has yet to respond to it. */
+export function isSnapshotCancelled(space: Space): boolean {
+  return isSnapshotRequested(space) && space.snapshot_cancelled === snapshotOperationId(space.snapshot_request);
+}
+
+/** Checks whether a restore was cancelled before the host began it. */
+export function isPendingRestoreCancelled(space: Space): boolean {
+  return restorePhaseOf(space) === "pending" && space.restore_cancelled === space.restore!.id;
+}
