@@ -65,7 +65,7 @@ Deno.test("subscribers receive batched, deduplicated events for the records they
   assert.deepEqual(await listener.next(), { type: "groups:changed", payload: { id: group } });
   assert.deepEqual(await listener.next(), { type: "groups:deleted", payload: { id: group } });
   await listener.cancel();
-  fixture.clock.advance(1_000); // The audit log writes.
+  fixture.clock.advance(3_000); // The audit log writes, and counts its entries.
   assert.equal(fixture.clock.timers, 1, "only the audit log's own is left");
 });
 
