@@ -18,6 +18,7 @@ const USAGE = `Usage: deno task bench [cluster]
        deno task bench move [--files N] [--mbit N]
        deno task bench snapshots [--files N,N…] [--file-bytes N]
        deno task bench spaces [idle-docker|idle-scheduler|nomad|kubernetes …]
+       deno task bench regions [--quick]
        deno task bench users
        deno task bench catch-up [slow-link|udp-only]
        deno task bench peers [writes]`;
@@ -29,6 +30,7 @@ async function main([name = "cluster", ...args]: readonly string[]): Promise<num
   // Imported lazily, because these need more permissions and real processes.
   if (name === "replication") return await (await import("./replication.ts")).benchReplication(args);
   if (name === "peers") return await (await import("./peers.ts")).benchPeers({ writesOnly: args[0] === "writes" });
+  if (name === "regions") return await (await import("./regions.ts")).benchRegions(args);
   if (name === "catch-up") return await (await import("./catch_up.ts")).benchCatchUp(args);
   if (name === "cli" && args.length === 0) return await (await import("./cli.ts")).benchCli();
   if (name === "backup" && args.length === 0) return await (await import("./backup.ts")).benchBackup();

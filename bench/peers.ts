@@ -1,5 +1,5 @@
 /**
- * Compares knot's writes with etcd's, and its failure detection with serf's, as ratios from one run. Needs root, and
+ * Compares knot's writes with etcd's and the last release's, and its failure detection with serf's, as ratios from one run. Needs root, and
  * Debian's packages etcd-server, serf and nftables. Usage: `deno task bench peers [writes]`.
  * `writes` alone needs only etcd, which `ETCD_BINARY` may name.
  */
@@ -11,7 +11,7 @@ import { stopRequest } from "./stop_request.ts";
 
 const PACKAGES = ["etcd-server", "serf"] as const;
 
-/** Prints the results. Returns 0 if every measurement ran, otherwise 1. */
+/** Prints the results. Returns 0 if every measurement ran and met its target, otherwise 1. */
 export async function benchPeers({ writesOnly }: { writesOnly: boolean }): Promise<number> {
   const skipReason = writesOnly ? undefined : await namespacesUnavailableReason() ?? await whyNoPeers();
   if (skipReason !== undefined) {
@@ -20,13 +20,19 @@ export async function benchPeers({ writesOnly }: { writesOnly: boolean }): Promi
   }
   using stop = stopRequest();
   console.log(line("what", "knot", "peer", "ratio"));
+  let hasPassed = true;
   try {
     for (const compare of writesOnly ? [compareWrites] : [compareWrites, compareCrashes]) {
-      for await (const { what, peer, ours, theirs, unit } of compare(stop.signal)) {
-        console.log(line(what, figure(ours, unit), `${peer} ${figure(theirs, unit)}`, (ours / theirs).toFixed(2)));
+      for await (const { what, peer, ours, theirs, unit, ratioMax } of compare(stop.signal)) {
+        const isMet = ours / theirs <= (ratioMax ?? Infinity);
+        const target = ratioMax === undefined ? "" : ` ${isMet ? "✓" : "✗"} target ≤ ${ratioMax}`;
+        console.log(
+          line(what, figure(ours, unit), `${peer} ${figure(theirs, unit)}`, (ours / theirs).toFixed(2)) + target,
+        );
+        hasPassed &&= isMet;
       }
     }
-    return 0;
+    return hasPassed ? 0 : 1;
   } catch (error) {
     if (!stop.signal.aborted) throw error;
     console.error("Stopped on request");

@@ -6,4 +6,6 @@ export interface Comparison {
   readonly ours: number;
   readonly theirs: number;
   readonly unit: string;
+  /** The target for `ours / theirs`, if there is one. */
+  readonly ratioMax?: number;
 }

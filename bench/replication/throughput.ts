@@ -25,9 +25,9 @@ export async function* measureThroughput({ quick, signal }: Effort): AsyncGenera
 
 /** Measures eight clients that create variables on a cluster of `servers` real servers. */
 export async function writesOfKnot(
-  { servers, watchMs, signal }: { servers: number; watchMs: number; signal: AbortSignal },
+  { servers, watchMs, signal, binary }: { servers: number; watchMs: number; signal: AbortSignal; binary?: string },
 ): Promise<WriteLoad> {
-  await using cluster = await Cluster.start({ servers, transport: "udp", signal });
+  await using cluster = await Cluster.start({ servers, transport: "udp", signal, binary });
   const admins = await cluster.signIn();
   await cluster.allAlive(admins);
   using connections = new DisposableStack();

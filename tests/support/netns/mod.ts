@@ -10,4 +10,4 @@ export { NamespaceCluster, type ObservedMember } from "./cluster.ts";
 export { inNamespace, launcher, launcherThrough, NamespaceServer } from "./server.ts";
 export { throughout } from "./throughout.ts";
 export { namespacesUnavailableReason } from "./support.ts";
-export { delayHost, type WanLink } from "./wan.ts";
+export { delayHost, delayPath, type WanLink } from "./wan.ts";
