@@ -8,6 +8,7 @@ import {
   type SessionGrant,
   type SessionOwner,
   type TerminalGrant,
+  UNCAUGHT_ERROR_LENGTH_MAX,
 } from "./protocol.ts";
 import type { SessionService } from "./sessions/registry.ts";
 import { isPort, SocketClient } from "./socket_requests.ts";
@@ -52,6 +53,7 @@ export class AgentClient extends SocketClient implements SessionService {
         terminalCount: Math.min(count, owners.length * TERMINALS_PER_USER_MAX),
         isOccupied: status.isOccupied === true,
         wasActive: status.wasActive === true,
+        ...uncaughtOf(status.uncaught),
       };
     }
   }
@@ -100,6 +102,12 @@ export class AgentClient extends SocketClient implements SessionService {
 
 function listOf<T>(value: unknown, isValid: (item: unknown) => item is T): T[] {
   return Array.isArray(value) ? value.filter(isValid) : [];
+}
+
+function uncaughtOf(value: unknown): Pick<AgentStatus, "uncaught"> {
+  const { error, count } = Object(value);
+  if (typeof error !== "string" || !Number.isSafeInteger(count)) return {};
+  return { uncaught: { error: error.slice(0, UNCAUGHT_ERROR_LENGTH_MAX), count } };
 }
 
 function isOwner(value: unknown): value is SessionOwner {

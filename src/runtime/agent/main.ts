@@ -51,6 +51,11 @@ setInterval(() => {
   releaseMemory();
 }, SAMPLE_INTERVAL_MS);
 
-// A failure in one session must not end the others, and nothing reads the agent's output from here on.
-for (const type of ["error", "unhandledrejection"]) addEventListener(type, (event) => event.preventDefault());
+// A failure in one session must not end the others. Nothing reads the agent's output from here on, so the server logs it.
+for (const type of ["error", "unhandledrejection"] as const) {
+  addEventListener(type, (event) => {
+    event.preventDefault();
+    agent.recordUncaughtError("reason" in event ? event.reason : event.error);
+  });
+}
 Deno.stdout.writeSync(new TextEncoder().encode(`${READY_LINE}\n`));

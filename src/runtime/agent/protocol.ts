@@ -112,8 +112,12 @@ export interface AgentStatus {
   readonly isOccupied: boolean;
   /** A session was used since the previous status. */
   readonly wasActive: boolean;
+  /** The first uncaught error since the previous status, and how many there were. Agents before 0.5 never send it. */
+  readonly uncaught?: { readonly error: string; readonly count: number };
 }
 
+/** Bounds the report of an uncaught error, which is enough for its message and a short stack trace. */
+export const UNCAUGHT_ERROR_LENGTH_MAX = 2_000;
 /** Bounds the list of ports, which ends up on a web page. */
 export const MAX_PORTS = 256;
 /** How long a detached terminal or session waits for its user. */

@@ -8,7 +8,7 @@ import {
 } from "../../channels/mod.ts";
 import type { Platform } from "./platform.ts";
 import { listeningPorts } from "./ports.ts";
-import { type AgentStatus, BRIDGE_KEEPALIVE_MS, type BridgeRequest } from "./protocol.ts";
+import { type AgentStatus, BRIDGE_KEEPALIVE_MS, type BridgeRequest, UNCAUGHT_ERROR_LENGTH_MAX } from "./protocol.ts";
 import { SessionRegistry } from "./sessions/registry.ts";
 import { serveSocketRequest } from "./socket_requests.ts";
 import { serveTerminal } from "./terminal/remote.ts";
@@ -31,6 +31,7 @@ export class Agent {
   #bridge: Multiplexer | undefined;
   #hasProcesses = false;
   #wasActive = false;
+  #uncaught: AgentStatus["uncaught"];
 
   constructor(platform: Platform, events: AgentEvents = {}) {
     this.#events = events;
@@ -62,6 +63,14 @@ export class Agent {
   /** Postpones the space's idle stop. */
   recordActivity(): void {
     this.#wasActive = true;
+    this.#changed.notify();
+  }
+
+  /** Keeps an uncaught error for the server's log. If no server is connected, the next one receives it. */
+  recordUncaughtError(thrown: unknown): void {
+    const text = thrown instanceof Error ? thrown.stack ?? thrown.message : Deno.inspect(thrown);
+    const { error = text.slice(0, UNCAUGHT_ERROR_LENGTH_MAX), count = 0 } = this.#uncaught ?? {};
+    this.#uncaught = { error, count: count + 1 };
     this.#changed.notify();
   }
 
@@ -103,6 +112,7 @@ export class Agent {
       const changed = this.#changed.wait(), status = this.#status();
       await sendJson(stream, status);
       if (status.wasActive) this.#wasActive = false;
+      if (status.uncaught === this.#uncaught) this.#uncaught = undefined;
       await new Promise<void>((resolve) => this.#platform.clock.after(STATUS_INTERVAL_MS, resolve));
       await changed;
     }
@@ -110,6 +120,7 @@ export class Agent {
 
   #status(): AgentStatus {
     const { owners, terminalCount } = this.#sessions;
-    return { owners, terminalCount, isOccupied: owners.length > 0 || this.#hasProcesses, wasActive: this.#wasActive };
+    const isOccupied = owners.length > 0 || this.#hasProcesses;
+    return { owners, terminalCount, isOccupied, wasActive: this.#wasActive, uncaught: this.#uncaught };
   }
 }

@@ -1,5 +1,13 @@
 import type { AgentClient, AgentStatus } from "../../agent/mod.ts";
-import { BoundedMap, type Clock, type Logger, pause, printable } from "../../../base/mod.ts";
+import {
+  BoundedMap,
+  type Clock,
+  type Logger,
+  pause,
+  printable,
+  rateLimited,
+  type RateLimitedLogger,
+} from "../../../base/mod.ts";
 import { StreamError } from "../../../channels/mod.ts";
 import { DriverError } from "../../drivers/mod.ts";
 import { type AgentOperations, ConnectError, type LocalSpace } from "../connection.ts";
@@ -15,6 +23,8 @@ const RETRY_DELAY_MS = 3_000;
 const FAILURES_MAX = 1_000;
 /** Limits the work that an agent can cause by sending statuses. */
 const STATUS_PAUSE_MS = 200;
+/** An agent is untrusted, so its errors get one log line per space and minute. Spaces beyond the first 100 share one. */
+const ERROR_LOG_LIMIT = { perKeyMs: 60_000, keysMax: 100 };
 
 /** Dependencies of {@link Agents}. */
 export interface AgentsDeps {
@@ -41,10 +51,12 @@ export class Agents {
   readonly #failures = new BoundedMap<string, { error: AgentStartError; untilMs: number }>(FAILURES_MAX);
   readonly #recentlyUsed = new WeakSet<AgentClient>();
   readonly #packages = new Map<string, Promise<AgentPackage>>();
+  readonly #errorLog: RateLimitedLogger;
   #onStatus: StatusListener | undefined;
 
   constructor(deps: AgentsDeps) {
     this.#deps = deps;
+    this.#errorLog = rateLimited(deps.log, { ...ERROR_LOG_LIMIT, clock: deps.clock });
   }
 
   /** Sets the listener for the statuses of all agents. */
@@ -100,9 +112,10 @@ export class Agents {
     return bridge;
   }
 
-  /** Forwards an agent's statuses, and closes its bridge once it is idle. Never rejects. */
+  /** Forwards an agent's statuses, logs its errors, and closes its bridge once it is idle. Never rejects. */
   async #supervise(space: LocalSpace, client: AgentClient): Promise<void> {
     const { clock, log } = this.#deps, closed = new AbortController();
+    const { spaceId } = space.instance;
     let isOccupied = false;
     const closeWhenIdle = async () => {
       do await pause(clock, IDLE_TIMEOUT_MS, closed.signal); while (
@@ -115,6 +128,10 @@ export class Agents {
     try {
       for await (const status of client.statuses()) {
         isOccupied = status.isOccupied;
+        if (status.uncaught) {
+          const { error, count } = status.uncaught;
+          this.#errorLog.warn("Agent reported an uncaught error", { spaceId, error: printable(error), count }, spaceId);
+        }
         this.#onStatus?.(space, client, status);
         await pause(clock, STATUS_PAUSE_MS, closed.signal);
       }
@@ -123,9 +140,7 @@ export class Agents {
       client.close(error);
     }
     const { code, message } = await client.closed;
-    if (code === "protocol") {
-      log.warn("Agent violated the protocol", { spaceId: space.instance.spaceId, error: message });
-    }
+    if (code === "protocol") log.warn("Agent violated the protocol", { spaceId, error: message });
     this.#onStatus?.(space, client, undefined);
   }
 
