@@ -4,6 +4,7 @@ import {
   importCycles,
   importedModules,
   importProblems,
+  inlineShellScripts,
   mainProblems,
   moduleProblems,
   purityProblems,
@@ -66,6 +67,16 @@ Deno.test("main.ts runs the command line and does nothing else", async () => {
 Deno.test("src and tools import nothing from tests", async () => {
   assert.deepEqual(testImports(await readSources()), []);
   assert.equal(testImports(source("tools/demo/main.ts", 'import "../../tests/support/mod.ts";')).length, 1);
+});
+
+Deno.test("shell code of more than three lines is in .sh files, where ShellCheck sees it", async () => {
+  assert.deepEqual(inlineShellScripts(await readSources()), []);
+  const script = ["for file; do", '  rm "$file" 2>/dev/null', "done"];
+  const count = (code: string) => inlineShellScripts(source("src/a.ts", code)).length;
+  assert.equal(count(`const A = \`${script.join("\n")}\`;`), 0);
+  assert.equal(count(`const A = \`set -e\n${script.join("\n")}\`;`), 1);
+  assert.equal(count(`run(${JSON.stringify(["set -e", ...script], null, 2)}.join("\\n"));`), 1);
+  assert.equal(count("const HELP = `Examples:\n  knot a\n  knot b\n  knot c`;"), 0);
 });
 
 Deno.test("ARCHITECTURE.md lists the enforced layers and their modules in order", async () => {

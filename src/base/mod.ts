@@ -11,6 +11,7 @@ export { type CancelTimer, type Clock, systemClock } from "./clock.ts";
 export { connectTo } from "./connect_to.ts";
 export { directClient, isLoopback, proxyFor } from "./direct_client.ts";
 export { type DownloadOptions, downloadVerified } from "./download.ts";
+export { shellScript } from "./shell_script.ts";
 export { syncDirectory, writeDurableFile } from "./durable_file.ts";
 export { ERROR_CODES, type ErrorCode } from "./error_codes.ts";
 export { proposeIdentifier } from "./identifier.ts";

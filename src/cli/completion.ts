@@ -1,5 +1,7 @@
 import { Argument, Command } from "commander";
 import type { Io } from "./io/io.ts";
+import { shellScript } from "../base/mod.ts";
+import completionScript from "./completion.sh" with { type: "text" };
 
 const SHELLS = ["bash", "zsh", "fish"] as const;
 type Shell = (typeof SHELLS)[number];
@@ -53,20 +55,8 @@ function bashScript(words: Words): string {
   const cases = [...words].map(([path, { commands, flags }]) =>
     `    "${path}") words="${[...commands, ...flags.map((flag) => `--${flag}`)].join(" ")}" ;;`
   );
-  const known = [...words.keys()].filter((path) => path !== "").map((path) => `"${path}"`).join(" | ");
-  return `_knot() {
-  local current="\${COMP_WORDS[COMP_CWORD]}" at="" next words i
-  for ((i = 1; i < COMP_CWORD; i++)); do
-    next="\${at:+$at }\${COMP_WORDS[i]}"
-    case "$next" in ${known}) at="$next" ;; esac
-  done
-  case "$at" in
-${cases.join("\n")}
-  esac
-  COMPREPLY=($(compgen -W "$words" -- "$current"))
-}
-complete -o default -F _knot knot
-`;
+  const lookup = ["_knot_words() {", '  case "$1" in', ...cases, "    *) return 1 ;;", "  esac", "}"].join("\n");
+  return `${lookup}\n${shellScript(completionScript)}\n`;
 }
 
 function fishScript(words: Words): string {

@@ -134,6 +134,22 @@ Deno.test("knot completion zsh works without a prior compinit", async () => {
   assert.match(stdout, /^\(\( \$\+functions\[compdef\] \)\) \|\| \{ autoload -U compinit && compinit \}\n/);
 });
 
+Deno.test(
+  "bash completes the commands and flags of the current subcommand",
+  { ignore: Deno.build.os === "windows" },
+  async () => {
+    const { stdout: script } = await runIn({}, "completion", "bash");
+    const complete = (line: string) => {
+      const run = `COMP_WORDS=(${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _knot; echo "\${COMPREPLY[*]}"`;
+      return new TextDecoder().decode(new Deno.Command("bash", { args: ["-c", script + run] }).outputSync().stdout)
+        .trim();
+    };
+    assert.equal(complete("knot genk"), "genkey");
+    assert.equal(complete("knot admin create-u"), "create-user");
+    assert.equal(complete("knot spaces start shop --no-w"), "--no-wait");
+  },
+);
+
 Deno.test("knot completion names every command and flag for each shell", async () => {
   for (const shell of ["bash", "zsh", "fish"]) {
     const { code, stdout } = await runIn({}, "completion", shell);

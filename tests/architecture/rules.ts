@@ -123,3 +123,17 @@ function localImports(path: string, source: string): string[] {
     .filter((module) => module.startsWith(".") && /\.tsx?$/.test(module))
     .map((module) => new URL(module, `file:///${path}`).pathname.slice(1));
 }
+
+/** Syntax that occurs in shell code, but not in prose, YAML or CSS. */
+const SHELL_SYNTAX = /; (then|do)\b|(^|; )\s*(fi|done|esac)\b|\/dev\/null|[|&]{2} exit\b|"\$[@\d]"|\bset -e|>&\d/m;
+const INLINE_SHELL_LINES_MAX = 3;
+
+/** Finds long shell scripts in template literals, and in arrays of strings that are joined into lines. */
+export function inlineShellScripts(sources: Sources): string[] {
+  const literals = /(?<=(?:[=(,:?]|return|\.raw)\s*)`(?:[^`\\]|\\.)*`|\[\n(?: *["'`][^\n]*\n)+ *\](?=\.join\()/gs;
+  return [...sources].filter(([path]) => !/_test\.tsx?$/.test(path)).flatMap(([path, text]) =>
+    [...withoutComments(text, { keepStrings: true }).matchAll(literals)].map(([literal]) => literal)
+      .filter((literal) => literal.split("\n").length > INLINE_SHELL_LINES_MAX && SHELL_SYNTAX.test(literal))
+      .map((literal) => `${path} has a long shell script; move it to a .sh file: ${literal.slice(0, 60)}`)
+  );
+}

@@ -1,23 +1,14 @@
 import { type ApiClient, type Cluster, FatalCheckError } from "../local_cluster/mod.ts";
 import { type DemoEngine, hasGlibc } from "./engine.ts";
+import { shellScript } from "../../src/base/mod.ts";
+import servePageScript from "./serve_page.sh" with { type: "text" };
 
 const NAME = "hello";
 const PORT = 8080;
 const PAGE = "<!DOCTYPE html><title>knot demo</title><h1>Hello from a space</h1>" +
   "<p>Edit /workspace/index.html in the terminal of this space, then reload.";
 
-/** Serves the page with whichever program the image has. */
-const SERVE = String.raw`cd /workspace
-has() { command -v $1 >/dev/null; }
-[ -e index.html ] || echo '${PAGE}' >index.html
-echo "Serving /workspace on port ${PORT}"
-busybox --list 2>/dev/null | grep -qx httpd && exec busybox httpd -f -v -p 127.0.0.1:${PORT}
-has python3 && exec python3 -m http.server --bind 127.0.0.1 ${PORT}
-has node && exec node -e 'http.createServer((_, out) => out.end(fs.readFileSync("index.html"))).listen(${PORT}, "127.0.0.1")'
-has perl && exec perl -MIO::Socket::INET -e '$SIG{PIPE} = "IGNORE";
-  $server = IO::Socket::INET->new(LocalAddr => "127.0.0.1:${PORT}", Listen => 16, ReuseAddr => 1);
-  while ($client = $server->accept) { 1 while <$client> =~ /\S/; print $client "HTTP/1.0 200 OK\r\n\r\n", qx(cat index.html); close $client }'
-exec nc -lk -p ${PORT} -e sh -c 'sed -n "/^.$/q"; printf "HTTP/1.0 200 OK\r\n\r\n"; cat index.html'`;
+const SERVE = shellScript(servePageScript, { PAGE, PORT });
 
 /** The demo's space, or one sentence on why there is none. */
 export type DemoSpace =

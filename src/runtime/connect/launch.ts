@@ -1,11 +1,12 @@
 /** Starts shells and commands in a space with the environment of a login, and ends them again. */
 import { Buffer } from "node:buffer";
-import { systemClock, withTimeout } from "../../base/mod.ts";
+import { shellScript, systemClock, withTimeout } from "../../base/mod.ts";
 import { type Command, type OutputChunk, type Process, runScript, type TerminalSize } from "../drivers/mod.ts";
 import type { Login, SessionProcess } from "../agent/mod.ts";
 import { AGENT_LOGIN_SCRIPT, driverScript } from "./launch_script.ts";
 import type { ExecRequest } from "./connection.ts";
 import { asSpaceUser } from "./space_user.ts";
+import drainScript from "./scripts/drain.sh" with { type: "text" };
 
 /** How long a hang-up waits for the launcher to report its process ID. */
 const BANNER_TIMEOUT_MS = 5_000;
@@ -16,29 +17,8 @@ const BANNER = /\x1b\]knot;(\d+);([^\x07]*)\x07/;
 
 const TERMINAL_ENVIRONMENT = ["TERM=xterm-256color", "COLORTERM=truecolor"];
 
-/**
- * Signals every process whose environment has the entry in $1, and waits up to five seconds for them. Processes with a
- * terminal get SIGHUP first, which makes shells save their history; the others, and survivors, get SIGTERM.
- * All are classified before the first signal, because a shell that exits takes the terminal from its programs.
- */
-const DRAIN = `round=0 detached= hung_up=
-flags=-lsF; echo x | grep -qz x 2>/dev/null && flags=-lszF
-while files=$(grep $flags "$1" /proc/[0-9]*/environ); [ -n "$files" ] && [ $round -lt 100 ]; do
-  for file in $files; do
-    pid=\${file#/proc/}; pid=\${pid%/*}
-    read -r stat <"/proc/$pid/stat" || continue
-    set -- "$1" \${stat##*) }
-    case $round:$6 in
-    0:0) detached="$detached $pid" ;;
-    0:*) hung_up="$hung_up $pid" ;;
-    esac
-  done
-  [ $round = 0 ] && { kill -TERM $detached; kill -HUP $hung_up; kill -CONT $hung_up; }
-  [ $round = 40 ] && kill -TERM $hung_up
-  sleep 0.05 || { sleep 1; round=$((round + 19)); }
-  round=$((round + 1))
-done 2>/dev/null`;
-/** Bounds the script above on an overloaded host. */
+const DRAIN = shellScript(drainScript);
+/** Bounds `drain.sh` on an overloaded host. */
 const DRAIN_TIMEOUT_MS = 10_000;
 
 /** Executes a command in one instance. */

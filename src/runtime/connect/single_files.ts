@@ -2,6 +2,8 @@
 import type { Buffer } from "node:buffer";
 import { describeExit, NoAnswerError, runScript } from "../drivers/mod.ts";
 import { ConnectError, type SpaceOperations } from "./connection.ts";
+import { shellScript } from "../../base/mod.ts";
+import deleteScript from "./scripts/delete_file.sh" with { type: "text" };
 
 /** These operations hold the whole file in memory. Larger files need the archive routes or SFTP. */
 const MAX_FILE_MIB = 32;
@@ -60,12 +62,9 @@ export async function deleteFile(
   target: FileTarget,
   { recursive }: { recursive: boolean },
 ): Promise<number> {
-  const script = `[ -e "$file" ] || [ -L "$file" ] || exit 0
-    if [ -L "$file" ] || [ ! -d "$file" ]; then rm -f "$file"; echo 1; exit; fi
-    if [ "$file" -ef / ]; then echo "Cannot delete the root directory" >&2; exit 1; fi
-    ${recursive ? `find "$file" | wc -l; rm -rf "$file"` : `rmdir "$file"; echo 1`}`;
+  const script = shellScript(deleteScript), args = recursive ? ["recursive"] : [];
   const path = target.path.replace(/(?<=[^/])\/+$/, ""); // A trailing slash would follow a symbolic link.
-  return Number(await run(space, { ...target, path }, { script })) || 0;
+  return Number(await run(space, { ...target, path }, { script, args })) || 0;
 }
 
 async function run(

@@ -7,6 +7,8 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { type Driver, DriverError, type Process, type VolumeAccess } from "../drivers/mod.ts";
+import { shellScript } from "../../base/mod.ts";
+import listingScript from "./listing.sh" with { type: "text" };
 
 /** Paths are hashed into buckets, so that a listing of any size takes constant memory and only one bucket is compared. */
 const BUCKETS = 1024;
@@ -17,19 +19,8 @@ const RECORD_LENGTH_MAX = 64 * 1024;
 const ERROR_LENGTH_MAX = 400;
 const CHECKSUM_BYTES = 6, CHECKSUM_MODULUS = 2 ** (8 * CHECKSUM_BYTES);
 
-/**
- * Prints the metadata of files and directories, then symbolic links with their targets, then checksums, and `end`. The
- * root and a fresh filesystem's lost+found belong to the runtime. Sockets, pipes and devices hold no data.
- */
-export const LISTING_SCRIPT = `for tool in find stat md5sum; do
-  command -v "$tool" >/dev/null || { echo "the image has no $tool" >&2; exit 1; }
-done
-export LC_ALL=C; unset QUOTING_STYLE; cd "$1"
-each() { find . -mindepth 1 -path ./lost+found -prune -o "$@" {} +; }
-each '(' -type d -o -type f ')' -exec stat -c 'm %f %u:%g %n'
-each -type l -exec stat -c 'l %N'
-each -type f -exec md5sum
-echo end`;
+/** Lists the directory in its argument, in the format that this file parses. */
+export const LISTING_SCRIPT = shellScript(listingScript);
 
 /** Names can contain line breaks, so a line that does not start like this continues the previous record. */
 const RECORD_START = /^(?:m ([\da-f]+ \d+:\d+) (?=\.\/)|l (?=.?\.\/)|(\\?)([\da-f]{32}) {2}(?=\.\/))/;

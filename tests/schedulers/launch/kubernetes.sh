@@ -6,11 +6,11 @@
 
 # The kubelet would set these for the whole machine. It gets plain files instead.
 for setting in vm/overcommit_memory vm/panic_on_oom kernel/panic kernel/panic_on_oops kernel/keys/root_max{keys,bytes}; do
-  cat /proc/sys/$setting >"/run/${setting##*/}"
-  mount --bind "/run/${setting##*/}" /proc/sys/$setting
+  cat "/proc/sys/$setting" >"/run/${setting##*/}"
+  mount --bind "/run/${setting##*/}" "/proc/sys/$setting"
 done
 
-certificate() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout $1.key -out $1.crt "${@:2}" 2>>openssl.log; }
+certificate() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$1.key" -out "$1.crt" "${@:2}" 2>>openssl.log; }
 signed=(-CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE)
 certificate ca -subj /CN=test-ca
 certificate server -subj /CN=server "${signed[@]}" -addext subjectAltName=IP:127.0.0.1,IP:10.99.0.1,DNS:localhost
@@ -111,6 +111,7 @@ END
 kubectl create -f "$DEPLOY/kubernetes/optional/token.yaml" >>deploy.log
 await kubectl wait secret/knot-token --for 'jsonpath={.data.token}'
 kubectl get secret/knot-token -o go-template='{{index .data "token" | base64decode}}' | install -m 640 /dev/stdin token
+# shellcheck disable=SC2094 # The command is a function, not the file.
 kubeconfig token >kubeconfig
 api() { curl -fsS --cacert ca.crt -H "Authorization: Bearer $(cat admin-token)" "https://127.0.0.1:6443/api/v1/$1"; }
 untainted() { [ "$(api nodes/node1 | jq '.spec.taints | length')" = 0 ]; }

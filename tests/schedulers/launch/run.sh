@@ -7,6 +7,7 @@ dir=$(mktemp -d /tmp/knot-XXXXXX) # Short, because it holds Unix sockets.
 export KNOT_TEST_SCHEDULER_DIR=$dir
 
 coproc bash "$(dirname "$0")/$1.sh" "$dir"
+# shellcheck disable=SC2034 # The trap closes the descriptor.
 launcher=$COPROC_PID input=${COPROC[1]}
 trap 'exec {input}>&-; wait $launcher || true; rm -rf --one-file-system "$dir"' EXIT
 until [[ ${line:-} = ready* ]]; do

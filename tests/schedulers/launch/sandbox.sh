@@ -2,6 +2,7 @@
 # process, mount and cgroup namespaces. Everything ends when standard input ends, or on SIGTERM or SIGINT. Needs root.
 #
 # Never start a scheduler outside this sandbox: Nomad probes cloud metadata addresses, and the kubelet changes sysctls.
+# shellcheck shell=bash disable=SC2013,SC2034 # Cgroup names are words, and the callers read the variables.
 set -eu
 mkdir -p "${1:?Usage: pass an empty directory}"
 D=$(realpath "$1")

@@ -1,9 +1,10 @@
 /** The host's side of `runtime/agent/linux/bridges.ts`: an exec whose standard streams lead to the agent. */
 import { AgentClient, BridgeDescriptor, READY_LINE } from "../../agent/mod.ts";
-import { printable } from "../../../base/mod.ts";
+import { printable, shellScript } from "../../../base/mod.ts";
 import { EndpointStream, StreamError } from "../../../channels/mod.ts";
 import type { Exec } from "../launch.ts";
 import { asSpaceUser } from "../space_user.ts";
+import bridgeScript from "./bridge.sh" with { type: "text" };
 
 /** Enough for an error message. The space controls the output. */
 const MAX_DIAGNOSTIC_LENGTH = 1000;
@@ -14,31 +15,15 @@ const NO_AGENT = 3, NO_AGENT_CODES = [NO_AGENT, 126, 127];
 /** Written to stderr, because the `cat` that reads stdin keeps the exec open. */
 const CLOSED_LINE = "knot-bridge-closed";
 
-/**
- * Arguments: the agent's name and, to start it if necessary, its start script and its directory. The agent uses the
- * exec's own pipes if it may open them, which saves two copies.
- */
-const BRIDGE = `knot_find() {
-  for agent in /proc/[0-9]*; do
-    [ -p "$agent/fd/${control}" ] && [ -O "$agent" ] || continue
-    read -r words <"$agent/cmdline"
-    case $words in *"$1"*) return 0; esac
-  done 2>/dev/null
-  return 1
-}
-knot_find "$1" || {
-  [ -n "$2" ] && KNOT_IMAGE_WORKDIR=$PWD KNOT_IMAGE_FILE_LIMIT=$(ulimit -n) sh -c '
-    cd ~ 2>/dev/null || cd /
-    (eval "$3" 2>&1 3>&- 4>&- 5>&- 6>&- 7>&- 8>&- 9>&- &) |
-      while read -r line && [ "$line" != ${READY_LINE} ]; do printf "%s\\n" "$line"; done
-  ' knot "$3" "$1" "$2" </dev/null >&2
-  knot_find "$1" || exit ${NO_AGENT}
-}
-hold='exec ${input}<&0 ${output}>&1; echo $$ >"$1/fd/${control}" && read -r line <"$1/fd/${lifeline}"'
-if [ -p /proc/$$/fd/0 ] && [ -p /proc/$$/fd/1 ] && (exec </proc/$$/fd/0 >>/proc/$$/fd/1) 2>/dev/null; then
-  exec sh -c "$hold" knot-bridge "$agent"
-fi
-cat | sh -c "$hold" knot-bridge "$agent" | { cat; echo ${CLOSED_LINE} >&2; }`;
+const BRIDGE = shellScript(bridgeScript, {
+  INPUT: input,
+  OUTPUT: output,
+  CONTROL: control,
+  LIFELINE: lifeline,
+  NO_AGENT,
+  READY_LINE,
+  CLOSED_LINE,
+});
 
 /** An installed agent. */
 export interface AgentInstallation {

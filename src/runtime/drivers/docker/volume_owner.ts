@@ -9,14 +9,12 @@ import { TOOLS_VOLUME } from "../driver.ts";
 import { runScript } from "../script.ts";
 import type { ContainerDetails, Engine } from "./engine.ts";
 import { isRunner } from "./runner/container.ts";
+import { shellScript } from "../../../base/mod.ts";
+import chownVolumesScript from "./chown_volumes.sh" with { type: "text" };
 
 const ACCOUNT_FILE_BYTES_MAX = 1024 * 1024;
 
-/** Arguments: the owner, then directories. One with a trailing slash need not be empty. */
-const CHOWN_SCRIPT = `owner=$1; shift
-for dir; do
-  [ -O "$dir" ] && { [ "$dir" != "\${dir%/}" ] || [ -z "$(ls -A "$dir")" ]; } && chown -h "$owner" "\${dir%/}"
-done`;
+const CHOWN_SCRIPT = shellScript(chownVolumesScript);
 
 /** A container's non-root user. */
 export interface ContainerUser {

@@ -2,6 +2,8 @@ import { posix } from "node:path";
 import { DriverError, type DriverFiles, type InstanceRef, type Usage } from "../driver.ts";
 import type { Command, Process } from "../process.ts";
 import { runScript, scriptTest } from "../script.ts";
+import { shellScript } from "../../../base/mod.ts";
+import usageScript from "./scripts/usage.sh" with { type: "text" };
 
 const ERROR_LENGTH_MAX = 400;
 const TAR_RECORD_BYTES = 10_240;
@@ -10,15 +12,7 @@ const STDERR_LENGTH_MAX = 64 * 1024;
 const HARMLESS_TAR_ERROR =
   /: (file changed as we read it|File removed before we read it|socket ignored|Cannot (utime|change mode to \S+): Operation not permitted|Exiting with failure status due to previous errors)$/;
 
-/** Prints uptime and CPU time twice, then memory counters, each as `NAME VALUE`. Supports cgroup v1 and v2. */
-const USAGE_SCRIPT = `cd /sys/fs/cgroup || exit
-show() { read -r value rest <"$2" && echo "$1 $value"; }
-sample() { show uptime /proc/uptime; show usage_nsec cpuacct/cpuacct.usage || cat cpu.stat; }
-sample; sleep 0.5 || sleep 1; sample
-[ -d memory ] && cd memory
-show used memory.current || show used memory.usage_in_bytes
-show limit memory.max || show limit memory.limit_in_bytes
-cat memory.stat`;
+const USAGE_SCRIPT = shellScript(usageScript);
 
 /** Starts a command in an instance. */
 export type Exec = (instance: InstanceRef, command: Command) => Promise<Process>;

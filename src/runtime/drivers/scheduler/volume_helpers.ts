@@ -1,4 +1,4 @@
-import type { Clock } from "../../../base/mod.ts";
+import { type Clock, shellScript } from "../../../base/mod.ts";
 import {
   type Driver,
   DriverError,
@@ -11,30 +11,13 @@ import {
 import { pollInstance, type Scheduler, type Submission } from "./scheduler.ts";
 import { download, extractCommand, upload } from "./scripts.ts";
 import { idleJob, workerJob } from "../worker.ts";
+import writeVolumeScript from "./scripts/write_volume.sh" with { type: "text" };
 
 const HELPER_PREFIX = "volume-";
 /** Includes waiting for capacity and pulling the image. */
 const START_TIMEOUT_MS = 10 * 60_000;
 const MEMORY_BYTES = 256 * 1024 * 1024;
-/**
- * Runs the extraction given as arguments, and flushes it. Directories must not inherit the setgid bit of a new volume.
- * Only root can clear it, so another user extracts below a directory of their own. That takes GNU tar, because BusyBox
- * would not restore the bit where it belongs.
- */
-const WRITE_SCRIPT = `umask 0
-if [ -O /volume ]; then
-  chmod g-s /volume
-  "$@"
-elif tar --version 2>&1 | grep -q GNU; then
-  stage=$(mktemp -d /volume/.knot-XXXXXX); chmod g-s "$stage"
-  tar -xpf - --numeric-owner --same-owner --exclude=volume/lost+found --strip-components=1 -C "$stage"
-  cat >/dev/null
-  find "$stage" -mindepth 1 -maxdepth 1 -exec mv {} /volume ";"
-  rmdir "$stage"
-else
-  "$@"
-fi
-sync -f /volume || sync`;
+const WRITE_SCRIPT = shellScript(writeVolumeScript);
 
 /** Checks whether an instance's "space ID" is that of a helper. */
 export function isVolumeHelper(spaceId: string): boolean {

@@ -23,6 +23,8 @@ import {
 } from "../backend.ts";
 import type { ResticExecutables } from "./executable.ts";
 import { Diagnosis, parseOutput, type ResticMessage } from "./output.ts";
+import { shellScript } from "../../../base/mod.ts";
+import workerScript from "./worker.sh" with { type: "text" };
 
 /** restic's exit code for a snapshot that lacks unreadable files. */
 const EXIT_INCOMPLETE = 3;
@@ -31,19 +33,7 @@ const STALL_TIMEOUT_MS = 15 * 60_000;
 /** What a distribution's restic may link to. Official builds are static. */
 const LIBRARIES = ["libc.so.6", "libpthread.so.0", "libresolv.so.2"];
 
-/**
- * Runs its arguments, with the password from the first line of stdin. restic's `rclone:` backend speaks HTTP/2 to any
- * program, and two `cat` processes join it to this script's stdin and stdout. restic's own output goes to stderr.
- */
-const SCRIPT = `IFS= read -r RESTIC_PASSWORD || exit
-unset RESTIC_PASSWORD_FILE RESTIC_PASSWORD_COMMAND RESTIC_REPOSITORY_FILE LD_PRELOAD
-{ mkdir -p /tmp/knot && cd /tmp/knot; } 2>/dev/null || cd /.knot || exit
-export RESTIC_PASSWORD TMPDIR="$PWD" RESTIC_PROGRESS_FPS=2 GOMEMLIMIT=400MiB GOMAXPROCS=2
-"$@" --json --no-lock --cache-dir "$PWD/cache" --repo rclone: -o rclone.program=sh \\
-  -o "rclone.args=-c 'cat <&3 & cat >&4; kill \\$!'" 3<&0 4>&1 >&2
-code=$?
-if [ "$0" = restore ]; then sync -f ${VOLUMES_ROOT}/* 2>/dev/null || sync || exit 74; fi
-exit $code`;
+const SCRIPT = shellScript(workerScript, { VOLUMES_ROOT });
 
 /** Starts restic with a subcommand and its arguments. */
 type Launch = (args: readonly string[]) => Promise<Process>;

@@ -1,18 +1,10 @@
 import { READY_FILE } from "../../../runtime/connect/mod.ts";
 import type { AuthMiddleware } from "../auth/auth_middleware.ts";
 import { route } from "../route.ts";
+import { shellScript } from "../../../base/mod.ts";
+import upstreamAgentScript from "./upstream_agent.sh" with { type: "text" };
 
-/** knot reaches into spaces from their host, so the download only has to mark the user as created and keep running. */
-const SCRIPT = `#!/bin/sh
-if [ "$1" != agent ]; then
-  echo "knot: this file only keeps the space running. Install the knot CLI to use other commands." >&2
-  exit 1
-fi
-[ "\${2:-start}" = start ] || exit 0
-touch ${READY_FILE}
-trap 'exit 0' TERM INT
-while :; do sleep 86400 & wait $!; done
-`;
+const SCRIPT = `#!/bin/sh\n${shellScript(upstreamAgentScript, { READY_FILE })}\n`;
 /** ZIP's external attributes of a regular file with mode 755, and its code for Unix. */
 const EXECUTABLE = { attrs: 0o100755 << 16, os: 3 };
 

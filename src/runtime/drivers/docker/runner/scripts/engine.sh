@@ -1,5 +1,6 @@
 #!/bin/bash -e
 # The runner's main process. Checks the host, creates the user namespace, and runs Docker in it.
+# shellcheck source=library.sh
 . /opt/knot/library.sh
 
 # The server shows the last log line as the reason for this exit code.

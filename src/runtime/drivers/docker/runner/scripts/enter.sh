@@ -1,6 +1,7 @@
 #!/bin/bash
 # Usage: enter.sh runner|devcontainer COMMAND...
 # Runs a command in the dev container if that is requested and running, and otherwise beside the engine.
+# shellcheck source=library.sh
 . /opt/knot/library.sh
 
 RESUME_TIMEOUT_S=60

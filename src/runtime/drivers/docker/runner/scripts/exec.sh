@@ -1,6 +1,7 @@
 #!/bin/bash
 # Usage: exec.sh runner|devcontainer COMMAND...
 # Enters the engine's user namespace as "dev". Nothing that a user controls takes effect before that.
+# shellcheck source=library.sh
 . /opt/knot/library.sh
 
 # Removing a previous owner's images can take minutes.
