@@ -9,7 +9,9 @@ function* shellScripts(directory: string): Generator<string> {
     const path = `${directory}/${name}`;
     if (isDirectory && !IGNORED.includes(name)) yield* shellScripts(path);
     if (!isFile) continue;
-    if (name.endsWith(".sh") || (!name.includes(".") && /^#!.*\b(ba)?sh\b/.test(Deno.readTextFileSync(path)))) yield path;
+    if (name.endsWith(".sh") || (!name.includes(".") && /^#!.*\b(ba)?sh\b/.test(Deno.readTextFileSync(path)))) {
+      yield path;
+    }
   }
 }
 

@@ -5,7 +5,7 @@ import type { Io } from "../io/io.ts";
 import type { Connection } from "./connection.ts";
 import { hasOrigin, type Member, MemberCache } from "./member_cache.ts";
 import { bearer, RESPONSE_TIMEOUT_MS, sendRequest } from "./request.ts";
-import { type ResponseOf } from "./remote.ts";
+import type { ApiResponses } from "../../server/api/mod.ts";
 
 /** The preferred server's lead over the next: enough for TCP, TLS and a request across the globe. */
 const HEAD_START_MS = 1_500;
@@ -55,7 +55,7 @@ export class Members {
   async refresh(from: string, { space }: { space?: string } = {}): Promise<void> {
     const { server, token } = this.connection;
     const query = space === undefined ? "" : `?${new URLSearchParams({ space })}`;
-    const list: ResponseOf<"GET /api/members"> | undefined = await this.#get(from, `/api/members${query}`, {
+    const list: ApiResponses["GET /api/members"] | undefined = await this.#get(from, `/api/members${query}`, {
       Authorization: bearer(token),
     })
       .then((response) => response.json()).catch(() => undefined);
@@ -140,7 +140,7 @@ export class Members {
   async #isValidProof(response: Response, challenge: { nonce: string; origin: string }): Promise<boolean> {
     try {
       const { cluster, publicKey = "" } = this.cache.read();
-      const proof: ResponseOf<"GET /api/members/proof"> = await response.json();
+      const proof: ApiResponses["GET /api/members/proof"] = await response.json();
       this.#isKeyInDoubt ||= proof.cluster === cluster && proof.public_key !== publicKey;
       const key = await crypto.subtle.importKey("raw", Buffer.from(publicKey, "base64url"), "Ed25519", false, [
         "verify",
