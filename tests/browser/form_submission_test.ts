@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import type { Browser, Page } from "playwright-core";
 import { PASSWORD } from "../support/in_process/accounts_fixture.ts";
 import { openBrowser } from "../support/browser/browser.ts";
-import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { clickAgain, CLICKS, type FieldValues, fill, press } from "../support/browser/clicks.ts";
 import { type FilledForm, FORMS, newSender, type Sender, signInAs } from "./forms.ts";
 import { serveUi, type UiServer } from "../support/browser/ui_server.ts";
@@ -21,7 +20,7 @@ const DISK_IS_FULL = { kind: "storage_failed", reason: "no space left on device"
 /** Sanitizers cannot attribute resources to concurrent steps, so only the parent test uses them. */
 const CONCURRENT = { sanitizeOps: false, sanitizeResources: false, sanitizeExit: false };
 
-Deno.test("every form can be submitted in a real browser", { ignore: !browserIsInstalled() }, async (test) => {
+Deno.test("every form can be submitted in a real browser", async (test) => {
   await using browser = await openBrowser();
   const waiting = [...FORMS];
   await Promise.all(Array.from({ length: CONCURRENCY }, async () => {

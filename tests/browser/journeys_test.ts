@@ -5,7 +5,6 @@ import { OPERATOR } from "../../src/model/accounts/mod.ts";
 import { ADMIN_ROLE_ID } from "../../src/cluster/records/mod.ts";
 import { PASSWORD } from "../support/in_process/accounts_fixture.ts";
 import { accessibilityProblems, openBrowser, problemsAt } from "../support/browser/browser.ts";
-import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { clickAgain, CLICKS, fill, press } from "../support/browser/clicks.ts";
 import { KINDS } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
@@ -23,7 +22,7 @@ interface InputMethod {
   press(button: string): Promise<void>;
 }
 
-Deno.test("user journeys in a real browser", { ignore: !browserIsInstalled() }, async (test) => {
+Deno.test("user journeys in a real browser", async (test) => {
   await using server = await serveUi();
   await using browser = await openBrowser();
   await test.step("all journeys work by keyboard, without axe violations", async () => {

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { SESSION_COOKIE } from "../../src/server/http/mod.ts";
 import { openBrowser, problemsAt } from "../support/browser/browser.ts";
-import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { type SpaceScene, spaceScene } from "../support/browser/space_scene.ts";
 
 /** All space pages that a developer can open. */
@@ -24,7 +23,7 @@ const PATHS = [
 /** Time for a live update to appear. */
 const UPDATE_MS = 300;
 
-Deno.test("the space pages work in a real browser", { ignore: !browserIsInstalled() }, async (test) => {
+Deno.test("the space pages work in a real browser", async (test) => {
   await using scene = await spaceScene();
   await using browser = await openBrowser();
   const context = await browser.newContext({ viewport: { width: 1280, height: 700 }, reducedMotion: "reduce" });

@@ -2,12 +2,9 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { ADMIN, withServer } from "../support/mod.ts";
 import { accessibilityProblems, openBrowser } from "../support/browser/browser.ts";
-import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { fill } from "../support/browser/clicks.ts";
 
-Deno.test("form input in a real browser is applied once and never lost", {
-  ignore: !browserIsInstalled(),
-}, async (test) => {
+Deno.test("form input in a real browser is applied once and never lost", async (test) => {
   await withServer(async (server) => {
     await using browser = await openBrowser();
     const page = await (await browser.newContext({ reducedMotion: "reduce" })).newPage();

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { ADMIN, Cluster } from "../support/mod.ts";
 import { accessibilityProblems, openBrowser, problemsAt } from "../support/browser/browser.ts";
-import { browserIsInstalled } from "../support/browser/chromium.ts";
 import { recordTiming } from "../support/timings.ts";
 
 /** Time limit for a write or a crash to appear on a page of another server. */
@@ -31,7 +30,7 @@ const PATHS = [
   "/nowhere",
 ];
 
-Deno.test("the web UI works in a real browser (2 servers)", { ignore: !browserIsInstalled() }, async (test) => {
+Deno.test("the web UI works in a real browser (2 servers)", async (test) => {
   await using cluster = await Cluster.start({ servers: 2, transport: "udp" });
   await using browser = await openBrowser();
   const [here, there] = cluster.servers;

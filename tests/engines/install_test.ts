@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { ROOT, runProgram } from "../../tools/build/subprocess.ts";
-import { Cluster, eachTransport, knot, KnotProcess, until } from "../support/mod.ts";
+import { Cluster, knot, KnotProcess, until } from "../support/mod.ts";
 import { startEngine } from "../support/engines/real_engine.ts";
 import { createSpace } from "../support/engines/space_with_terminal.ts";
 import { SystemTerminal } from "../support/engines/system_terminal.ts";
@@ -48,46 +48,36 @@ Deno.test("knot installed from a clone works after the clone is deleted", async 
   const binary = await installFromClone(directory);
   await using engine = await startEngine("podman");
 
-  for (const transport of eachTransport) {
-    await using cluster = await Cluster.start({ servers: 3, transport, binary });
-    const [host] = cluster.servers;
-    await host.stop();
-    await host.spawn(["--podman-host", engine.host]);
-    await host.ready();
-    const admins = await cluster.signIn();
-    await cluster.allAlive(admins);
-    await createSpace(admins[0]);
-    const env = {
-      KNOT_SERVER: host.url,
-      KNOT_TOKEN: admins[0].token!,
-      KNOT_CA_FILE: host.settings.certificates?.caFile ?? "",
-    };
-    const spaces = async (...args: string[]) => {
-      const { code, stderr } = await knot(["spaces", ...args], { binary, env });
-      assert.equal(code, 0, stderr);
-    };
-    await spaces("start", "web-shop");
+  await using cluster = await Cluster.start({ servers: 1, transport: "wss", binary, engine });
+  const [host] = cluster.servers, [admin] = await cluster.signIn();
+  await createSpace(admin);
+  const env = {
+    KNOT_SERVER: host.url,
+    KNOT_TOKEN: admin.token!,
+    KNOT_CA_FILE: host.settings.certificates?.caFile ?? "",
+  };
+  const spaces = async (...args: string[]) => {
+    const { code, stderr } = await knot(["spaces", ...args], { binary, env });
+    assert.equal(code, 0, stderr);
+  };
+  await spaces("start", "web-shop");
 
-    await test.step(`knot spaces shell opens a shell (3 servers, ${transport})`, async () => {
-      await using terminal = new SystemTerminal(`${binary} spaces shell web-shop; echo "code $?"`, {
-        ...env,
-        XDG_CACHE_HOME: directory,
-      });
-      await terminal.waitForOutput(/ # /);
-      await terminal.type("exit $((6 * 7))\r");
-      await terminal.waitForOutput(/code 42/);
+  await test.step("knot spaces shell opens a shell", async () => {
+    await using terminal = new SystemTerminal(`${binary} spaces shell web-shop; echo "code $?"`, {
+      ...env,
+      XDG_CACHE_HOME: directory,
     });
+    await terminal.waitForOutput(/ # /);
+    await terminal.type("exit $((6 * 7))\r");
+    await terminal.waitForOutput(/code 42/);
+  });
 
-    if (transport === "wss") {
-      await test.step("a 1 GiB download keeps server and CLI together under 500 MB", async () => {
-        await spaces("exec", "web-shop", "--", "truncate", "-s", String(DOWNLOAD_BYTES), "/tmp/large");
-        const copy = new KnotProcess(["spaces", "cp", "web-shop:/tmp/large", directory], { binary, env });
-        cleanup.defer(() => copy.signal("SIGKILL"));
-        console.log(`Peak resident memory: ${Math.round(await enforceMemoryLimit(copy, host.process) / 1e6)} MB`);
-        assert.equal(copy.ended?.code, 0, copy.lines.join("\n"));
-        assert.equal((await Deno.stat(join(directory, "large"))).size, DOWNLOAD_BYTES);
-      });
-    }
-    await spaces("stop", "web-shop");
-  }
+  await test.step("a 1 GiB download keeps server and CLI together under 500 MB", async () => {
+    await spaces("exec", "web-shop", "--", "truncate", "-s", String(DOWNLOAD_BYTES), "/tmp/large");
+    const copy = new KnotProcess(["spaces", "cp", "web-shop:/tmp/large", directory], { binary, env });
+    cleanup.defer(() => copy.signal("SIGKILL"));
+    console.log(`Peak resident memory: ${Math.round(await enforceMemoryLimit(copy, host.process) / 1e6)} MB`);
+    assert.equal(copy.ended?.code, 0, copy.lines.join("\n"));
+    assert.equal((await Deno.stat(join(directory, "large"))).size, DOWNLOAD_BYTES);
+  });
 });

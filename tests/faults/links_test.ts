@@ -1,12 +1,6 @@
 import assert from "node:assert/strict";
 import { type ClusterTransport, timed, until } from "../support/mod.ts";
-import {
-  type LinkRule,
-  NamespaceCluster,
-  type NamespaceServer,
-  namespacesUnavailableReason,
-  throughout,
-} from "../support/netns/mod.ts";
+import { type LinkRule, NamespaceCluster, type NamespaceServer, throughout } from "../support/netns/mod.ts";
 import { recordTiming } from "../support/timings.ts";
 
 /** Deadline for anything that must happen eventually. */
@@ -16,8 +10,6 @@ const WATCH_MS = 20_000;
 const PAUSE_MS = 30_000;
 const LOSS_MS = 60_000;
 const LOSS_PERCENT = 20;
-
-const skipReason = await namespacesUnavailableReason();
 
 /** Clusters start sequentially so that they do not starve each other. The scenarios then run concurrently. */
 let lastStart: Promise<unknown> = Promise.resolve();
@@ -210,10 +202,7 @@ const SCENARIOS: readonly Scenario[] = [
 ];
 
 Deno.test({
-  name: `servers in network namespaces withstand bad networks${
-    skipReason === undefined ? "" : ` (skipped: ${skipReason})`
-  }`,
-  ignore: skipReason !== undefined,
+  name: "servers in network namespaces withstand bad networks",
   // The scenarios run concurrently.
   sanitizeOps: false,
   sanitizeResources: false,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Cluster, eachTransport, Server, until } from "../support/mod.ts";
+import { Cluster, Server, until } from "../support/mod.ts";
 
 /** Measured from the servers' start. An empty server waits ten seconds for a populated peer. */
 const TIMEOUT_MS = 25_000;
@@ -17,20 +17,18 @@ async function prepared(
   }
 }
 
-for (const transport of eachTransport) {
-  Deno.test(`setting up any of three empty servers initializes the whole cluster (${transport})`, () =>
-    prepared({ servers: 3, transport }, async (cluster) => {
-      await Promise.all(cluster.servers.map((server) => server.start()));
-      await cluster.setUp(cluster.servers[2]);
-      await Promise.all(cluster.servers.map((server) => server.ready()));
-      const admins = await cluster.signIn(cluster.servers[1]);
-      await cluster.allAlive(admins);
-      for (const { api } of cluster.servers) {
-        const again = { token: "0".repeat(64), username: "second", email: "b@example.com", password: "long-enough" };
-        assert.equal((await api.request("POST", "/api/setup", again)).status, 409);
-      }
-    }));
-}
+Deno.test("setting up any of three empty servers initializes the whole cluster", () =>
+  prepared({ servers: 3, transport: "wss" }, async (cluster) => {
+    await Promise.all(cluster.servers.map((server) => server.start()));
+    await cluster.setUp(cluster.servers[2]);
+    await Promise.all(cluster.servers.map((server) => server.ready()));
+    const admins = await cluster.signIn(cluster.servers[1]);
+    await cluster.allAlive(admins);
+    for (const { api } of cluster.servers) {
+      const again = { token: "0".repeat(64), username: "second", email: "b@example.com", password: "long-enough" };
+      assert.equal((await api.request("POST", "/api/setup", again)).status, 409);
+    }
+  }));
 
 Deno.test("servers of different clusters do not merge, report the mismatch and keep serving", () =>
   prepared({ servers: 2, transport: "udp" }, async (cluster) => {

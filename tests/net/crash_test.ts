@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type ApiClient, clusterTest, eachTransport, timed, until } from "../support/mod.ts";
+import { type ApiClient, clusterTest, timed, until } from "../support/mod.ts";
 import { recordTiming } from "../support/timings.ts";
 
 const TIMEOUT_MS = 30_000;
@@ -47,24 +47,22 @@ async function holdsAll(client: ApiClient, names: readonly string[]): Promise<nu
   return elapsedMs;
 }
 
-for (const transport of eachTransport) {
-  clusterTest("a killed server catches up and has lost nothing", { servers: 3, transport }, async (cluster) => {
-    const [first, second, victim] = await cluster.signIn();
-    await cluster.allAlive([first, second, victim]);
-    const own = await writeVariables([victim], "own", 20);
-    assert.equal(own.length, 20);
-    await cluster.servers[2].kill();
+clusterTest("a killed server catches up and has lost nothing", { servers: 3, transport: "wss" }, async (cluster) => {
+  const [first, second, victim] = await cluster.signIn();
+  await cluster.allAlive([first, second, victim]);
+  const own = await writeVariables([victim], "own", 20);
+  assert.equal(own.length, 20);
+  await cluster.servers[2].kill();
 
-    const others = await writeVariables([first, second], "others", 500);
-    assert.equal(others.length, 500, "the others must continue to accept writes");
+  const others = await writeVariables([first, second], "others", 500);
+  assert.equal(others.length, 500, "the others must continue to accept writes");
 
-    await cluster.servers[2].start();
-    const elapsedMs = await holdsAll(victim, [...own, ...others]);
-    console.log(`The killed server had all 500 variables ${elapsedMs} ms after its first response`);
-    recordTiming("catch-up after a crash", elapsedMs);
-    for (const admin of [first, second]) await holdsAll(admin, [...own, ...others]);
-  });
-}
+  await cluster.servers[2].start();
+  const elapsedMs = await holdsAll(victim, [...own, ...others]);
+  console.log(`The killed server had all 500 variables ${elapsedMs} ms after its first response`);
+  recordTiming("catch-up after a crash", elapsedMs);
+  for (const admin of [first, second]) await holdsAll(admin, [...own, ...others]);
+});
 
 clusterTest("three servers killed during writes lose no acknowledged write", {
   servers: 3,

@@ -11,60 +11,53 @@ const GROUPS_MEANWHILE = 40;
 /** Maximum log lines about the full disk per minute. */
 const LINES_MAX = 20;
 
-const skipReason = await smallDiskUnavailableReason();
+Deno.test("a server with a full disk rejects writes, serves reads, and recovers automatically", () =>
+  withSmallDisk(async ({ cluster, small, disk }) => {
+    const [first] = cluster.servers;
+    const { token } = await small.api.signIn(ADMIN.email, ADMIN.password);
+    const [elsewhere, admin] = [first.api.withToken(token!), small.api.withToken(token!)];
+    await cluster.allAlive([elsewhere, admin]);
+    await admin.create("/api/groups", { name: "before" });
+    await disk.fill();
+    await assertRejectsWrites(admin);
 
-Deno.test({
-  name: "a server with a full disk rejects writes, serves reads, and recovers by " +
-    `itself${skipReason === undefined ? "" : ` (skipped: ${skipReason})`}`,
-  ignore: skipReason !== undefined,
-  fn: () =>
-    withSmallDisk(async ({ cluster, small, disk }) => {
-      const [first] = cluster.servers;
-      const { token } = await small.api.signIn(ADMIN.email, ADMIN.password);
-      const [elsewhere, admin] = [first.api.withToken(token!), small.api.withToken(token!)];
-      await cluster.allAlive([elsewhere, admin]);
-      await admin.create("/api/groups", { name: "before" });
-      await disk.fill();
-      await assertRejectsWrites(admin);
+    await until(
+      "/readyz reports the full disk",
+      TIMEOUT_MS,
+      async () => (await small.api.request("GET", "/readyz")).status === 503,
+    );
+    const { body } = await small.api.request("GET", "/readyz");
+    assert.match(body.error, /disk is not writable/);
+    assert.match((await admin.request("GET", "/metrics")).body, /^knot_store_writable 0$/m);
+    const self = (await admin.get("/api/cluster-info")).find(({ metadata }: Member) => metadata.self === "true");
+    assert.match(self.metadata.problem, /^its disk is full, failing or not responding/);
 
-      await until(
-        "/readyz reports the full disk",
-        TIMEOUT_MS,
-        async () => (await small.api.request("GET", "/readyz")).status === 503,
-      );
-      const { body } = await small.api.request("GET", "/readyz");
-      assert.match(body.error, /disk is not writable/);
-      assert.match((await admin.request("GET", "/metrics")).body, /^knot_store_writable 0$/m);
-      const self = (await admin.get("/api/cluster-info")).find(({ metadata }: Member) => metadata.self === "true");
-      assert.match(self.metadata.problem, /^its disk is full, failing or not responding/);
+    assert.deepEqual(await groupNames(admin), ["before"]);
+    const again = await small.api.signIn(ADMIN.email, ADMIN.password);
+    assert.equal((await again.get("/api/users/whoami")).username, ADMIN.username);
+    await formKeepsWhatWasTyped(small, again);
 
-      assert.deepEqual(await groupNames(admin), ["before"]);
-      const again = await small.api.signIn(ADMIN.email, ADMIN.password);
-      assert.equal((await again.get("/api/users/whoami")).username, ADMIN.username);
-      await formKeepsWhatWasTyped(small, again);
+    for (let index = 0; index < GROUPS_MEANWHILE; index++) {
+      await elsewhere.create("/api/groups", { name: `meanwhile-${index}`, max_spaces: index });
+    }
+    const states = (await elsewhere.get("/api/cluster-info")).map(({ state }: Member) => state);
+    assert.deepEqual(states, ["Alive", "Alive"], "its membership is unaffected");
 
-      for (let index = 0; index < GROUPS_MEANWHILE; index++) {
-        await elsewhere.create("/api/groups", { name: `meanwhile-${index}`, max_spaces: index });
-      }
-      const states = (await elsewhere.get("/api/cluster-info")).map(({ state }: Member) => state);
-      assert.deepEqual(states, ["Alive", "Alive"], "its membership is unaffected");
-
-      await disk.free();
-      await until(
-        "it is ready again",
-        TIMEOUT_MS,
-        async () => (await small.api.request("GET", "/readyz")).status === 200,
-      );
-      await until("the server has caught up", TIMEOUT_MS, async () => {
-        const names = await groupNames(admin);
-        return names.filter((name) => name.startsWith("meanwhile")).length === GROUPS_MEANWHILE;
-      });
-      await admin.create("/api/groups", { name: "after" });
-      const problems = small.process.lines.filter((line) => /disk is full|not writable/.test(line));
-      assert.ok(problems.length > 0 && problems.length <= LINES_MAX, problems.join("\n"));
-      assert.ok(!small.process.lines.some((line) => /^\s+at /.test(line)), "no stack traces");
-    }),
-});
+    await disk.free();
+    await until(
+      "it is ready again",
+      TIMEOUT_MS,
+      async () => (await small.api.request("GET", "/readyz")).status === 200,
+    );
+    await until("the server has caught up", TIMEOUT_MS, async () => {
+      const names = await groupNames(admin);
+      return names.filter((name) => name.startsWith("meanwhile")).length === GROUPS_MEANWHILE;
+    });
+    await admin.create("/api/groups", { name: "after" });
+    const problems = small.process.lines.filter((line) => /disk is full|not writable/.test(line));
+    assert.ok(problems.length > 0 && problems.length <= LINES_MAX, problems.join("\n"));
+    assert.ok(!small.process.lines.some((line) => /^\s+at /.test(line)), "no stack traces");
+  }));
 
 interface Member {
   readonly state: string;
@@ -132,30 +125,6 @@ async function withSmallDisk(
     throw error;
   } finally {
     await small.kill();
-  }
-}
-
-async function smallDiskUnavailableReason(): Promise<string | undefined> {
-  if (Deno.build.os !== "linux") return `needs Linux, this is ${Deno.build.os}`;
-  if (Deno.uid() !== 0) return "needs root";
-  const directory = await Deno.makeTempDir();
-  try {
-    const { success, stderr } = await run([
-      "unshare",
-      "-m",
-      "mount",
-      "-t",
-      "tmpfs",
-      "-o",
-      "size=1m",
-      "none",
-      directory,
-    ]);
-    return success ? undefined : `needs permission to mount: ${new TextDecoder().decode(stderr).trim()}`;
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  } finally {
-    await Deno.remove(directory);
   }
 }
 

@@ -48,11 +48,6 @@ http {
   }
 }
 
-async function nginxIsInstalled(): Promise<boolean> {
-  const probe = new Deno.Command("nginx", { args: ["-v"], stdout: "null", stderr: "null" });
-  return await probe.output().then(({ success }) => success, () => false);
-}
-
 /** Creates a function that signs in from `address` and returns the status and cookies. */
 function signInFrom(url: string, address: string) {
   const client = Deno.createHttpClient({ localAddress: address });
@@ -72,11 +67,8 @@ function signInFrom(url: string, address: string) {
   };
 }
 
-Deno.test({
-  name: "behind nginx, password guessing does not lock out a known browser",
-  ignore: !(await nginxIsInstalled()),
-  fn: () => withServer(attackerAndUser, { args: ["--trusted-proxy", "127.0.0.1"] }),
-});
+Deno.test("behind nginx, password guessing does not lock out a known browser", () =>
+  withServer(attackerAndUser, { args: ["--trusted-proxy", "127.0.0.1"] }));
 
 async function attackerAndUser(server: Server): Promise<void> {
   await withNginx(server, async (url) => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { clusterTest, eachTransport, releaseBinary, type Server } from "../support/mod.ts";
+import { PROTOCOL_MAX } from "../../src/cluster/wire/mod.ts";
+import { clusterTest, releaseBinary, type Server } from "../support/mod.ts";
 import { untilReplicated, writeUntil } from "../support/steady_writes.ts";
 
 async function upgrade(server: Server): Promise<void> {
@@ -9,15 +10,13 @@ async function upgrade(server: Server): Promise<void> {
   await server.ready();
 }
 
-const binaries = { "0.2": await releaseBinary("0.2"), "0.3": await releaseBinary("0.3") };
-const upgrades = Object.entries(binaries).flatMap(([release, binary]) =>
-  eachTransport.map((transport) => ({ release, binary, transport }))
-);
+/** The previous release on both transports, and each older one on one of them. */
+const UPGRADES = [["0.4", "udp"], ["0.4", "wss"], ["0.3", "wss"], ["0.2", "udp"]] as const;
 
-for (const { release, binary, transport } of upgrades) {
+for (const [release, transport] of UPGRADES) {
   clusterTest(
     `a rolling upgrade from ${release} under load loses no write`,
-    { servers: 3, transport, binary },
+    { servers: 3, transport, binary: await releaseBinary(release) },
     async (cluster) => {
       const admins = await cluster.signIn();
       const acknowledged = new Set<string>();
@@ -31,7 +30,10 @@ for (const { release, binary, transport } of upgrades) {
           await untilReplicated(cluster, admins, new Set(acknowledged));
           assert.ok(acknowledged.size > countBefore);
           const members: Array<{ metadata: Record<string, string> }> = await admins[index].get("/api/cluster-info");
-          assert.equal(members.filter(({ metadata }) => metadata.protocol_max === "4").length, index + 1);
+          assert.equal(
+            members.filter(({ metadata }) => metadata.protocol_max === String(PROTOCOL_MAX)).length,
+            index + 1,
+          );
         }
       } finally {
         stop.abort();
@@ -45,7 +47,7 @@ for (const { release, binary, transport } of upgrades) {
 
 clusterTest(
   "an empty 0.2 server joins through an upgraded one",
-  { servers: 2, transport: "udp", binary: binaries["0.2"] },
+  { servers: 2, transport: "udp", binary: await releaseBinary("0.2") },
   async (cluster) => {
     const [upgraded, old] = cluster.servers;
     await old.stop();

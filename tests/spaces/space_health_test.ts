@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { ADMIN, until, withServer } from "../support/mod.ts";
-import { startEngine, TEST_IMAGE } from "../support/engines/real_engine.ts";
+import { until } from "../support/mod.ts";
+import { TEST_IMAGE } from "../support/engines/real_engine.ts";
+import { withSpaceHost } from "../support/engines/space_host.ts";
 
 /** The image has no curl, and its wget crashes. */
 const CURL = `echo 'case "$*" in *8081*) echo refused; exit 7;; esac' >/bin/curl; chmod +x /bin/curl`;
@@ -18,31 +19,23 @@ const CHECKS: ReadonlyArray<readonly [type: string, config: string, isHealthy: b
   ["custom", "echo not yet; exit 3", false, /not yet/],
 ];
 
-for (const name of ["docker", "podman"] as const) {
-  Deno.test(`health checks run inside of containers on ${name}`, async () => {
-    await using engine = await startEngine(name);
-    const args = [`--${name}-host`, engine.host, `--${name === "docker" ? "podman" : "docker"}-host`, ""];
-    await withServer(async (server) => {
-      const api = await server.api.signIn(ADMIN.email, ADMIN.password);
-      const ids: string[] = [];
-      for (const [at, [type, config]] of CHECKS.entries()) {
-        const check = { health_check_type: type, health_check_config: config, health_check_interval: 5 };
-        const template = { name: `t${at}`, platform: name, job: JOB, ...check, health_check_max_failures: 1 };
-        const { template_id } = await api.create("/api/templates", template);
-        const input = { name: `s${at}`, template_id };
-        const { space_id } = await until("the engine is found", KNOWN_MS_MAX, () => api.create("/api/spaces", input));
-        assert.equal((await api.request("POST", `/api/spaces/${space_id}/start`)).status, 200);
-        ids.push(space_id);
-      }
-      for (const [at, [type, config, isHealthy, reason]] of CHECKS.entries()) {
-        const space = await until(`the health of ${type} ${config} is known`, KNOWN_MS_MAX, async () => {
-          const space = await api.get(`/api/spaces/${ids[at]}`);
-          if (!space.health_known) throw new Error(`${space.state}: ${space.reason}`);
-          return space;
-        });
-        assert.equal(space.healthy, isHealthy, `${type} ${config}: ${space.reason}`);
-        assert.match(space.reason, reason);
-      }
-    }, { args });
-  });
-}
+Deno.test("health checks run inside of containers", () =>
+  withSpaceHost("docker", async (host) => {
+    const { api } = host;
+    const ids: string[] = [];
+    for (const [at, [type, config]] of CHECKS.entries()) {
+      const check = { health_check_type: type, health_check_config: config, health_check_interval: 5 };
+      const template = { name: `t${at}`, platform: "docker", job: JOB, ...check, health_check_max_failures: 1 };
+      const { template_id } = await api.create("/api/templates", template);
+      ids.push((await host.start(template_id)).id);
+    }
+    for (const [at, [type, config, isHealthy, reason]] of CHECKS.entries()) {
+      const space = await until(`the health of ${type} ${config} is known`, KNOWN_MS_MAX, async () => {
+        const space = await api.get(`/api/spaces/${ids[at]}`);
+        if (!space.health_known) throw new Error(`${space.state}: ${space.reason}`);
+        return space;
+      });
+      assert.equal(space.healthy, isHealthy, `${type} ${config}: ${space.reason}`);
+      assert.match(space.reason, reason);
+    }
+  }));

@@ -29,6 +29,7 @@ const files = assignTiers(findTestPaths()).filter(({ path, suite, tier }) =>
   (isTier ? tier : suite.name) === selector &&
   (words.length === 0 || words.some((word) => word === suite.name || path.includes(word.replace(/^\.\//, ""))))
 );
+const cores = Number(Deno.env.get("DENO_JOBS")) || navigator.hardwareConcurrency;
 const logDirectory = join(Deno.env.get("KNOT_TEST_LOGS") ?? join(ROOT, "dist", "test-logs"), selector);
 
 if (flags.includes("--help")) console.log(USAGE);
@@ -57,9 +58,7 @@ async function runAll(jobs: readonly Job[]): Promise<Map<Job, Outcome>> {
     if (ofSuite.every((outcome) => outcome !== undefined)) console.log(`== ${describe(job.suite.name, ofSuite)}`);
   };
   while (outcomes.size < jobs.length) {
-    const index = pending.findIndex((job) =>
-      canStart(job, [...running.keys()], { cores: navigator.hardwareConcurrency })
-    );
+    const index = pending.findIndex((job) => canStart(job, [...running.keys()], { cores }));
     if (index < 0) await Promise.race(running.values());
     else running.set(pending[index], run(pending.splice(index, 1)[0]));
   }

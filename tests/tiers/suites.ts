@@ -58,7 +58,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "schedulers",
     tier: "system",
-    nightly: ["held_up"],
+    nightly: ["held_up", "outage", "strict_cluster"],
     needs: [...DOCKER, "nomad", "kubelet", "etcd", "containerd", "restic", "jq"],
   },
   {

@@ -5,15 +5,13 @@ import { runSpacesSeed } from "../../../tests/simulation/spaces/run_seed.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
 
-/** Enough to hit every kind of fault. `deno task simulate spaces` runs thousands. */
-const SEEDS = 40, SEEDS_A_TEST = 10;
+/** Enough to hit every kind of fault. The nightly tier and `deno task simulate spaces` run more. */
+const SEEDS = 12;
 const SECOND_MS = 1_000, MINUTE_MS = 60 * SECOND_MS;
 
-for (let first = 1; first <= SEEDS; first += SEEDS_A_TEST) {
-  Deno.test(`spaces converge despite faults: seeds ${first} to ${first + SEEDS_A_TEST - 1}`, async () => {
-    for (let seed = first; seed < first + SEEDS_A_TEST; seed++) await runSpacesSeed(seed);
-  });
-}
+Deno.test(`spaces converge despite faults: seeds 1 to ${SEEDS}`, async () => {
+  for (let seed = 1; seed <= SEEDS; seed++) await runSpacesSeed(seed);
+});
 
 Deno.test("a space follows its host's zone", async () => {
   const server = new SingleHost();

@@ -16,6 +16,8 @@ import { type MemoryRepositories, memoryWorkers } from "../../fakes/memory_snaps
 const COMMIT_MS_MAX = 20, CALL_MS_MAX = 2_000, PULL_MS_MAX = 60_000;
 /** While faults are enabled, one call in this many fails. */
 const FAULT_EVERY = 12;
+/** While faults are enabled, one script in this many is killed, as for lack of memory. */
+const KILL_EVERY = 6;
 /** A reconciliation step passes through the ledger several times between two timers. */
 const PROMISE_CHAIN_MAX = 120;
 
@@ -86,7 +88,8 @@ export class Host {
       const delayMs = ({ method }: SimulatedCall) => 1 + random.below(method === "pull" ? PULL_MS_MAX : CALL_MS_MAX);
       const engine = new SimulatedEngine({ clock, name, delayMs });
       engine.fault = (call) => this.#faultOf(name, call);
-      engine.interpret = (command) => deps.scripts.run(command, { isKilled: false });
+      engine.interpret = (command) =>
+        deps.scripts.run(command, { isKilled: this.hasFaults && random.below(KILL_EVERY) === 0 });
       return engine;
     });
   }

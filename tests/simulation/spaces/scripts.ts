@@ -63,9 +63,8 @@ export class SimulatedScripts {
   /** Returns the output of a script that inspects or prepares a space. */
   #probe(script: string, [first, ...rest]: readonly string[]): string {
     if (script === CHOOSE_DIRECTORY) return rest.length > 0 ? `${rest[0]}/${first}` : "";
-    const hasClone = script.includes('"$1/.git"') && rest.length === 0 && this.#clones.has(first);
-    if (script.includes("echo yes")) return hasClone ? "yes" : "no";
-    return hasClone ? first : "";
+    if (!script.includes("echo yes")) return "";
+    return script.includes('"$1/.git"') && this.#clones.has(first) ? "yes" : "no";
   }
 }
 

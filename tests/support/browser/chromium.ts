@@ -4,11 +4,6 @@ const PROGRAMS = ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium"] as co
 /** The browser of the tests, or the one that KNOT_CHROMIUM names. */
 export const CHROMIUM: string = Deno.env.get("KNOT_CHROMIUM") ?? PROGRAMS.find(isFile) ?? PROGRAMS[0];
 
-/** Checks whether Chromium is installed. */
-export function browserIsInstalled(): boolean {
-  return isFile(CHROMIUM);
-}
-
 function isFile(path: string): boolean {
   try {
     return Deno.statSync(path).isFile;
