@@ -77,7 +77,7 @@ async function runRound(world: FilesWorld, operation: string, fault: string): Pr
   const { random, host } = world;
   const [other] = shuffled(world.hosts.filter((candidate) => candidate !== host), random);
   world.edit();
-  const before = world.read(), lossId = world.space()!.volume_loss?.id;
+  const before = world.read(), siblingBefore = world.readSibling(), lossId = world.space()!.volume_loss?.id;
   await OPERATIONS[operation](world, other);
   await world.pass(random.below(4) && random.below(FAULT_DELAY_MS_MAX));
   world.edit();
@@ -101,6 +101,10 @@ async function runRound(world: FilesWorld, operation: string, fault: string): Pr
   if (!isKept && !operation.includes("restore") && !fault.startsWith("rollback")) {
     assert.ok(fault in DISASTERS, `The space has ${after} instead of ${before}`);
     assert.notEqual(volumeLossOf(world.space()!)?.id ?? lossId, lossId, "The loss was not reported");
+  }
+  if (!(fault in DISASTERS)) {
+    const siblingAfter = world.readSibling();
+    assert.deepEqual(siblingBefore.filter((edit) => !siblingAfter.includes(edit)), [], "The sibling lost files");
   }
   if (!world.hasLostVolumes) assert.equal(world.space()!.volume_loss, undefined, "A loss was reported without one");
   if (random.below(2)) await world.during(other.spaces!.volumeLosses.dismiss(OPERATOR, world.space()!));
@@ -136,12 +140,13 @@ function deleteSpace(world: FilesWorld, { spaces }: Host): Promise<unknown> {
   return world.during(spaces!.service.delete(OPERATOR, world.space()!.space_id, { force: true }));
 }
 
+/** Undeletes the latest incarnation of the space, which has the greatest ID. A server may still offer an earlier one. */
 async function undelete(world: FilesWorld): Promise<boolean> {
-  for (const { spaces } of world.hosts) {
-    const [deleted] = spaces!.service.deletedSpaces(OPERATOR);
-    if (deleted) return (await world.during(spaces!.service.undelete(OPERATOR, deleted.space_id))).kind === "created";
-  }
-  return false;
+  const [latest] = world.hosts
+    .flatMap(({ spaces }) => spaces!.service.deletedSpaces(OPERATOR).map(({ space_id }) => ({ spaces, space_id })))
+    .sort((a, b) => b.space_id.localeCompare(a.space_id));
+  if (latest === undefined) return false;
+  return (await world.during(latest.spaces!.service.undelete(OPERATOR, latest.space_id))).kind === "created";
 }
 
 /** A request can be rejected, for example if there is no restore to undo. */

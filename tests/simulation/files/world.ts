@@ -88,6 +88,12 @@ export class FilesWorld extends SpaceCluster {
     return editsIn(own[0].contents.get(own[0].name));
   }
 
+  /** Returns the edits in the home volume that the sibling has mounted. There are none unless it runs. */
+  readSibling(): string[] {
+    const home = this.#mounted(SIBLING_ID).filter(({ target }) => target.endsWith("home"));
+    return home.flatMap(({ contents, name }) => editsIn(contents.get(name)));
+  }
+
   /** Changes volumes outside knot. Only the edits that this removes may be missing afterwards. */
   destroy(change: () => void): void {
     this.checkInvariants();

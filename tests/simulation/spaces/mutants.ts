@@ -32,6 +32,13 @@ export const SPACE_MUTANTS: readonly Mutant[] = [
     /const isFinal = isPermanent \|\| .*;/,
     "const isFinal = isPermanent;",
   ),
+  mutant(
+    "a killed probe counts as a missing clone",
+    "src/runtime/drivers/script.ts",
+    /const answer = await scriptOutput\(.*\);/,
+    "const answer = await scriptOutput(start, `if ${condition}; then echo yes; else echo no; fi`, options)" +
+      '.catch(() => "no");',
+  ),
   mutant("a failed step is not retried", RECONCILER, /this\.#queue\.addAfter\(spaceId, Math\.min.*;/, ""),
   mutant("there is no periodic resync", RECONCILER, /(?<=#isResyncDue = false;\n {4})this\.#resyncs\.addAfter.*;/, ""),
 ];
