@@ -80,7 +80,7 @@ try {
     const { body } = await clients[0].request("GET", "/cluster-info", undefined, {
       cookie: `__KNOT_WEBUI_SESSION=${token}`,
     });
-    return body.match(/The TLS certificate of/g).length === NAMES.length;
+    return body.match(/TLS certificate expires on/g).length === NAMES.length;
   });
   const redirect = await fetch(`http://${NAMES[0]}/spaces?a=1`, { redirect: "manual" });
   assert.equal(redirect.headers.get("location"), `https://${NAMES[0]}/spaces?a=1`);

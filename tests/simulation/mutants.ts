@@ -13,7 +13,7 @@ const SEEDS_MAX = 500;
 const REASON_LENGTH_MAX = 120;
 
 /** The paths that the simulator needs. */
-const COPIED = ["deno.json", "deno.lock", "src", "tests/simulation", "tests/fakes", "tests/support", "tools", "static"];
+const COPIED = ["deno.json", "deno.lock", "src", "tests", "tools", "static", "deploy"];
 
 const ROOT = new URL("../../", import.meta.url);
 
