@@ -19,6 +19,7 @@ import {
   type RecordState,
   recordVersion,
   type RecordView,
+  repairRevocations,
   replacedVersion,
   uniqueNames,
   viewRecord,
@@ -193,7 +194,7 @@ export class MemoryNode implements Node {
     for (const state of states) {
       const key = `${state.kind}\0${state.id}`;
       const before = this.states.get(key);
-      const merged = before ? mergeRecords(before, state) : state;
+      const merged = repairRevocations(before ? mergeRecords(before, state) : state);
       this.states.set(key, merged);
       this.#names.update(before, merged);
       const replaced = replacedVersion(before, merged, { wallMs: this.#clock.wallMs(), editor });

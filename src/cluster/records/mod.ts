@@ -2,9 +2,11 @@
  * The replicated data model: records of last-writer-wins registers and sets, their timestamps, merge and
  * serialization. Pure.
  */
+export { hasGrantLists } from "./access_fields.ts";
 export { NOBODY } from "./allowlist.ts";
 export type { WriteBase } from "./edit.ts";
 export { editorsOf, editTimestamp, isEditMetadata } from "./edit_trail.ts";
+export { GRANTING_SCOPES, PORT_VISIBILITIES, URL_USER } from "./grant_lists.ts";
 export { ADMIN_ROLE_ID, idsFrom, idTimeMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";
 export {
   appliesToNobody,
@@ -24,6 +26,7 @@ export { findLostEdit, LOST_EDIT_KIND, type LostEdit, lostEditFlag, readLostEdit
 export { mergeRecords } from "./merge.ts";
 export { claimOf, claimsOf, NameIndex } from "./names.ts";
 export { packByRegister, packRecord } from "./pack.ts";
+export { linkEpoch, passwordChangeFields, passwordResetFields } from "./password_epoch.ts";
 export {
   editsOf,
   type HistoryEntry,
@@ -35,6 +38,7 @@ export {
 } from "./past_version.ts";
 export { readFields } from "./read_fields.ts";
 export type * from "./record.ts";
+export { isSpent, repairRevocations, revocationWarnings, type WithheldGrant, withheldGrants } from "./revocations.ts";
 export {
   type Author,
   formatTimestamp,

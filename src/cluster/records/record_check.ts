@@ -70,9 +70,9 @@ export function bytesOf({ fields, sets }: RecordState): number {
 
 /** Describes the first write limit that a record exceeds, if any. */
 export function sizeProblem(state: RecordState): string | undefined {
-  const { fields, sets } = state;
+  const { sets } = state;
   const found: ReadonlyArray<readonly [label: string, count: number, max: number]> = [
-    ["fields", fields.size, WRITTEN_LIMITS.fields],
+    ["fields", countedFields(state), WRITTEN_LIMITS.fields],
     ["sets", sets.size, WRITTEN_LIMITS.sets],
     ...[...sets].map(([name, { size }]) => [`elements in set "${name}"`, size, WRITTEN_LIMITS.setElements] as const),
     ["bytes", bytesOf(state), WRITTEN_LIMITS.bytes],
@@ -80,6 +80,11 @@ export function sizeProblem(state: RecordState): string | undefined {
   const exceeded = found.find(([, count, max]) => count > max);
   return exceeded &&
     `Cannot keep ${state.kind} "${state.id}": ${exceeded[0]} are ${exceeded[1]}, the limit is ${exceeded[2]}`;
+}
+
+/** Git credentials have a limit of their own. If they counted here, a user could leave no room for a password reset. */
+function countedFields({ fields }: RecordState): number {
+  return [...fields.keys()].filter((name) => !name.startsWith("git_credential_")).length;
 }
 
 function invalidName(label: string, text: string, max: number): FormatError {

@@ -1,6 +1,6 @@
 import { CBOR_DEPTH_MAX, CBOR_ITEMS_MAX, checkCbor, decodeCbor, encodeCbor, FormatError } from "../../codec/mod.ts";
 import { VALUE_BYTES_MAX } from "./limits.ts";
-import type { Value } from "./record.ts";
+import type { RecordState, Value } from "./record.ts";
 
 /**
  * Encodes a value as canonical CBOR (RFC 8949). Undefined properties are omitted, and lone surrogates become U+FFFD.
@@ -24,6 +24,12 @@ export function encodeValue(value: Value): Uint8Array {
  */
 export function decodeValue(bytes: Uint8Array): Value {
   return plain(decodeCbor(bytes));
+}
+
+/** Decodes one register of a record. Returns undefined if it was never written. */
+export function readRegister({ fields }: Pick<RecordState, "fields">, name: string): Value | undefined {
+  const register = fields.get(name);
+  return register && decodeValue(register.value);
 }
 
 /**

@@ -4,6 +4,7 @@ import { edit, type WriteBase } from "./edit.ts";
 import { withEditTrails } from "./edit_trail.ts";
 import type { RecordKind, RecordState, Value, Version } from "./record.ts";
 import { bytesOf, checkNames, sizeProblem } from "./record_check.ts";
+import { recordRevocations, repairRevocations } from "./revocations.ts";
 import { type Author, LOWEST_TIMESTAMP, newestTimestamp, repairTimestamp, timestampAfter } from "./timestamp.ts";
 
 /** A requested change. The server that commits it assigns the timestamps. */
@@ -77,13 +78,19 @@ export function applyWrite(current: RecordState | undefined, write: Write, autho
 
 function applyEdit(current: RecordState, write: Write & { op: "create" | "update" }, author: Author): WriteResult {
   const isNew = write.op === "create";
-  const timestamp = timestampAfter(isNew ? undefined : newestTimestamp(current), author);
+  // The edit applies to the values that readers see, so that a revoked grant which it names counts as given again.
+  const repaired = repairRevocations(current);
+  const timestamp = timestampAfter(isNew ? undefined : newestTimestamp(repaired), author);
   if (timestamp === undefined) return TIMESTAMP_EXHAUSTED;
   try {
-    let state = edit(current, write, isNew && write.lowestTimestamp ? LOWEST_TIMESTAMP : timestamp);
-    if (state === current && !isNew) return { kind: "applied", state, changed: false };
-    const { editor } = write, before = isNew ? undefined : current;
-    if (editor !== undefined) state = withEditTrails({ before, after: state }, { editor, timestamp });
+    let state = edit(repaired, write, isNew && write.lowestTimestamp ? LOWEST_TIMESTAMP : timestamp);
+    const { editor } = write, before = isNew ? undefined : repaired;
+    if (editor !== undefined && state !== before) {
+      state = withEditTrails({ before, after: state }, { editor, timestamp });
+    }
+    if (!isNew) state = recordRevocations({ before: repaired, after: state }, { timestamp, isReview: !!write.base });
+    if (state === before) return { kind: "applied", state: current, changed: false };
+    state = repairRevocations(state); // The edit may have changed a password.
     checkNames(state);
     const reason = sizeProblem(state);
     // A record that a merge pushed over the limits stays editable as long as it does not grow.

@@ -10,7 +10,9 @@ import {
   packRecord,
   type PastVersion,
   type RecordState,
+  repairRevocations,
   replacedVersion,
+  revocationWarnings,
   timestampsOf,
   uniqueNames,
   unpackRecord,
@@ -32,6 +34,8 @@ export interface Delivered {
   readonly changed: readonly RecordKey[];
   /** The subset that was merged with local edits, which the sender therefore lacks. */
   readonly merged: readonly RecordKey[];
+  /** The subset from which this server removed revoked access. Older members cannot do that themselves. */
+  readonly repaired: readonly RecordKey[];
 }
 
 /** A job that merges and stores records from another server. */
@@ -42,6 +46,8 @@ export class Delivery implements Job {
   #lost: RecordState[] = [];
   /** The versions with an edit that lost its merge. */
   #losers: PastVersion[] = [];
+  /** The merged records that contained revoked access, before their repair. */
+  #repaired: RecordState[] = [];
   #hasEnded = false;
 
   /**
@@ -66,6 +72,7 @@ export class Delivery implements Job {
     this.#merged = [];
     this.#lost = [];
     this.#losers = [];
+    this.#repaired = [];
     for (const { state, packed } of this.#copies) {
       const { kind, id } = state;
       const current = draft.state(kind, id);
@@ -73,9 +80,11 @@ export class Delivery implements Job {
       if (current !== undefined) this.#keepHistory(draft, { current, received: state, merged });
       if (merged === current) continue;
       if (current !== undefined && this.#losesOwnEdit(current, state)) this.#lost.push(current);
+      const repaired = repairRevocations(merged);
+      if (repaired !== merged) this.#repaired.push(merged);
       // If the received version includes all local edits, reuse its packed bytes.
-      const isTheirs = current === undefined || mergeRecords(state, current) === state;
-      draft.put(merged, isTheirs ? packed : packRecord(merged));
+      const isTheirs = repaired === merged && (current === undefined || mergeRecords(state, current) === state);
+      draft.put(repaired, isTheirs ? packed : packRecord(repaired));
       const warning = emptiedAllowlistWarning(merged);
       if (warning !== undefined) this.env.log("warn", ...warning);
       this.#changed.push([kind, id]);
@@ -102,7 +111,9 @@ export class Delivery implements Job {
         wayOut: "open the record's history, and restore the edit or mark it as reviewed",
       });
     }
-    this.#end({ changed: this.#changed, merged: this.#merged });
+    for (const warning of this.#repaired.flatMap(revocationWarnings)) this.env.log("warn", ...warning);
+    const repaired = this.#repaired.map(({ kind, id }): RecordKey => [kind, id]);
+    this.#end({ changed: this.#changed, merged: this.#merged, repaired });
   }
 
   failed(reason: string): void {

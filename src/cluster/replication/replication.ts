@@ -298,7 +298,7 @@ export class Replication {
   #deliver(
     from: NodeId,
     records: readonly Uint8Array[],
-    ended: (delivered: Delivered | undefined) => void,
+    ended: (delivered: Omit<Delivered, "repaired"> | undefined) => void,
   ): void {
     const parts = Math.max(1, Math.ceil(records.length / DELIVERED_MAX));
     let left = parts, isComplete = true;
@@ -314,6 +314,7 @@ export class Replication {
             this.stale.add(from, delivery.newerThan(this.table));
             this.#comparisons.abandon(from);
           }
+          this.#pusher.pushTo(this.peers.live, delivered?.repaired ?? []);
           changed.push(...delivered?.changed ?? []);
           merged.push(...delivered?.merged ?? []);
           if (--left === 0) ended(isComplete ? { changed, merged } : undefined);

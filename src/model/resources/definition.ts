@@ -1,6 +1,12 @@
 import type { z } from "zod";
 import type { PermissionNumber, Principal, Rejection } from "../accounts/mod.ts";
-import { kindDefinition, type RecordKind, type RecordView, type Value } from "../../cluster/records/mod.ts";
+import {
+  kindDefinition,
+  type RecordKind,
+  type RecordView,
+  type Value,
+  type WithheldGrant,
+} from "../../cluster/records/mod.ts";
 import type { Change, Stored, Values } from "./change.ts";
 import type { ResourceDeps } from "./deps.ts";
 
@@ -81,6 +87,8 @@ export interface ResourceMetadata {
   readonly applies_to_nobody?: true;
   /** Set while an edit that lost a merge has not been reviewed. The edit is kept in the record's history. */
   readonly has_lost_edits?: true;
+  /** Revoked grants that an edit through an older server contained, until a user saves the record. */
+  readonly withheld_grants?: WithheldGrant[];
   /** For `ETag`. */
   readonly version: string;
 }

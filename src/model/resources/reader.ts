@@ -8,6 +8,7 @@ import {
   kindDefinition,
   type RecordView,
   type Value,
+  withheldGrants,
 } from "../../cluster/records/mod.ts";
 import type { Field, Kind, ResourceMetadata, Rules } from "./definition.ts";
 import type { LostEdits } from "./lost_edits.ts";
@@ -64,10 +65,12 @@ export class Reader {
       else if (field.read) fields[name] = field.read(record.fields[name]);
       else fields[name] = isLike(record.fields[name], field.default) ? record.fields[name] : field.default;
     }
+    const withheld = withheldGrants(record);
     return {
       ...fields,
       ...this.#rules.computed?.(record, fields),
       ...(appliesToNobody(record) && { applies_to_nobody: true }),
+      ...(withheld.length > 0 && { withheld_grants: withheld }),
       id: record.id,
       created_at: formatRfc3339(record.createdAtMs),
       updated_at: formatRfc3339(record.updatedAtMs),

@@ -2,6 +2,7 @@ import { unescape } from "node:querystring";
 import type { Rejection } from "../accounts/mod.ts";
 import { line } from "../../base/mod.ts";
 import { mixedVersionError, type Node } from "../../cluster/node/mod.ts";
+import { URL_USER } from "../../cluster/records/mod.ts";
 
 /** Schema of anything that `git clone` accepts, or "". Other users can read it, so it must not hold a password. */
 export const repositoryUrl = line.max(2_048)
@@ -10,8 +11,6 @@ export const repositoryUrl = line.max(2_048)
     "must not contain a password: store it as a Git credential under My account",
   );
 
-/** The userinfo of an HTTP URL. Git hosts accept a token there, which is indistinguishable from a username. */
-const URL_USER = /(?<=https?:\/\/)[^\s/]+@/gi;
 const MASK = "***@";
 
 /** Redacts the token in a repository URL, or in all URLs within a string. */

@@ -7,7 +7,7 @@ const KEYS_MAX = 100, KEY_CHARACTERS_MAX = 64;
 const RESTRICTION =
   /^(?:groups|zones|roles|scopes|active|protected|restricted|local|expires_after|schedule.*|max_.*|idle_.*|with_.*|.*_units)$/;
 /** Common to the responses of all kinds, so clients send them back. */
-const COMMON_KEYS = ["id", "created_at", "updated_at", "in_conflict", "has_lost_edits", "version"];
+const COMMON_KEYS = ["id", "created_at", "updated_at", "in_conflict", "has_lost_edits", "withheld_grants", "version"];
 
 /** Lists the keys of an input, including those inside rows, that the kind neither accepts nor returns. */
 export function unknownKeys(kind: Kind, input: unknown): string[] {

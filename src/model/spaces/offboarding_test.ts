@@ -78,6 +78,40 @@ Deno.test("a transfer removes the former owner's settings and credentials, and k
   assert.match(properties.changed, /custom_fields\.GITHUB_TOKEN/);
 });
 
+Deno.test("what the former owner does during a transfer neither opens the space nor restores their credentials", async () => {
+  await using fixture = await offboardingFixture();
+  const { node, clock, spaces: { service, sharing } } = fixture, before = [...node.states.values()];
+  const [ann, ben] = [(await fixture.signIn("ann")).principal, (await fixture.signIn("ben")).principal];
+  const open = async (owner: typeof ann, port: string) =>
+    assert.equal(
+      (await sharing.configurePort(owner, fixture.space(), { port, input: { visibility: "public" } })).kind,
+      "updated",
+    );
+  await service.transfer(OPERATOR, ID, { user_id: "ben" });
+  const transferred = [...node.states.values()];
+  node.rollBack(before);
+  await clock.advance(1_000);
+  await open(ann, "81");
+  const custom_fields = Object.entries({ ...CUSTOM, flavor: "alpine" }).map(([name, value]) => ({ name, value }));
+  await node.write([{
+    op: "update",
+    kind: "space",
+    id: ID,
+    fields: { custom_fields, repo: "https://four@git.example/b" },
+  }]);
+  node.accept(transferred);
+  const space = fixture.space();
+  assert.deepEqual([space.user_id, space.port_visibility, space.clone_url], [fixture.ben, {}, "https://git.example/b"]);
+  assert.deepEqual(space.custom_fields.map(({ value }) => value), ["alpine", "de", "", "", "", "", "v1"]);
+
+  await open(ben, "80");
+  await service.update(ben, ID, { custom_fields: [{ name: "apiKey", value: "six" }] });
+  assert.deepEqual([fixture.space().port_visibility, fixture.space().custom_fields[0].value], [
+    { 80: "public" },
+    "six",
+  ]);
+});
+
 Deno.test("the new owner does not see the activity of the former one", async () => {
   await using fixture = await offboardingFixture();
   const details = "Logged in from 192.0.2.99";

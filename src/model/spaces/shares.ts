@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Principal } from "../accounts/mod.ts";
-import type { RecordView } from "../../cluster/records/mod.ts";
+import { PORT_VISIBILITIES, type RecordView } from "../../cluster/records/mod.ts";
 
 /** A user or group that a space is shared with. */
 export interface Share {
@@ -8,8 +8,7 @@ export interface Share {
   readonly id: string;
 }
 
-/** Audiences of a web port, narrowest first. `authenticated` means every signed-in user. */
-export const PORT_VISIBILITIES = ["private", "authenticated", "public"] as const;
+export { PORT_VISIBILITIES };
 
 /** One of {@link PORT_VISIBILITIES}. */
 export type PortVisibility = (typeof PORT_VISIBILITIES)[number];

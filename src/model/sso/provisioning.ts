@@ -15,7 +15,7 @@ import {
 import { type Entropy, type Logger, proposeIdentifier } from "../../base/mod.ts";
 import type { OidcConfig } from "../../config/mod.ts";
 import type { Node, WriteOutcome } from "../../cluster/node/mod.ts";
-import { ADMIN_ROLE_ID, type RecordView } from "../../cluster/records/mod.ts";
+import { ADMIN_ROLE_ID, linkEpoch, type RecordView } from "../../cluster/records/mod.ts";
 import type { Identity } from "./claims.ts";
 import { SsoError } from "./sso_error.ts";
 
@@ -50,8 +50,9 @@ export class Provisioning {
 
   /** Links an identity to an existing user. @throws {SsoError} if another user has it */
   async link(userId: string, { subject }: Identity): Promise<void> {
-    const fields = oidcIdentityFields(this.deps.config.issuer, subject);
-    const before = String(this.deps.node.get("user", userId)?.fields.oidc_subject ?? "");
+    const user = this.deps.node.get("user", userId), link = oidcIdentityFields(this.deps.config.issuer, subject);
+    const fields = { ...link, oidc_epoch: linkEpoch(user, link.oidc_key) };
+    const before = String(user?.fields.oidc_subject ?? "");
     const outcome = await this.deps.node.write([{ op: "update", kind: "user", id: userId, fields }]);
     if (outcome.kind === "name_taken") {
       throw new SsoError(

@@ -1,3 +1,5 @@
+import type { GRANTING_SCOPES } from "../../../cluster/records/mod.ts";
+
 /** Permission numbers of the REST API, for the features that exist here. Numbers are never reused. */
 export const Permission = {
   ManageUsers: 0,
@@ -30,7 +32,7 @@ export interface PermissionInfo {
   readonly group: string;
   readonly description: string;
   /** The token scope that covers this permission's routes. */
-  readonly scope?: string;
+  readonly scope?: (typeof GRANTING_SCOPES)[number];
   /** Only affects the holder's own resources, so a token with another scope may still grant it. */
   readonly isSelfService?: boolean;
 }

@@ -1,15 +1,12 @@
+import { GRANTING_SCOPES } from "../../../cluster/records/mod.ts";
 import { type PermissionInfo, type PermissionNumber, PERMISSIONS } from "./permission.ts";
 import type { Principal } from "./principal.ts";
 
 /** Upstream scopes for unimplemented features. They only allow a token to identify its user. */
 export const UPSTREAM_SCOPES: readonly string[] = ["methods", "mcp", "tunnels"];
 
-/** All valid token scopes. `read` allows every GET, without secrets. */
-export const SCOPES: readonly string[] = [
-  "read",
-  ...new Set(PERMISSIONS.flatMap(({ scope }) => scope ?? [])),
-  ...UPSTREAM_SCOPES,
-];
+/** All valid token scopes. */
+export const SCOPES: readonly string[] = [...GRANTING_SCOPES, ...UPSTREAM_SCOPES];
 
 /** The properties of a request that determine its required scope. */
 export interface ScopedRequest {

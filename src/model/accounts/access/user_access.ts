@@ -1,6 +1,12 @@
 import type { Entropy } from "../../../base/mod.ts";
 import type { Node } from "../../../cluster/node/mod.ts";
-import { readFields, type RecordView } from "../../../cluster/records/mod.ts";
+import {
+  passwordChangeFields,
+  passwordResetFields,
+  readFields,
+  type RecordView,
+  type Value,
+} from "../../../cluster/records/mod.ts";
 import { auditEventOf, type AuditService } from "../audit/audit_log.ts";
 import { type Rejection, updated, type UpdateOutcome } from "../outcome.ts";
 import type { CurrentPasswordCheck } from "../credentials/current_password.ts";
@@ -32,7 +38,7 @@ export interface UserSecrets {
 /** The stored fields for a new password. */
 export interface NewPassword {
   readonly kind: "hashed";
-  readonly fields: Readonly<Record<string, string>>;
+  readonly fields: Readonly<Record<string, Value>>;
 }
 
 /** Dependencies of {@link UserAccess}. */
@@ -121,17 +127,21 @@ export class UserAccess {
     return { kind: "codes", codes: secret === "" ? [] : [...recoveryCodes(secret, user).values()] };
   }
 
-  /** Returns the fields to store for a password. A reset by another user revokes all sessions, tokens and SSH keys. */
+  /**
+   * Returns the fields to store for a password. A reset by another user revokes all sessions, tokens and SSH keys.
+   *
+   * @param change omitted for a new user
+   */
   async newPassword(
     password: string,
-    { isOwn }: { isOwn: boolean },
+    change?: { readonly user: RecordView; readonly isOwn: boolean },
   ): Promise<NewPassword | Rejection> {
     const hash = await this.#deps.hasher.hash(password);
     if (hash === "busy") return BUSY;
-    const fields = { password_hash: hash };
-    if (isOwn) return { kind: "hashed", fields };
+    if (change === undefined) return { kind: "hashed", fields: { password_hash: hash } };
+    if (change.isOwn) return { kind: "hashed", fields: passwordChangeFields(change.user, hash) };
     const epoch = newSecret(this.#deps.entropy);
-    return { kind: "hashed", fields: { ...fields, access_epoch: epoch, ssh_key_epoch: epoch } };
+    return { kind: "hashed", fields: { ...passwordResetFields(change.user, hash, epoch), access_epoch: epoch } };
   }
 
   /** Compares a password with the user's. Returns true if the hasher is busy, so never use it to authenticate. */

@@ -1,5 +1,6 @@
 import { createHmac } from "node:crypto";
 import { confusableKey } from "../../../base/mod.ts";
+import { isSpent, type RecordView } from "../../../cluster/records/mod.ts";
 import { secretHash } from "./secret.ts";
 
 const CODES = 8;
@@ -10,12 +11,9 @@ const DIGITS = 12;
  * Returns the unused recovery codes, keyed by the user field that records their use. Codes are derived from the TOTP
  * secret, so they need no storage and a new secret invalidates them.
  */
-export function recoveryCodes(
-  secret: string,
-  { fields: used }: { readonly fields: Readonly<Record<string, unknown>> },
-): Map<string, string> {
+export function recoveryCodes(secret: string, user: Pick<RecordView, "fields" | "sets">): Map<string, string> {
   const all = Array.from({ length: CODES }, (_, at) => [`recovery_code_${at}`, codeOf(secret, at)] as const);
-  return new Map(all.filter(([field, code]) => used[field] !== secretHash(code)));
+  return new Map(all.filter(([field, code]) => !isSpent(user, field, secretHash(code)!)));
 }
 
 /** Returns the field and value that mark a recovery code as used, or undefined if it is not in `codes`. */

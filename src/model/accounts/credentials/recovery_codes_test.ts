@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { recoveryCodes, useOfCode } from "./recovery_codes.ts";
 
-const UNUSED = { fields: {} };
+const UNUSED = { fields: {}, sets: {} };
 
 Deno.test("recovery codes are distinct and derived from the secret", () => {
   const codes = [...recoveryCodes("SECRET", UNUSED).values()];
@@ -15,9 +15,9 @@ Deno.test("a used recovery code stays invalid until the secret changes", () => {
   const code = [...codes.values()][3];
   const { field, use } = useOfCode(codes, code)!;
   const fields = { [field]: use };
-  const left = recoveryCodes("SECRET", { fields });
+  const left = recoveryCodes("SECRET", { fields, sets: {} });
   assert.deepEqual([left.size, useOfCode(left, code)], [7, undefined]);
-  assert.equal(recoveryCodes("ANOTHER", { fields }).size, 8);
+  assert.equal(recoveryCodes("ANOTHER", { fields, sets: {} }).size, 8);
 });
 
 Deno.test("recovery codes tolerate formatting differences, and other input is rejected", () => {

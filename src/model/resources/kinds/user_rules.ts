@@ -13,7 +13,7 @@ import {
   servicePasswordField,
   sshKeyFields,
 } from "../../accounts/mod.ts";
-import { ADMIN_ROLE_ID, readFields, type RecordView, type Value } from "../../../cluster/records/mod.ts";
+import { ADMIN_ROLE_ID, linkEpoch, readFields, type RecordView, type Value } from "../../../cluster/records/mod.ts";
 import { added, type Change, isUnchangedSinceCreation, removed, type Stored } from "../change.ts";
 import type { Rules } from "../definition.ts";
 import type { ResourceDeps } from "../deps.ts";
@@ -87,6 +87,11 @@ export function userRules(
     return Object.fromEntries(changed.map((name) => [name, sealer.seal(given[name] ?? "")]));
   };
 
+  const linkFields = (subject: string, { user, isOwn }: { user: RecordView; isOwn: boolean }) => {
+    const link = oidcIdentityFields(oidcIssuer ?? "", subject);
+    return { ...link, oidc_epoch: isOwn ? linkEpoch(user, link.oidc_key) : null };
+  };
+
   const linkProblem = (subject: string): string | undefined => {
     if (oidcIssuer === undefined) return "requires server.oidc.issuer on this server";
     const owner = node.findByName("user", "oidc_key", oidcIdentityFields(oidcIssuer, subject).oidc_key);
@@ -120,7 +125,7 @@ export function userRules(
         const { principal, record, given } = change;
         const { password, current_password = "", service_password: _service, ssh_private_key: _key, ...open } = given;
         if (record === undefined) {
-          const prepared = await access.newPassword(password ?? "", { isOwn: true });
+          const prepared = await access.newPassword(password ?? "");
           if (prepared.kind !== "hashed") return prepared;
           const secrets = { ...prepared.fields, ...servicePasswordField(sealer, entropy) };
           return { values: { ...open, timezone: open.timezone || timezone, ...secrets } };
@@ -130,10 +135,12 @@ export function userRules(
           (password !== undefined || given.email !== undefined || given.oidc_subject !== undefined);
         const unproved = isGuarded ? await access.checkCurrentPassword(record, current_password) : undefined;
         if (unproved) return unproved;
-        const changed = password === undefined ? undefined : await access.newPassword(password, { isOwn: own });
+        const changed = password === undefined
+          ? undefined
+          : await access.newPassword(password, { user: record, isOwn: own });
         if (changed !== undefined && changed.kind !== "hashed") return changed;
         const secrets = sealed(record, given, { seesSecrets: seesSecrets(change) });
-        const link = given.oidc_subject === undefined ? {} : oidcIdentityFields(oidcIssuer ?? "", given.oidc_subject);
+        const link = given.oidc_subject !== undefined && linkFields(given.oidc_subject, { user: record, isOwn: own });
         const quota = given.groups !== undefined && { quota_groups: given.groups }; // See `limitsOf()`.
         const values = { ...open, ...quota, ...link, ...secrets, ...changed?.fields };
         return { values: { ...values, ...sshKeyFields(record, values) } };

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Principal } from "../../../model/accounts/mod.ts";
-import { hasAllowlists } from "../../../cluster/records/mod.ts";
+import { hasAllowlists, hasGrantLists } from "../../../cluster/records/mod.ts";
 import { type Field, idName, type Kind, type ResourceMetadata } from "../../../model/resources/mod.ts";
 
 /** Returns additional response fields for a record. */
@@ -33,7 +33,9 @@ export function responseSchema<T>(
   const fields = Object.entries(kind.fields).map(([name, field]) => [name, typeOf(field)] as const);
   const common = { created_at: z.string(), updated_at: z.string(), in_conflict: z.boolean() };
   const restricted = hasAllowlists(kind.records[0]) && { applies_to_nobody: z.boolean().optional() };
-  const all = { ...Object.fromEntries(fields), ...kind.computed, ...common, ...restricted };
+  const withheld_grants = z.array(z.object({ field: z.string(), grant: z.string() })).optional();
+  const revocable = hasGrantLists(kind.records[0]) && { withheld_grants };
+  const all = { ...Object.fromEntries(fields), ...kind.computed, ...common, ...restricted, ...revocable };
   const left = leftOut(kind, { isListed });
   const logged = Object.fromEntries(Object.entries(all).filter(([name]) => !left.has(name)));
   return z.object({ [idName(kind)]: z.string(), ...logged, ...more }) as z.ZodType as z.ZodType<T>;
