@@ -78,7 +78,9 @@ function showCommand(io: Io, kind: Kind): Command {
       const remote = remoteOf(io);
       const { record } = await find(remote, kind, { name, errorPrefix: `Cannot show ${one} "${name}"` });
       if (json) return printJson(io, record);
-      const shownFields = [idName, kind.nameField, ...kind.columns, "in_conflict"].filter((field) => field in record);
+      const shownFields = [idName, kind.nameField, ...kind.columns, "in_conflict", "withheld_grants"].filter((field) =>
+        field in record
+      );
       const fields = { ...pick(record, shownFields), ...await editable(kind, record, new Names(remote)) };
       const text = yamlOf(fields);
       // Escape control characters only on a terminal.

@@ -13,7 +13,9 @@ import { remoteOf } from "../client/remote.ts";
 export function createCommand(io: Io, kind: Kind): Command {
   const { command, one, path, idName, nameField, columns, example, prompted } = kind;
   /** Read-only fields that appear in the output of `show`. */
-  const shownOnly = [idName, "in_conflict", ...columns].filter((field) => !Object.hasOwn(kind.fields, field));
+  const shownOnly = [idName, "in_conflict", "withheld_grants", ...columns].filter((field) =>
+    !Object.hasOwn(kind.fields, field)
+  );
   const secrets = prompted.length === 0 ? "" : `; reads the ${prompted.join(" and ")} from a prompt or standard input`;
   return withFieldOptions(new Command("create"))
     .description(`create a ${one}${secrets}`)

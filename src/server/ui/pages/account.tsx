@@ -8,6 +8,7 @@ import { applyBase, encodeBase, type FormBody, type Input, readForm } from "../f
 import { type Errors, ErrorSummary, NewPasswordFields, TextField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { RecoveryCodes } from "../parts/recovery_codes.tsx";
+import { WithheldNotice } from "../parts/withheld_grants.tsx";
 import { type FormErrors, formErrorsOf } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf } from "../values.ts";
@@ -164,6 +165,7 @@ function accountPage(
   const content = (
     <>
       <PageTitle title="My account" />
+      <WithheldNotice grants={user.withheld_grants} />
       <div class="stack">
         <ProfileCard
           user={user}

@@ -1,5 +1,6 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
+import { withheldGrants } from "../../../cluster/records/mod.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { Card } from "../parts/card.tsx";
 import { Icon } from "../parts/icon.tsx";
@@ -24,6 +25,7 @@ import { SharingCard } from "./space_sharing.tsx";
 import { RestoreNotice, SnapshotsCard } from "../parts/space_snapshots.tsx";
 import { VolumeLossNotice } from "../parts/volume_loss_notice.tsx";
 import { ServicesCard } from "../parts/space_services.tsx";
+import { WithheldNotice } from "../parts/withheld_grants.tsx";
 
 /** Refresh interval of a running space's log, ports and usage. */
 const RUNNING_REFRESH_MS = 2_000;
@@ -101,6 +103,7 @@ const Head: FC<SpaceProps> = ({ site, view, principal }) => {
       <VolumeLossNotice view={view} nowMs={nowMs} />
       <MoveNotice space={space} />
       <RestoreNotice view={view} />
+      {view.can("manage") && <WithheldNotice grants={withheldGrants(site.node.get("space", space.space_id))} />}
       <SpaceNotice view={view} editsTemplates={principal.can(Permission.ManageTemplates)} nowMs={nowMs} />
       <FullDiskNotice view={view} />
       <IdleNotice site={site} space={space} />

@@ -11,6 +11,7 @@ import { capitalised } from "../values.ts";
 import { ErrorSummary, RequestKey } from "./fields.tsx";
 import { page, PageTitle } from "./layout.tsx";
 import { confirmationPage } from "./confirmation_page.tsx";
+import { WithheldNotice } from "./withheld_grants.tsx";
 
 /** Dependencies of a kind's pages. */
 export interface Pages<Item extends ResourceMetadata> {
@@ -85,6 +86,7 @@ export async function editPage<Item extends ResourceMetadata>(
           </p>
         </div>
       )}
+      <WithheldNotice grants={item.withheld_grants} />
       {own.notice?.(item) ?? null}
       <Summary pages={pages} formErrors={formErrors} />
       <form method="post" class="card" action={`${address}/edit`} enctype={enctypeOf(pages)}>
