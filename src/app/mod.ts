@@ -2,6 +2,7 @@
 import product from "../../deno.json" with { type: "json" };
 import { adminRoutes, serveAdminSocket, SOCKET_FILE } from "../ops/admin/mod.ts";
 import { serveAuditLog } from "../model/audit/mod.ts";
+import { HistoryPruner, serveHistory } from "../model/history/mod.ts";
 import { configureLog, logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
 import { watchCertificate } from "../ops/certificates/mod.ts";
 import { clusterMode, type KnotConfig } from "../config/mod.ts";
@@ -89,6 +90,8 @@ export async function startServer(
   const core = { node, links, accounts, resources, url };
   const spaces = startSpaces(config, core, stack);
   serveAuditLog(links, accounts.audit);
+  serveHistory(links, node);
+  stack.use(new HistoryPruner({ node, clock, log: logger("resources") }));
   if (certificate !== undefined) {
     const onExpiry = (certificateExpiresAtMs: number) => node.announceServices({ certificateExpiresAtMs });
     stack.use(watchCertificate({ files: certificate, reload: web.renewCertificate, onExpiry, clock, log }));

@@ -8,7 +8,7 @@ export const LAYERS: readonly { readonly directory?: string; readonly modules: r
     directory: "cluster",
     modules: ["records", "membership", "replication", "core", "storage", "wire", "transport", "node", "links"],
   },
-  { directory: "model", modules: ["accounts", "sso", "audit", "templates", "resources", "spaces"] },
+  { directory: "model", modules: ["accounts", "sso", "audit", "templates", "resources", "history", "spaces"] },
   {
     directory: "runtime",
     modules: [

@@ -74,6 +74,10 @@ export class MemoryNode implements Node {
     return view;
   }
 
+  state(kind: string, id: string): RecordState | undefined {
+    return this.states.get(`${kind}\0${id}`);
+  }
+
   isKnown(kind: string, id: string): boolean {
     return this.ids(kind).includes(id);
   }

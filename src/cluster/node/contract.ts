@@ -8,7 +8,7 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from "../core/mod.ts";
-import type { RecordKind, RecordView, Write } from "../records/mod.ts";
+import type { RecordKind, RecordState, RecordView, Write } from "../records/mod.ts";
 import type { ClusterProblem } from "./cluster_problems.ts";
 import type { HistoryTable } from "./history_table.ts";
 import type { StoreState } from "./store_watch.ts";
@@ -42,6 +42,8 @@ export interface Node {
   readonly history: HistoryTable;
   /** Returns a record, or undefined if it is missing or deleted. */
   get(kind: RecordKind, id: string): RecordView | undefined;
+  /** Returns a record or its tombstone with all timestamps. Unlike {@link get}, it decodes the record on each call. */
+  state(kind: RecordKind, id: string): RecordState | undefined;
   /** Lists the records of a kind in ID order. */
   list(kind: RecordKind): RecordView[];
   /** Lists the IDs of a kind, including tombstones. Unlike {@link list}, it decodes nothing. */

@@ -15,7 +15,14 @@ import {
   type WriteOptions,
   type WriteOutcome,
 } from "../core/mod.ts";
-import { RECORD_ID_ENTROPY_BYTES, recordId, type RecordKind, type RecordView, type Write } from "../records/mod.ts";
+import {
+  RECORD_ID_ENTROPY_BYTES,
+  recordId,
+  type RecordKind,
+  type RecordState,
+  type RecordView,
+  type Write,
+} from "../records/mod.ts";
 import { publicKeyBytes } from "../wire/mod.ts";
 import { diagnose } from "./cluster_problems.ts";
 import type { Node, NodeStatus } from "./contract.ts";
@@ -187,6 +194,10 @@ export class ClusterNode implements Node {
 
   get(kind: RecordKind, id: string): RecordView | undefined {
     return this.#core.table.view(kind, id);
+  }
+
+  state(kind: RecordKind, id: string): RecordState | undefined {
+    return this.#core.table.state(kind, id);
   }
 
   list(kind: RecordKind): RecordView[] {

@@ -12,6 +12,7 @@ export {
   appliesToNobody,
   emptiedAllowlistWarning,
   hasAllowlists,
+  isAllowlist,
   isLocalKind,
   type KindDefinition,
   kindDefinition,

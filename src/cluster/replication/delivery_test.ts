@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { packRecord, type RecordState } from "../records/mod.ts";
+import { applyWrite, LOST_EDIT_KIND, packRecord, type RecordState } from "../records/mod.ts";
 import { Delivery } from "./delivery.ts";
 import { Disk, group, NODE_ID, tombstone } from "../../../tests/support/in_process/commits_fixture.ts";
 import type { RecordKey } from "./record_table.ts";
@@ -58,4 +58,33 @@ Deno.test("Delivery logs once when a deletion overrides a local edit", () => {
     "warn: Discarded a local edit, because another server had already deleted the record",
   ]);
   assert.equal(disk.table.count("group"), 0);
+});
+
+function renamed(state: RecordState, name: string, wallMs: number): RecordState {
+  const write = { op: "update", kind: "group", id: state.id, fields: { name }, editor: name } as const;
+  const result = applyWrite(state, write, { nodeId: NODE_ID, wallMs });
+  assert.ok(result.kind === "applied");
+  return result.state;
+}
+
+Deno.test("Delivery keeps, flags and logs a lost edit in one commit, in either order of arrival", () => {
+  const base = group("a", "base"), loser = renamed(base, "loser", 2), winner = renamed(base, "winner", 3);
+  const flags = [[loser, winner], [winner, loser]].map(([first, second]) => {
+    const disk = new Disk(), committed: string[][] = [];
+    deliver(disk, packed(first));
+    const options = { nodeId: NODE_ID, isPurged: () => false, ended() {} };
+    disk.commits.add(new Delivery(disk.env, "peer", packed(second, loser, base), options));
+    disk.settle((rows) => !committed.push(rows.flatMap((row) => row.table === "history" ? [row.version.name] : [])));
+    assert.deepEqual(committed, [["loser"]]);
+    assert.deepEqual(disk.env.lines, ["warn: An edit lost to a concurrent edit, and is kept in the record's history"]);
+    return disk.table.views(LOST_EDIT_KIND).map(({ version }) => version);
+  });
+  assert.deepEqual([flags[0].length, flags[0]], [1, flags[1]]);
+});
+
+Deno.test("Delivery stores the deletion of more large records than their history would fit in one commit", () => {
+  const disk = new Disk(), ids = Array.from({ length: 8 }, (_, index) => `large${index}`);
+  deliver(disk, packed(...ids.map((id) => group(id, "x".repeat(9 * 1024 * 1024)))));
+  assert.equal(deliver(disk, packed(...ids.map((id) => tombstone(id, 2))))?.length, 8);
+  assert.equal(disk.env.lines.filter((line) => line.includes("Cannot keep a replaced version")).length, 5);
 });
