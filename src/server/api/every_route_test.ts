@@ -4,6 +4,7 @@ import { Packr } from "msgpackr";
 import { type ApiFixture, apiFixture } from "../../../tests/support/in_process/api_fixture.ts";
 import { PASSWORD } from "../../../tests/support/in_process/accounts_fixture.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
+import { History } from "../../model/history/mod.ts";
 import { apiPath } from "../../model/resources/mod.ts";
 import { MESSAGE_PACK } from "./request/message_pack.ts";
 import { accessOf } from "./mod.ts";
@@ -35,15 +36,32 @@ const LENIENT_ROUTES = ["POST /api/users/:id/reset-totp", "POST /api/templates/v
 /** Space operations need an engine, and are covered by `tests/engines`. */
 const isForEngines = (path: string) => /^\/((api|proxy)\/(spaces|volumes)|logs|space-io)/.test(path);
 
+function collectionAt({ resources }: ApiFixture, path: string) {
+  return resources.all.find(({ kind }) => path.startsWith(`/api/${apiPath(kind)}/`))!;
+}
+
+async function currentVersion(fixture: ApiFixture, path: string, id: string): Promise<string> {
+  const history = await new History(fixture, collectionAt(fixture, path)).list(OPERATOR, id, { limit: 1 });
+  assert.ok(history.kind === "done");
+  return history.value.events[0].version!;
+}
+
 /** Creates the record that a path refers to if it is missing, and returns its ID or name. */
 async function idIn(fixture: ApiFixture, path: string, by: "id" | "name"): Promise<string> {
-  const { users, groups, roles, templates, variables, tokens } = fixture.resources;
+  const { users, templates, tokens } = fixture.resources;
   const { principal } = await fixture.signIn("root");
   fixture.clock.advance(120_000); // Stays within the rate limit for new sessions.
   const name = `old${by}`;
   if (path.includes("/git-credentials/")) {
     await fixture.resources.gitCredentials.set(principal, { host: name, token: "secret" });
     return name;
+  }
+  if (path.endsWith("/undelete") && !isForEngines(path)) {
+    const collection = collectionAt(fixture, path), unique = `${name}${fixture.clock.wallMs()}`;
+    await collection.create(OPERATOR, { name: unique, platform: "manual" });
+    const id = collection.idOf(unique)!;
+    await collection.delete(OPERATOR, id);
+    return by === "name" ? unique : id;
   }
   switch (isForEngines(path) ? "spaces" : path.split("/")[2]) {
     case "sessions":
@@ -70,7 +88,7 @@ async function idIn(fixture: ApiFixture, path: string, by: "id" | "name"): Promi
       await templates.create(OPERATOR, { name, platform: "manual" });
       return by === "name" ? name : templates.idOf(name)!;
     default: {
-      const collection = [groups, roles, variables].find(({ kind }) => path.startsWith(`/api/${apiPath(kind)}/`))!;
+      const collection = collectionAt(fixture, path);
       await collection.create(OPERATOR, { name });
       return by === "name" ? name : collection.idOf(name)!;
     }
@@ -97,7 +115,10 @@ Deno.test("every route handles authentication, permissions, names, MessagePack a
         isPacked?: boolean;
       },
     ) => {
-      const address = path.includes(":id") ? path.replace(":id", await idIn(fixture, path, by)) : path;
+      const id = path.includes(":id") ? await idIn(fixture, path, by) : "";
+      const version = /\/(revert|:version)$/.test(path) ? await currentVersion(fixture, path, id) : "";
+      if (version !== "" && !Array.isArray(body)) body = { version };
+      const address = path.replace(":id", id).replace(":version", version);
       const packed = { raw: new Uint8Array(packr.pack(body)), headers: { "content-type": MESSAGE_PACK } };
       const sent = !hasBody ? {} : isPacked ? packed : { body };
       return (await fixture.send(method, `${address}?permission=0`, { as, ...sent })).status;

@@ -16,6 +16,8 @@ import { createMetrics, type Metrics, metricsRoutes } from "./metrics/metrics.ts
 import { allowedMethods } from "./request/allowed_methods.ts";
 import { withOpenApiRoute } from "./openapi/openapi.ts";
 import type { ApiDeps } from "./deps.ts";
+import { historyRoutes } from "./resources/history.ts";
+import { hasHistory } from "../../model/resources/mod.ts";
 import { searchRoutes } from "./resources/search.ts";
 import { securityHeaders } from "./response/security_headers.ts";
 import { ServedVersions } from "./response/served_versions.ts";
@@ -86,6 +88,7 @@ function declareRoutes(deps: ApiDeps, metrics: Metrics, closing: DisposableStack
     ...templateRoutes(shared),
     ...all.filter(({ kind }) => kind !== users.kind && kind !== templates.kind)
       .flatMap((collection) => collectionRoutes(collection, shared)),
+    ...all.filter(({ kind }) => hasHistory(kind)).flatMap((collection) => historyRoutes(collection, deps)),
     ...deletedSpaceRoutes(deps, spaces),
     ...unusedVolumeRoutes(deps, spaces),
     ...commandRoutes(deps, spaces),

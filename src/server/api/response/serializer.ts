@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { Principal } from "../../../model/accounts/mod.ts";
 import { hasAllowlists, hasGrantLists } from "../../../cluster/records/mod.ts";
-import { type Field, idName, type Kind, type ResourceMetadata } from "../../../model/resources/mod.ts";
+import { type Field, hasHistory, idName, type Kind, type ResourceMetadata } from "../../../model/resources/mod.ts";
 
 /** Returns additional response fields for a record. */
 export type ExtraFields<T> = (item: T, principal: Principal, context: { readonly isListed: boolean }) => object;
@@ -35,7 +35,8 @@ export function responseSchema<T>(
   const restricted = hasAllowlists(kind.records[0]) && { applies_to_nobody: z.boolean().optional() };
   const withheld_grants = z.array(z.object({ field: z.string(), grant: z.string() })).optional();
   const revocable = hasGrantLists(kind.records[0]) && { withheld_grants };
-  const all = { ...Object.fromEntries(fields), ...kind.computed, ...common, ...restricted, ...revocable };
+  const flagged = hasHistory(kind) && { has_lost_edits: z.boolean().optional() };
+  const all = { ...Object.fromEntries(fields), ...kind.computed, ...common, ...restricted, ...flagged, ...revocable };
   const left = leftOut(kind, { isListed });
   const logged = Object.fromEntries(Object.entries(all).filter(([name]) => !left.has(name)));
   return z.object({ [idName(kind)]: z.string(), ...logged, ...more }) as z.ZodType as z.ZodType<T>;
