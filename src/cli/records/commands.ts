@@ -6,6 +6,7 @@ import { tableOf, timeCell } from "../io/table.ts";
 import { createCommand } from "./create.ts";
 import { editCommand } from "./edit.ts";
 import { yamlOf } from "./edit_text.ts";
+import { confirmDeletion, historyCommands } from "./history.ts";
 import { type Field, type Kind, KINDS } from "./kinds.ts";
 import { isReference, Names } from "./names.ts";
 import { editable, find } from "./record.ts";
@@ -30,6 +31,7 @@ export function recordCommands(io: Io): Command[] {
       .addCommand(createCommand(io, kind))
       .addCommand(editCommand(io, kind))
       .addCommand(deleteCommand(io, kind));
+    if (kind.hasHistory) { for (const more of historyCommands(io, kind)) group.addCommand(more); }
     if (one === "user") group.addCommand(servicePasswordCommand(io));
     if (one === "template") { for (const more of templateFileCommands(io, kind)) group.addCommand(more); }
     return group;
@@ -54,6 +56,10 @@ function listCommand(io: Io, kind: Kind): Command {
       const cells = rows.map((row) => Promise.all(columns.map((name) => cellOf(row[name], kind.fields[name], names))));
       const header = columns.map((name) => name.replaceAll("_", " ").toUpperCase());
       io.stdout(tableOf([header, ...await Promise.all(cells)], { columns: io.columns }));
+      for (const row of rows.filter(({ has_lost_edits }) => has_lost_edits)) {
+        const hint = `See knot ${command} history ${row[kind.idName]}`;
+        io.stderr(`${printable(`Warning: an edit of "${row[nameField]}" lost a merge. ${hint}`)}\n`);
+      }
     });
 }
 
@@ -78,9 +84,8 @@ function showCommand(io: Io, kind: Kind): Command {
       const remote = remoteOf(io);
       const { record } = await find(remote, kind, { name, errorPrefix: `Cannot show ${one} "${name}"` });
       if (json) return printJson(io, record);
-      const shownFields = [idName, kind.nameField, ...kind.columns, "in_conflict", "withheld_grants"].filter((field) =>
-        field in record
-      );
+      const shownFields = [idName, kind.nameField, ...kind.columns, "in_conflict", "has_lost_edits", "withheld_grants"]
+        .filter((field) => field in record);
       const fields = { ...pick(record, shownFields), ...await editable(kind, record, new Names(remote)) };
       const text = yamlOf(fields);
       // Escape control characters only on a terminal.
@@ -91,15 +96,19 @@ function showCommand(io: Io, kind: Kind): Command {
 function deleteCommand(io: Io, kind: Kind): Command {
   const { command, one, path, idName, example } = kind;
   return new Command("delete")
-    .description(`permanently delete a ${one}`)
+    .description(kind.hasHistory ? `delete a ${one}; undelete brings it back` : `permanently delete a ${one}`)
     .argument("<NAME>", "name or ID")
+    .option("-y, --yes", "skip the confirmation, which only a terminal gets")
     .option("--json", "print the ID as JSON")
     .addHelpText("after", `\nExample:\n  knot ${command} delete ${example.name}`)
-    .action(async (name: string, { json }: Output) => {
+    .action(async (name: string, { json, yes }: Output & { yes?: true }) => {
       const errorPrefix = `Cannot delete ${one} "${name}"`;
       const remote = remoteOf(io);
       const { record } = await find(remote, kind, { name, errorPrefix });
       const id = String(record[idName]);
+      if (kind.hasHistory && io.stdinIsTerminal && !yes && !json) {
+        await confirmDeletion(io, kind, { id, name, errorPrefix });
+      }
       const notice = one === "user" ? await remainingSpacesNotice(remote, id) : "";
       await remote.call({ method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, errorPrefix });
       if (json) printJson(io, { [idName]: id });

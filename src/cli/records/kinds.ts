@@ -3,6 +3,7 @@ import {
   type Control,
   type Field as DefinedField,
   fieldsFor as definedFor,
+  hasHistory,
   idName,
   type Kind as Defined,
   KINDS as DEFINED,
@@ -30,6 +31,8 @@ export interface Kind extends Pick<Defined, "one" | "columns" | "nameField" | "e
   readonly prompted: readonly string[];
   /** A per-user kind: records are looked up through the list, and creation returns a one-time secret. */
   readonly isOwned: boolean;
+  /** Servers keep the versions that edits and deletions replace. */
+  readonly hasHistory: boolean;
   /** Returns the writable fields, name first. */
   fieldsFor(task: "create" | "edit"): ReadonlyMap<string, Field>;
 }
@@ -76,6 +79,7 @@ function commandsOf(kind: Defined): Kind {
     example,
     fields,
     prompted: [...definedFor(kind, "create")].filter(([, { isPrompted }]) => isPrompted).map(([name]) => name),
+    hasHistory: hasHistory(kind),
     isOwned: permission === undefined,
     fieldsFor,
   };
