@@ -8,6 +8,7 @@ import { ADMIN, type ApiClient, Cluster, until } from "../support/mod.ts";
 import { openBrowser } from "../support/browser/browser.ts";
 import { newSender, signInAs } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
+import { loseEdit } from "../support/in_process/concurrent_edit.ts";
 import { spaceScene } from "../support/browser/space_scene.ts";
 import { serveUi } from "../support/browser/ui_server.ts";
 
@@ -171,6 +172,36 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
   await capture(variantPages, scene.url, stopped);
 }
 
+/** Captures the pages of a template that lost an edit, and of a deleted group. */
+export async function captureHistory(variantPages: readonly VariantPage[]): Promise<void> {
+  const names = ["", "-list", "-edit", "-version", "-delete", "-deleted", "-undelete"].map((name) => `history${name}`);
+  if (!names.some(isSelected)) return;
+  await using server = await serveUi();
+  const { templates, groups } = server.resources, sender = await newSender(server), { principal } = sender;
+  const [developers, designers] = [await server.group("developers"), await server.group("designers")];
+  for (const name of ["ana", "ben"]) await server.user(name, { groups: [developers, designers] });
+  await templates.create(principal, { name: "node", platform: "docker", job: JOB, groups: [designers] });
+  const id = templates.idOf("node")!;
+  await loseEdit(
+    server,
+    { kind: "template", id, fields: { job: JOB.replace("4G", "8G"), with_ssh: true } },
+    () => templates.update(principal, id, { job: JOB.replace("node:22", "node:24") }),
+  );
+  await groups.delete(principal, designers);
+  const lost = (await server.node.history.entries()).find(({ lost }) => lost)!.version;
+  const paths = [
+    `/templates/${id}/history`,
+    "/templates",
+    `/templates/${id}/edit`,
+    `/templates/${id}/history/${lost}`,
+    `/groups/${developers}/delete`,
+    "/groups/deleted",
+    `/groups/${designers}/undelete`,
+  ];
+  for (const { page } of variantPages) await signInAs(page, sender);
+  await capture(variantPages, server.url, Object.fromEntries(names.map((name, at) => [name, paths[at]])));
+}
+
 if (import.meta.main) {
   await using cluster = await Cluster.start({ servers: 3, transport: "udp" });
   await using browser = await openBrowser();
@@ -202,6 +233,7 @@ if (import.meta.main) {
   await Deno.mkdir(OUTPUT_DIRECTORY, { recursive: true });
   const variantPages = await openCameras(browser);
   await captureSpaces(variantPages);
+  await captureHistory(variantPages);
   for (const variantPage of variantPages) {
     await visitSignedOutPages(
       variantPage.page,

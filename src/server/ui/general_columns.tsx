@@ -57,6 +57,11 @@ export function NameCell<Item extends ResourceMetadata>(
           <span class="state warn">Applies to nobody</span>
         </div>
       )}
+      {item.has_lost_edits && mayEdit && (
+        <div class="small">
+          <a class="state warn" href={`/${kind.many}/${item.id}/history`}>Review a lost edit</a>
+        </div>
+      )}
       <ConflictMark inConflict={item.in_conflict} renamePath={mayEdit && lost ? `${path}#${lost}` : undefined} />
     </>
   );

@@ -1,5 +1,5 @@
 import type { Context } from "hono";
-import type { Collection, ResourceMetadata } from "../../model/resources/mod.ts";
+import { type Collection, hasHistory, type ResourceMetadata } from "../../model/resources/mod.ts";
 import { generalColumns } from "./general_columns.tsx";
 import { listing, listQuery } from "./listing.ts";
 import type { PageOverrides } from "./page_overrides.ts";
@@ -36,7 +36,10 @@ export async function listPage<Item extends ResourceMetadata>(
   const hint = mayEdit ? about : own.noneForVisitors;
   const content = (
     <>
-      <PageTitle title={title}>{mayEdit ? create : null}</PageTitle>
+      <PageTitle title={title}>
+        {mayEdit && hasHistory(kind) && <a class="button" href={`${path}/deleted`}>{`Deleted ${kind.many}`}</a>}
+        {mayEdit ? create : null}
+      </PageTitle>
       {parts.length === 0 ? null : (
         <nav class="row" aria-label={`${title} by state`}>
           {parts.map((one) => (

@@ -1,5 +1,6 @@
 import type { Child } from "hono/jsx";
 import type { Principal } from "../../model/accounts/mod.ts";
+import type { Dependents } from "../../model/history/mod.ts";
 import type { Choice, ResourceMetadata } from "../../model/resources/mod.ts";
 import type { FormBody, Input } from "./form_body.ts";
 import type { Column } from "./listing.ts";
@@ -62,7 +63,7 @@ export interface PageOverrides<Item extends ResourceMetadata> {
   /** Returns the reason that the user cannot delete the record, if any. */
   keepReason?(item: Item, principal: Principal): string | undefined;
   /** Describes the side effects of deletion. */
-  deletion?(item: Item): string | undefined;
+  deletion?(item: Item, dependents: Dependents): string | undefined;
   /** Validates a form without saving, and enables the "Check" button. */
   check?(principal: Principal, input: Input, changed: Input): Promise<Errors>;
   /** Returns warnings about a form, shown after a check and after saving. */

@@ -1,7 +1,13 @@
 import { type Context, Hono } from "hono";
 import type { Rejection, Replicated } from "../../model/accounts/mod.ts";
 import { lineKey, yieldToEventLoop } from "../../base/mod.ts";
-import { BODY_BYTES_MAX, type Collection, longTextLength, type ResourceMetadata } from "../../model/resources/mod.ts";
+import {
+  BODY_BYTES_MAX,
+  type Collection,
+  hasHistory,
+  longTextLength,
+  type ResourceMetadata,
+} from "../../model/resources/mod.ts";
 import { contested } from "./contested.ts";
 import { setFlash } from "./flash.ts";
 import { applyBase, encodeBase, type FormBody, type Input, readForm } from "./form_body.ts";
@@ -9,6 +15,7 @@ import { FormTooLargeError } from "./form_bytes.ts";
 import { blankOf, inputOf, readInput } from "./general_form.tsx";
 import { listPage } from "./list_page.tsx";
 import type { PageOverrides } from "./page_overrides.ts";
+import { historyRoutes } from "./pages/history/routes.ts";
 import { notFoundPage } from "./pages/not_found.tsx";
 import { createPage, deletePage, editPage, type FormState } from "./parts/record_pages.tsx";
 import { type FormErrors, formErrorsOf, isGone } from "./form_errors.ts";
@@ -79,6 +86,7 @@ export function recordPages<Item extends ResourceMetadata>(
   for (const part of own.parts ?? [{ path }]) {
     routes.get(part.path.slice(path.length) || "/", (c) => listPage(c, site, collection, own));
   }
+  if (hasHistory(kind)) routes.route("/", historyRoutes(site, collection));
   routes.get("/create", (c) => createPage(c, pages, { values: { ...blankOf(kind), ...own.suggested } }));
   routes.post("/create", async (c) => {
     const form = await readForm(c, { bytesMax: bodyBytesMax });

@@ -109,7 +109,7 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
     [users, recordPages(site, users, userPages(site))],
     [groups, recordPages(site, groups, groupPages(site))],
     [templates, recordPages(site, templates, templatePages(site))],
-    [variables, recordPages(site, variables, variablePages(site))],
+    [variables, recordPages(site, variables, variablePages)],
     [roles, recordPages(site, roles, rolePages)],
   ]);
   app.use("/users/*", guard);

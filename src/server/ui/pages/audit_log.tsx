@@ -1,11 +1,12 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { describeChanges, isChangeProperty, Permission } from "../../../model/accounts/mod.ts";
-import { type AuditEntry, AuditView, type MissingServer } from "../../../model/audit/mod.ts";
+import { type AuditEntry, AuditView } from "../../../model/audit/mod.ts";
 import { parseRfc3339 } from "../../../base/mod.ts";
 import { browserName } from "../browser_name.ts";
 import { pageIn, searchIn } from "../listing.ts";
 import { page, PageTitle } from "../parts/layout.tsx";
+import { MissingServers } from "../parts/missing_servers.tsx";
 import { Moment } from "../parts/moment.tsx";
 import { Pager, Table } from "../parts/table.tsx";
 import type { SignedIn, Site } from "../site.ts";
@@ -51,7 +52,7 @@ export async function auditLogPage(c: Context<SignedIn>, site: Site): Promise<Re
           ? <a class="button" href={`/api/audit-logs/export?${exportQuery(filter, { isMerged })}`}>Download</a>
           : null}
       </PageTitle>
-      <MissingServers servers={missing_servers} />
+      <MissingServers what="Entries" servers={missing_servers} />
       <FilterForm filter={filter} isCluster={isCluster} />
       <div class="row">
         <p class="quiet" role="status">{`${count.toLocaleString("en")} ${count === 1 ? "entry" : "entries"}`}</p>
@@ -75,20 +76,6 @@ export async function auditLogPage(c: Context<SignedIn>, site: Site): Promise<Re
   );
   return await page(c, site, { title, active: "/audit-log", scripts: ["moments.js"] }, content);
 }
-
-const MissingServers: FC<{ servers: readonly MissingServer[] }> = ({ servers }) =>
-  servers.length === 0 ? null : (
-    <div class="notice warn" role="status">
-      <div>
-        <strong>Entries from these servers are missing:</strong>
-        <ul>
-          {servers.map(({ server, reason }) => (
-            <li>{reason.startsWith(`Server ${server} `) ? reason : `${server}: ${reason}`}</li>
-          ))}
-        </ul>
-      </div>
-    </div>
-  );
 
 const FilterForm: FC<{ filter: Filter; isCluster: boolean }> = ({ filter, isCluster }) => (
   <form method="get" action="/audit-log" class="fields tight" role="search">

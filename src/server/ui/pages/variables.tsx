@@ -1,12 +1,11 @@
 import type { Variable } from "../../../model/resources/mod.ts";
 import type { PageOverrides } from "../page_overrides.ts";
-import type { Site } from "../site.ts";
 import { Tags } from "../parts/table.tsx";
 
 const MARKS = ["protected", "local"] as const;
 
 /** Overrides for `/variables`. */
-export const variablePages = ({ node }: Site): PageOverrides<Variable> => ({
+export const variablePages: PageOverrides<Variable> = {
   columns: (_site, _principal, general) => [
     ...general.filter(({ key }) => key === "name" || key === "zones"),
     {
@@ -19,16 +18,13 @@ export const variablePages = ({ node }: Site): PageOverrides<Variable> => ({
   ],
   hints: (variable): Readonly<Record<string, string>> =>
     variable.protected ? { value: "Protected values are never displayed. Leave empty to keep the current value." } : {},
-  deletion({ name }) {
-    // Other versions may allow special characters in names.
-    const use = new RegExp(`\\.var\\.${RegExp.escape(name)}\\b`);
-    const count = node.list("template").filter(({ fields }) => use.test(`${fields.job} ${fields.volumes}`)).length;
-    if (count === 0) return undefined;
-    return count === 1
+  deletion(_variable, [templates]) {
+    if (templates === undefined) return undefined;
+    return templates.count === 1
       ? "One template uses this variable. Its spaces cannot start without a value."
-      : `${count} templates use this variable. Their spaces cannot start without a value.`;
+      : `${templates.count} templates use this variable. Their spaces cannot start without a value.`;
   },
-});
+};
 
 function marksOf(variable: Variable): string[] {
   return MARKS.filter((mark) => variable[mark]);

@@ -1,10 +1,17 @@
 import type { Context } from "hono";
 import type { Child } from "hono/jsx";
-import { type Collection, LONG_BODY_BYTES_MAX, type ResourceMetadata } from "../../../model/resources/mod.ts";
+import { dependentsOf, RETENTION_DAYS } from "../../../model/history/mod.ts";
+import {
+  type Collection,
+  hasHistory,
+  LONG_BODY_BYTES_MAX,
+  type ResourceMetadata,
+} from "../../../model/resources/mod.ts";
 import { lostNames, winnerPath } from "../conflicts.ts";
 import { applyBase, encodeBase, type Input } from "../form_body.ts";
 import { blankOf, GeneralForm, labelsOf } from "../general_form.tsx";
 import type { FormView, PageOverrides } from "../page_overrides.ts";
+import { DependentList } from "../pages/history/parts.tsx";
 import type { FormErrors } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { capitalised } from "../values.ts";
@@ -75,7 +82,17 @@ export async function editPage<Item extends ResourceMetadata>(
   const form = await formOf(c, pages, item, state);
   const content = (
     <>
-      <PageTitle title={name} up={{ label: capitalised(kind.many), path }} />
+      <PageTitle title={name} up={{ label: capitalised(kind.many), path }}>
+        {hasHistory(kind) && <a class="button" href={`${address}/history`}>History</a>}
+      </PageTitle>
+      {item.has_lost_edits && (
+        <div class="notice warn" role="note">
+          <p>
+            {`This ${kind.one} was edited on two servers at once, and one edit lost the merge. `}
+            <a href={`${address}/history`}>Review the lost edit</a>
+          </p>
+        </div>
+      )}
       {item.in_conflict ? <Conflict pages={pages} item={item} /> : null}
       {item.applies_to_nobody && (
         <div class="notice warn" role="note">
@@ -123,13 +140,19 @@ export function deletePage<Item extends ResourceMetadata>(
   const { one, many } = collection.kind;
   const path = `/${many}`;
   const keepReason = own.keepReason?.(item, c.var.principal);
-  const deletion = keepReason === undefined ? own.deletion?.(item) : undefined;
+  const record = hasHistory(collection.kind) ? collection.record(item.id) : undefined;
+  const dependents = record ? dependentsOf(site, c.var.principal, record) : [];
+  const deletion = keepReason === undefined ? own.deletion?.(item, dependents) : undefined;
+  const consequence = record === undefined
+    ? "It will be permanently deleted from all servers. This cannot be undone."
+    : `It will be deleted from all servers. You can undelete it for up to ${RETENTION_DAYS} days.`;
   return confirmationPage(c, site, {
     title: `Delete ${one} “${collection.nameOf(item.id)}”?`,
     up: { label: capitalised(many), path },
     text: (
       <>
-        <p>{keepReason ?? "It will be permanently deleted from all servers. This cannot be undone."}</p>
+        <DependentList title={`This ${one} is used by`} dependents={dependents} />
+        <p>{keepReason ?? consequence}</p>
         {deletion && <p>{deletion}</p>}
       </>
     ),
