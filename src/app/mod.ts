@@ -19,7 +19,7 @@ import { backUp, scheduleBackups } from "./backups.ts";
 import { followClusterKey, openCluster, openNode } from "./cluster.ts";
 import { openWeb, serveRoutes, startupRoutes } from "./http.ts";
 import { preparePlatform } from "./platform.ts";
-import { checkStore, startSettings } from "./secrets.ts";
+import { checkStore, watchSettings } from "./secrets.ts";
 import { openServices } from "./services.ts";
 import { startSpaces } from "./spaces.ts";
 import { openCertificate, readCaCerts } from "./tls.ts";
@@ -85,7 +85,7 @@ export async function startServer(
     stack.defer(forgetFormerId({ node, formerNodeId: former.formerNodeId, log: logger("cluster") }));
   }
   const { accounts, resources } = openServices(config, { node, url, store }, stack);
-  const resealer = startSettings(config, { node, accounts }, stack);
+  stack.use(watchSettings(config, { node, accounts }));
 
   const core = { node, links, accounts, resources, url };
   const spaces = startSpaces(config, core, stack);
@@ -108,7 +108,6 @@ export async function startServer(
         node,
         accounts,
         resources,
-        resealer,
         check: () => checkStore(config, store),
         backup: () => trackPasswordBackup(node, () => backUp(config, store)),
         stop: () => exit.resolve(0),

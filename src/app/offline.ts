@@ -5,7 +5,7 @@ import { openServerIdentity } from "../cluster/node/mod.ts";
 import { checkDatabaseFile, DATABASE_FILE, openKvStore } from "../cluster/storage/mod.ts";
 import { backUp } from "./backups.ts";
 import { openNode } from "./cluster.ts";
-import { checkStore, openResealer } from "./secrets.ts";
+import { checkStore } from "./secrets.ts";
 import { openServices } from "./services.ts";
 
 /** Admin access to the store of a stopped server. */
@@ -28,10 +28,9 @@ export async function openOffline(config: KnotConfig): Promise<OfflineAdmin> {
   await node.start();
   stack.defer(() => node.stop());
   const { accounts, resources } = openServices(config, { node, url, store }, stack);
-  const resealer = openResealer({ node, accounts });
   const rest = stack.move();
   return {
-    admin: localAdmin({ node, accounts, resources, resealer, check: () => checkStore(config, store) }),
+    admin: localAdmin({ node, accounts, resources, check: () => checkStore(config, store) }),
     [Symbol.asyncDispose]: () => rest.disposeAsync(),
   };
 }

@@ -29,7 +29,7 @@ export function adminCommand(io: Io, connector: AdminConnector): Command {
           return started;
         },
       );
-    io.stdout(`${await task(connection.admin)}\n`);
+    io.stdout(`${await task(connection.admin, config)}\n`);
   };
   const command = new Command("admin")
     .description("administer the local server, running or stopped, without signing in")
@@ -41,8 +41,8 @@ export function adminCommand(io: Io, connector: AdminConnector): Command {
     .addCommand(addConfigOptions(adminBackupCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminRestoreCommand(io), ["server.data_dir", ...KEYS, "server.zone"]))
     .addCommand(addConfigOptions(adminSnapshotPasswordsCommand(io), KEYS))
-    .addCommand(addConfigOptions(adminResealCommand(io, withAdmin), ["server.data_dir"]))
-    .addCommand(addConfigOptions(adminCheckCommand(io, connector), ["server.data_dir"]));
+    .addCommand(addConfigOptions(adminResealCommand(io, withAdmin), ["server.data_dir", ...KEYS]))
+    .addCommand(addConfigOptions(adminCheckCommand(io, connector), ["server.data_dir", ...KEYS]));
   for (const [name, instead] of Object.entries(REPLACEMENTS)) {
     const reject = () => {
       throw new CommandFailure(`"knot admin ${name}" is not supported: ${instead}`, "usage");

@@ -32,7 +32,7 @@ export type AdminTask = (admin: Admin) => Promise<string>;
 /** Runs a task against the local server, or against its store if it is stopped. */
 export type WithAdmin = (
   command: Command,
-  task: AdminTask,
+  task: (admin: Admin, config: KnotConfig) => Promise<string>,
   /** The option allows creating a new data directory. */
   options?: { readonly mayCreate?: boolean },
 ) => Promise<void>;

@@ -30,14 +30,20 @@ export function adminResealCommand(io: Io, withAdmin: WithAdmin): Command {
     .option("--timeout <SECONDS>", "time to wait for other servers", parseSeconds, DEFAULT_TIMEOUT_SECONDS)
     .option("--accept-loss", "a key is lost: let users replace the secrets that no server can decrypt")
     .addHelpText("after", HELP);
-  return command.action((flags: Flags) => withAdmin(command, (admin) => reseal(io, admin, flags)));
+  return command.action((flags: Flags) =>
+    withAdmin(command, (admin, { server }) => reseal(io, admin, { ...flags, encrypt: server.encrypt }))
+  );
 }
 
 /** Repeats steps until every server has confirmed, or until nothing has changed for the timeout. */
-async function reseal(io: Io, admin: Admin, { timeout, acceptLoss }: Flags): Promise<string> {
+async function reseal(
+  io: Io,
+  admin: Admin,
+  { timeout, acceptLoss, encrypt }: Flags & { encrypt: string },
+): Promise<string> {
   let total = 0, shown = "", changedMs = systemClock.monotonicMs();
   for (let isFirst = true;; isFirst = false) {
-    const outcome = await admin.reseal({ acceptLoss: isFirst && acceptLoss === true });
+    const outcome = await admin.reseal({ encrypt, acceptLoss: isFirst && acceptLoss === true });
     if (outcome.kind === "failed") throw new CommandFailure(`Cannot reseal: ${outcome.reason}`);
     const { resealed, remaining, unreadable } = outcome, waitingFor = outcome.waitingFor.map((line) => printable(line));
     total += resealed;
@@ -58,7 +64,9 @@ async function reseal(io: Io, admin: Admin, { timeout, acceptLoss }: Flags): Pro
 }
 
 function conclude({ total, unreadable }: { total: number; unreadable: number }): string {
-  const done = `Re-encrypted ${total} replicated secrets, and every server has re-encrypted its local ones`;
+  const done = `Re-encrypted ${total} replicated ${
+    total === 1 ? "secret" : "secrets"
+  }, and every server has re-encrypted its local ones`;
   if (unreadable === 0) {
     return `${done}.\nYou can remove server.encrypt_previous now. Take a new backup: older ones need the old key.`;
   }

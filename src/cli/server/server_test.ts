@@ -233,3 +233,17 @@ Deno.test("SIGHUP reloads the log settings and reports changes that need a resta
   assert.equal((await ran).code, 0);
   assert.equal(listeners.size, 0);
 });
+
+Deno.test("knot validate warns of a cluster without url or encrypt, and of misplaced previous keys", async () => {
+  const key = "Qw7rT2yU9iO4pA6sD1fG8hJ3kL5zX0cV",
+    cluster = `[server.cluster]\nadvertise_addr = "a:3100"\nkey = "${key}"`;
+  const warningsOf = async (toml: string) =>
+    (await runIn({ files: { "/work/a.toml": toml } }, "validate", "a.toml")).stderr;
+  assert.match(await warningsOf(cluster), /server.url is not set in cluster mode.*\n.*server.encrypt is not set/);
+  assert.equal(await warningsOf(`[server]\nurl = "https://a"\nencrypt = "${key}"\n${cluster}`), "");
+  assert.equal(await warningsOf(""), "");
+  assert.match(await warningsOf(`[server]\nencrypt_previous = ["${key}"]`), /new secrets are stored in plaintext/);
+  const invalid = await warningsOf('[server]\nencrypt_previous = ["too-short"]');
+  assert.match(invalid, /encrypt_previous\[1\] must have 32 characters/);
+  assert.doesNotMatch(invalid, /too-short/);
+});

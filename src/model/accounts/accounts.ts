@@ -9,6 +9,7 @@ import { FailedAttempts } from "./credentials/failed_attempts.ts";
 import { CurrentPasswordCheck } from "./credentials/current_password.ts";
 import { PasswordHasher, type Passwords } from "./credentials/password.ts";
 import { ClusterSealer } from "./secrets/cluster_sealer.ts";
+import { Resealer } from "./secrets/resealer.ts";
 import { type EncryptionSettings, Keyring } from "./secrets/sealer.ts";
 import { createSessionService } from "./sign_in/session_service.ts";
 import { SessionStore } from "./sign_in/session_store.ts";
@@ -43,6 +44,7 @@ export interface Accounts {
   readonly members: OwnerIndex;
   /** Encrypts stored secrets. */
   readonly sealer: ClusterSealer;
+  readonly resealer: Resealer;
   /** Stops timers, removes an unused setup token and flushes the audit log. */
   close(): Promise<void>;
 }
@@ -159,6 +161,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     sshKeys,
     members,
     sealer,
+    resealer: new Resealer(node, sealer),
     async close() {
       sealer.census.close();
       signInAge.close();

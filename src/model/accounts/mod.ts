@@ -51,8 +51,7 @@ export { createSealer, type EncryptionSettings, isSealed, Keyring, type Sealer }
 export { ClusterSealer } from "./secrets/cluster_sealer.ts";
 export { rejectOnSecretError, reveal, SecretError } from "./secrets/secret_error.ts";
 export { ENCRYPTION_RECORD, type SecretState, secretStatesOf } from "./secrets/census.ts";
-export { Resealer } from "./secrets/resealer.ts";
-export { type MapSealed, SEALED_KINDS } from "./secrets/sealed_fields.ts";
+export { SEALED_KINDS } from "./secrets/sealed_fields.ts";
 export { joinObstacle } from "./settings/members.ts";
 export { SettingsWatch } from "./settings/settings_watch.ts";
 export { sshKeyFields } from "./credentials/ssh_keys.ts";

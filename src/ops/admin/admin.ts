@@ -126,7 +126,8 @@ export const CALLS = {
   clusterKey: { input: nothing, outcome: z.discriminatedUnion("kind", [resultSchema("key", { key: text }), failed]) },
   /** Re-encrypts some secrets and reports what remains. The caller repeats it until nothing does. */
   reseal: {
-    input: z.strictObject({ acceptLoss: yesNo }),
+    /** `encrypt` is the key in the caller's configuration, or "". */
+    input: z.strictObject({ encrypt: text, acceptLoss: yesNo }),
     withinMs: 600_000,
     outcome: z.discriminatedUnion("kind", [
       resultSchema("progress", { resealed: number, remaining: number, unreadable: number, waitingFor: texts }),

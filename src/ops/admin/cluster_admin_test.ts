@@ -11,7 +11,7 @@ async function withAdmin<T>(
   responding: readonly MemberStatus[] = [],
 ): Promise<T> {
   await using fixture = await accountsFixture();
-  const { node, accounts, resources, resealer, check } = fixture;
+  const { node, accounts, resources, check } = fixture;
   node.setStatus({ clustered: true, members, nodeId: members[0].id });
   node.peerViews = () => Promise.resolve(new Map([members[0], ...responding].map(({ id }) => [id, []])));
   const done: string[] = [];
@@ -23,7 +23,7 @@ async function withAdmin<T>(
     },
     leave: () => void done.push("leave"),
   };
-  return await task(localAdmin({ node, accounts, resources, resealer, check, cluster }), done);
+  return await task(localAdmin({ node, accounts, resources, check, cluster }), done);
 }
 
 const KEY = { key: () => "", changeKey: () => Promise.resolve({ kind: "not_found", id: "" } as const) };
@@ -65,11 +65,11 @@ Deno.test("leaveCluster() reports how many peers were reachable", async () => {
 
 Deno.test("forgetMember() and leaveCluster() are audited, unless no member matches", async () => {
   await using fixture = await accountsFixture();
-  const { node, accounts, resources, resealer, check } = fixture;
+  const { node, accounts, resources, check } = fixture;
   node.setStatus({ clustered: true, members: [self, dead], nodeId: self.id });
   node.peerViews = () => Promise.resolve(new Map());
   const cluster = { ...KEY, forget: () => "forgotten" as const, leave: () => {} };
-  const admin = localAdmin({ node, accounts, resources, resealer, check, cluster });
+  const admin = localAdmin({ node, accounts, resources, check, cluster });
   await admin.forgetMember("nobody");
   await admin.forgetMember(dead.id);
   await admin.leaveCluster();

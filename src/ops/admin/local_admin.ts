@@ -5,7 +5,6 @@ import {
   exposureOf,
   OPERATOR,
   rejectOnSecretError,
-  type Resealer,
   revokeAllCredentials,
   type SetupOutcome,
   type UpdateOutcome,
@@ -37,7 +36,6 @@ export interface LocalAdminDeps {
   readonly resources: Pick<Resources, "users" | "roles">;
   /** Verifies the whole database. Throws if it cannot be read. */
   readonly check: () => Promise<StoreCheck>;
-  readonly resealer: Resealer;
   /** Absent when offline or when cluster mode is disabled. */
   readonly cluster?: ClusterControls;
   /** Absent when offline. */
@@ -65,10 +63,9 @@ const NO_CLUSTER: Failed = {
 const OPERATOR_CALLER = { ip: "", userAgent: "knot admin" };
 
 /** Implements {@link Admin} for the server in this process. */
-export function localAdmin(deps: LocalAdminDeps): Admin {
-  const { node, accounts, resources, check, resealer, cluster, maintenance } = deps;
+export function localAdmin({ node, accounts, resources, check, cluster, maintenance }: LocalAdminDeps): Admin {
   const servers = maintenanceAdmin(maintenance);
-  const { setup } = accounts;
+  const { setup, resealer } = accounts;
   const { users, roles } = resources;
   const note = (event: string, details: string, properties: Record<string, string>) =>
     accounts.audit.record({
@@ -176,13 +173,13 @@ export function localAdmin(deps: LocalAdminDeps): Admin {
       const key = await rejectOnSecretError(() => cluster.key());
       return typeof key === "string" ? { kind: "key", key } : failed(key.reason);
     },
-    async reseal({ acceptLoss }): Promise<Outcome<"reseal">> {
+    async reseal({ encrypt, acceptLoss }): Promise<Outcome<"reseal">> {
       const outcome = await rejectOnSecretError(async () => {
         if (acceptLoss) {
           await resealer.acceptLoss();
           note("Secrets Reseal", "Accepted the loss of the secrets that no server can decrypt", {});
         }
-        return { kind: "progress", ...await resealer.step() } as const;
+        return { kind: "progress", ...await resealer.step(encrypt) } as const;
       });
       if (outcome.kind !== "progress") return failed(outcome.reason);
       if (outcome.resealed > 0) note("Secrets Reseal", `Re-encrypted ${outcome.resealed} secrets`, {});

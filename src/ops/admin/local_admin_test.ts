@@ -116,8 +116,8 @@ Deno.test("setPassword() rejects short and empty passwords", async () => {
   await fixture.signIn("anna"); // With the password from before.
 });
 
-function adminOf({ node, accounts, resources, resealer, check }: AccountsFixture): Admin {
-  return localAdmin({ node, accounts, resources, resealer, check });
+function adminOf({ node, accounts, resources, check }: AccountsFixture): Admin {
+  return localAdmin({ node, accounts, resources, check });
 }
 
 /** Asserts that an outcome is a success, and returns its relevant fields. */

@@ -1,10 +1,10 @@
 import { z } from "zod";
+import type { HistoryTable } from "../../cluster/node/mod.ts";
 import { type RecordView, unpackStored, viewRecord } from "../../cluster/records/mod.ts";
 import type { RecordStore } from "../../cluster/storage/mod.ts";
 import {
   ENCRYPTION_RECORD,
   type Keyring,
-  type MapSealed,
   SEALED_KINDS,
   type SecretState,
   secretStatesOf,
@@ -25,7 +25,7 @@ export type SecretCount = z.output<typeof SecretCount>;
 /** Counts what each key protects in a database, which may be read-only or a backup. Omits types without secrets. */
 export async function countSecrets(
   store: Pick<RecordStore, "list">,
-  { keyring, mapHistory }: { keyring: Keyring; mapHistory?: MapSealed },
+  { keyring, history }: { keyring: Keyring; history?: HistoryTable },
 ): Promise<SecretCount[]> {
   const counts = new Map<string, SecretCount>();
   const add = (label: string, state: SecretState) => {
@@ -43,7 +43,7 @@ export async function countSecrets(
   for (const record of records) {
     for (const { field, state } of secretStatesOf(record, { keyring, encryption })) add(field.label, state);
   }
-  await mapHistory?.((stored) => {
+  await history?.mapSealed((stored) => {
     const protection = keyring.protectionOf(stored);
     return void add("history", protection === "unreadable" ? "lost" : protection);
   });

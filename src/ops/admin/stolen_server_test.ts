@@ -10,14 +10,13 @@ const [alive, dead] = [memberStatus("bb"), memberStatus("dd", { state: "dead" })
 
 Deno.test("removeStolen() accepts a live member and lists the secrets on its disk", async () => {
   await using fixture = await accountsFixture();
-  const { node, accounts, resources, resealer, check } = fixture;
+  const { node, accounts, resources, check } = fixture;
   node.setStatus({ clustered: true, members: [self, alive, dead], nodeId: self.id });
   const changes: unknown[] = [];
   const admin = localAdmin({
     node,
     accounts,
     resources,
-    resealer,
     check,
     cluster: {
       key: () => KEY,

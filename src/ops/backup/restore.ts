@@ -51,11 +51,11 @@ export async function restoreBackup(bytes: Uint8Array, options: RestoreOptions):
 
 function keyWarnings(secrets: readonly SecretCount[]): string[] {
   const unreadable = secrets.filter((count) => count.unreadable > 0).map((count) =>
-    `${count.unreadable} ${count.label}`
+    `${count.label} (${count.unreadable})`
   );
   const warnings = [];
   if (unreadable.length > 0) {
-    warnings.push(`server.encrypt and server.encrypt_previous cannot decrypt ${unreadable.join(", ")}.`);
+    warnings.push(`server.encrypt and server.encrypt_previous cannot decrypt these secrets: ${unreadable.join(", ")}.`);
   }
   if (secrets.some(({ byKey }) => byKey.slice(1).some(Boolean))) {
     warnings.push('Some secrets need a key in server.encrypt_previous. Keep it until "knot admin reseal" succeeds.');

@@ -2,9 +2,11 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { tempDirectory } from "../../../tests/fakes/temp_directory.ts";
+import { systemEntropy } from "../../base/mod.ts";
 import { CLUSTER_ID_KEY, schedulerScope } from "../../cluster/node/mod.ts";
 import { applyWrite, packRecord } from "../../cluster/records/mod.ts";
 import { openKvStore } from "../../cluster/storage/mod.ts";
+import { createSealer } from "../../model/accounts/mod.ts";
 import { encodeArchive } from "./archive.ts";
 import { restoreBackup, type RestoreOptions, saveBackup } from "./mod.ts";
 
@@ -62,6 +64,24 @@ Deno.test("a dry run needs no mode, reports a different server.encrypt and write
   });
   assert.match(report.notes[0].message, /server.encrypt differs/);
   assert.deepEqual(filesIn(directory.path), []);
+});
+
+Deno.test("a restore reports the secrets that need a previous key, and those that no key decrypts", async () => {
+  using directory = tempDirectory();
+  const [old, current] = ["o".repeat(32), "n".repeat(32)], sealer = createSealer(old, systemEntropy);
+  const write = { op: "create", kind: "user", id: "u", fields: { totp_secret: sealer.seal("x") } } as const;
+  const result = applyWrite(undefined, write, { nodeId: "00000000-0000-7000-8000-000000000001", wallMs: 1_000 });
+  assert(result.kind === "applied");
+  const rows = [{ key: ["record", "user", "u"], value: packRecord(result.state) }];
+  const chunks = await Array.fromAsync(encodeArchive({ ...HEADER, encrypt_check: sealer.seal("knot") }, rows));
+  const notesWith = async (...encryptPrevious: string[]) => {
+    const totp = { enabled: false, window: 1, issuer: "" };
+    const server = { dataDir: directory.path, encrypt: current, encryptPrevious, zone: "au", totp };
+    return JSON.stringify((await restore(Buffer.concat(chunks), directory.path, { server, dryRun: true })).notes);
+  };
+  assert.match(await notesWith(), /server.encrypt differs.*cannot decrypt these secrets: TOTP secrets \(1\)/);
+  assert.match(await notesWith(old), /need a key in server.encrypt_previous/);
+  assert.doesNotMatch(await notesWith(old), /differs|cannot decrypt/);
 });
 
 Deno.test("a backup stream that ends early leaves the previous file in place", async () => {

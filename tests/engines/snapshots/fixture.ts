@@ -1,11 +1,12 @@
 import type { EngineName } from "../../../src/runtime/drivers/mod.ts";
 import { type ApiClient, Cluster, until } from "../../support/mod.ts";
+import { OLD_KEY } from "../../support/encryption_keys.ts";
 import { startEngine } from "../../support/engines/real_engine.ts";
 import { snapshotFlags } from "../../support/engines/snapshots.ts";
 import { DEADLINE_MS, Workstation } from "../../support/engines/ssh_client.ts";
 
 /** The `server.encrypt` of all servers. */
-export const ENCRYPT_KEY = "Qw7rT2yU9iO4pA6sD1fG8hJ3kL5zX0cV";
+export const ENCRYPT_KEY = OLD_KEY;
 
 /** A server's roles. */
 export interface Role {

@@ -6,7 +6,6 @@ import {
   OPERATOR,
   type Passwords,
   type Principal,
-  Resealer,
 } from "../../../src/model/accounts/mod.ts";
 import { systemEntropy } from "../../../src/base/mod.ts";
 import type { DatabaseCheck } from "../../../src/cluster/node/mod.ts";
@@ -19,7 +18,6 @@ import { VirtualClock } from "../../fakes/virtual_clock.ts";
 export interface AccountsFixture extends AsyncDisposable {
   readonly accounts: Accounts;
   readonly resources: Resources;
-  readonly resealer: Resealer;
   readonly node: MemoryNode;
   readonly clock: VirtualClock;
   readonly log: ReturnType<typeof silentLog>;
@@ -77,7 +75,6 @@ export async function accountsFixture(
   });
   const deps = { node, clock, entropy: systemEntropy, accounts, zone, timezone: "Europe/Zurich", log };
   const resources = createResources(deps);
-  const resealer = new Resealer({ node, sealer: accounts.sealer, mapHistory: () => Promise.resolve() });
   const idOf = (outcome: { readonly kind: string; readonly id?: string }) => {
     if (outcome.kind !== "created") throw new Error(JSON.stringify(outcome));
     return outcome.id!;
@@ -85,7 +82,6 @@ export async function accountsFixture(
   return {
     accounts,
     resources,
-    resealer,
     node,
     clock,
     log,

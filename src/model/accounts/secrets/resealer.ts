@@ -4,7 +4,7 @@ import { isLocalKind, type RecordKind, type Value } from "../../../cluster/recor
 import { otherMembers } from "../settings/members.ts";
 import { ENCRYPTION_RECORD } from "./census.ts";
 import type { ClusterSealer } from "./cluster_sealer.ts";
-import { type MapSealed, SEALED_KINDS, sealedValuesOf } from "./sealed_fields.ts";
+import { SEALED_KINDS, sealedValuesOf } from "./sealed_fields.ts";
 import { SecretError } from "./secret_error.ts";
 
 /** Records that are written concurrently, and so share a commit. Other writes queue behind no more than these. */
@@ -35,16 +35,14 @@ export interface ResealProgress {
 export class Resealer {
   readonly #node: Node;
   readonly #sealer: ClusterSealer;
-  readonly #mapHistory: MapSealed;
   readonly #mutex = new Mutex();
   #hasResealedLocal = false;
   /** An edit from a partitioned server can put another value under an old key into the history. */
   #hasVariableChanged = false;
 
-  constructor({ node, sealer, mapHistory }: { node: Node; sealer: ClusterSealer; mapHistory: MapSealed }) {
+  constructor(node: Node, sealer: ClusterSealer) {
     this.#node = node;
     this.#sealer = sealer;
-    this.#mapHistory = mapHistory;
   }
 
   /** Notes that a record has changed, which may give {@link resealLocalSecrets} more work. */
@@ -57,10 +55,19 @@ export class Resealer {
     return this.#hasResealedLocal && this.#countOutdated("all") === 0;
   }
 
-  /** Advances the reseal as far as the members allow. @throws {SecretError} if it cannot work on this server */
-  async step(): Promise<ResealProgress> {
+  /**
+   * Advances the reseal as far as the members allow.
+   *
+   * @param expectedKey the `encrypt` in the caller's configuration, or "" if it has none. If the server runs with another
+   * key, a success would invite the operator to remove the key that it has just used.
+   * @throws {SecretError} if a reseal cannot work on this server
+   */
+  async step(expectedKey = ""): Promise<ResealProgress> {
     const sealer = this.#sealer;
     this.#assertReady();
+    if (expectedKey !== "" && !sealer.keyring.encryptsWith(expectedKey)) {
+      throw new SecretError("the server runs with another server.encrypt than its configuration has now. Restart it");
+    }
     if (!sealer.keyring.isEncrypting) {
       throw new SecretError('server.encrypt is not set. Set it to the output of "knot genkey", and restart the server');
     }
@@ -88,7 +95,7 @@ export class Resealer {
       if (!isDue || !this.#isRequested || this.#countOutdated("replicated") > 0) return;
       this.#hasVariableChanged = false;
       await this.#resealRecords(SEALED_KINDS.filter(isLocalKind), Infinity);
-      await this.#mapHistory((stored) => keyring.reseal(stored));
+      await this.#node.history.mapSealed((stored) => keyring.reseal(stored));
       this.#hasResealedLocal = true;
     });
   }

@@ -14,6 +14,7 @@ export interface SealedField {
 /**
  * Every field that stores an encrypted secret. `knot admin reseal`, `knot admin check`, restores and the detection of a
  * wrong key all work from this list, so the values of a missing field would be lost when an old key is removed.
+ * Earlier versions of variables are no records, and are reached through `HistoryTable.mapSealed()`.
  */
 export const SEALED_FIELDS: readonly SealedField[] = [
   { label: "protected variables", kind: "template_variable", register: "protected_value" },
@@ -54,9 +55,3 @@ export function sealedValuesOf({ kind, fields }: RecordView): SealedValue[] {
     });
   });
 }
-
-/**
- * Visits the secrets in a server's history, which is a local table rather than a record. `replace` receives each stored
- * value, and returns its replacement or undefined to keep it.
- */
-export type MapSealed = (replace: (stored: string) => string | undefined) => Promise<void>;

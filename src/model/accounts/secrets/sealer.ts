@@ -61,6 +61,11 @@ export class Keyring implements Sealer {
     return this.#keys.length - 1;
   }
 
+  /** Checks whether `key` is this keyring's `encrypt`. */
+  encryptsWith(key: string): boolean {
+    return this.protectionOf(new Keyring({ encrypt: key }, this.#entropy).seal("test")) === 0;
+  }
+
   seal(text: string, keyIndex = 0): string {
     const key = this.#keys[keyIndex];
     if (text === "") return ""; // Every server must be able to tell that there is no secret.
