@@ -50,6 +50,9 @@ Deno.test("knot installed from a clone works after the clone is deleted", async 
 
   await using cluster = await Cluster.start({ servers: 1, transport: "wss", binary, engine });
   const [host] = cluster.servers, [admin] = await cluster.signIn();
+  await host.stop(); // Hashing the password has raised this process's peak memory.
+  await host.start();
+  await host.ready();
   await createSpace(admin);
   const env = {
     KNOT_SERVER: host.url,
