@@ -80,7 +80,9 @@ try {
     const { body } = await clients[0].request("GET", "/cluster-info", undefined, {
       cookie: `__KNOT_WEBUI_SESSION=${token}`,
     });
-    return body.match(/TLS certificate expires on/g).length === NAMES.length;
+    const { problems }: { problems: { code: string }[] } = await admins[0].get("/api/cluster-info/problems");
+    assert.deepEqual(problems.map(({ code }) => code), NAMES.map(() => "certificate_expiring"));
+    return body.includes("TLS certificate expires on");
   });
   const redirect = await fetch(`http://${NAMES[0]}/spaces?a=1`, { redirect: "manual" });
   assert.equal(redirect.headers.get("location"), `https://${NAMES[0]}/spaces?a=1`);
