@@ -4,12 +4,12 @@ import { type ByteStream, messagesOf, sendJson, StreamError } from "../../src/ch
 import {
   damagedError,
   type FileListing,
+  type RepositoryAccess,
   type RepositoryKey,
   type RepositoryStore,
   type ReserveBytes,
   type SnapshotWorkers,
   type StoredPath,
-  type Transfer,
 } from "../../src/runtime/snapshots/mod.ts";
 
 /** The contents of volumes in base64, by their path in the snapshot. */
@@ -122,16 +122,16 @@ export function memoryWorkers(volumeContents: Map<string, Uint8Array>): Snapshot
     async start(driver, spec) {
       const worker = await driver.volumes.startWorker(spec);
       return {
-        async backUp(transfer) {
+        async backUp(access) {
           const upload = Object.fromEntries(
-            transfer.paths.map((path) => [path, volumeContents.get(spec.volumes[path])?.toBase64() ?? ""]),
+            access.paths.map((path) => [path, volumeContents.get(spec.volumes[path])?.toBase64() ?? ""]),
           );
-          await exchange(transfer, { upload });
-          return { uploadId: "0".repeat(64), files: transfer.paths.length, bytes: bytesOf(upload), isComplete: true };
+          await exchange(access, { upload });
+          return { uploadId: "0".repeat(64), files: access.paths.length, bytes: bytesOf(upload), isComplete: true };
         },
-        async restore(transfer, resticId, mode) {
-          const contents = await exchange(transfer, { resticId });
-          for (const path of transfer.paths) {
+        async restore(access, resticId, mode) {
+          const contents = await exchange(access, { resticId });
+          for (const path of access.paths) {
             const bytes = volumeIn(contents, path);
             if (mode !== "rehearse") volumeContents.set(spec.volumes[path], bytes);
           }
@@ -142,13 +142,13 @@ export function memoryWorkers(volumeContents: Map<string, Uint8Array>): Snapshot
   };
 }
 
-function exchange({ stream }: Transfer, request: WorkerRequest): Promise<Contents> {
+function exchange({ stream }: RepositoryAccess, request: WorkerRequest): Promise<Contents> {
   return sendJson(stream, request).then(() => receive<Contents>(stream)).finally(() => stream.reset());
 }
 
 async function receive<T>(stream: ByteStream): Promise<T> {
   for await (const message of messagesOf<T>(stream)) if (message.kind === "json") return message.value;
-  throw new Error("The transfer ended early");
+  throw new Error("The stream ended early");
 }
 
 function volumeIn(contents: Contents, path: string): Uint8Array {

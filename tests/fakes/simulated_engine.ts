@@ -20,10 +20,10 @@ import type {
   Engine,
   EngineInfo,
   EngineName,
+  HelperSpec,
   Image,
   Network,
   Volume,
-  VolumeTransfer,
 } from "../../src/runtime/drivers/docker/engine.ts";
 
 /** The real client's request timeout. */
@@ -296,7 +296,7 @@ export class SimulatedEngine implements Engine {
     });
   }
 
-  readVolume({ name, signal }: VolumeTransfer): Promise<ReadableStream<Uint8Array>> {
+  readVolume({ name, signal }: HelperSpec): Promise<ReadableStream<Uint8Array>> {
     return this.#call("readVolume", name, () => {
       if (!this.#volumes.has(name)) throw new DriverError("rejected", `No such volume: ${name}`);
       const archive = this.volumeContents.get(name) ?? EMPTY_ARCHIVE;
@@ -306,7 +306,7 @@ export class SimulatedEngine implements Engine {
   }
 
   /** Each chunk is a separate call, so that a fault can leave a partial copy. */
-  async writeVolume({ name, signal }: VolumeTransfer, archive: ReadableStream<Uint8Array>): Promise<void> {
+  async writeVolume({ name, signal }: HelperSpec, archive: ReadableStream<Uint8Array>): Promise<void> {
     let contents = new Uint8Array();
     for await (const chunk of archive) {
       contents = new Uint8Array([...contents, ...chunk]);

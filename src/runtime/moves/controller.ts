@@ -27,7 +27,7 @@ export class MoveController {
   readonly #deps: MoveControllerDeps;
   readonly #queue: WorkQueue;
   readonly #active = new Map<string, OutgoingMove>();
-  /** The failed transfer of each space whose failure is not recorded yet. */
+  /** The failed attempt of each space whose failure is not recorded yet. */
   readonly #failed = new Map<string, string>();
   #unsubscribe = (): void => {};
 
@@ -112,7 +112,7 @@ export class MoveController {
         `Moved space ${space.name} to zone ${findSpace(node, spaceId)?.zone}`,
       );
     } catch (error) {
-      this.#failed.set(spaceId, move.transferId);
+      this.#failed.set(spaceId, move.attemptId);
       await this.#abandon(spaceId, printable(StreamError.from(error).message));
     } finally {
       this.#active.delete(spaceId);

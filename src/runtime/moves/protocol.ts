@@ -1,5 +1,5 @@
 /**
- * The messages of a move. One channel carries the whole transfer:
+ * The messages of a move. One channel carries a whole attempt, which is one run of the copying:
  *
  * 1. The source opens it with a {@link MoveOffer}.
  * 2. The target pulls the image, sending `progress`, and then sends `ready`.
@@ -26,16 +26,16 @@ export const PROGRESS_SERVICE = "move.progress";
 /** The part of the links that moves use. */
 export type MoveLinks = Pick<Links, "open" | "serve" | "call" | "serveCall">;
 
-/** The request that opens a transfer. */
+/** The request that opens an attempt. */
 export interface MoveOffer {
   readonly spaceId: string;
   readonly moveId: string;
   readonly sequence: number;
   /** The volumes' bindings, in the order of their archives. */
   readonly bindings: readonly string[];
-  /** Unique even if a rollback makes the source repeat a move. Absent if the source runs knot 0.3. */
+  /** The attempt's ID, which is unique even if a rollback makes the source repeat a move. Absent if the source runs knot 0.3. */
   readonly transferId?: string;
-  /** The earlier transfers that the volumes descend from, by binding. */
+  /** The earlier attempts that the volumes descend from, by binding. */
   readonly lineage?: Readonly<Record<string, readonly string[]>>;
 }
 

@@ -83,7 +83,7 @@ class IncomingMove {
   }
 
   async run(sourceId: string): Promise<void> {
-    const { spaceId, moveId, sequence, bindings, transferId, lineage } = this.#offer;
+    const { spaceId, moveId, sequence, bindings, transferId: attemptId, lineage } = this.#offer;
     const { signal } = this.#abort;
     const space = await this.#awaitRecord(sourceId);
     this.#rejectIfClosed();
@@ -106,10 +106,10 @@ class IncomingMove {
         volumes,
         unmounted,
         space: RestorableFields.parse(space),
-        ...transferId && {
-          transfer_id: transferId,
+        ...attemptId && {
+          transfer_id: attemptId,
           lineage: Object.fromEntries(
-            bindings.map((binding) => [binding, extendLineage(transferId, lineage?.[binding])]),
+            bindings.map((binding) => [binding, extendLineage(attemptId, lineage?.[binding])]),
           ),
         },
       },
@@ -220,7 +220,7 @@ class IncomingMove {
     const chunks = (async function* () {
       while (!summary) {
         const { value: message, done } = await messages.next();
-        if (done) throw new Error("the transfer ended early");
+        if (done) throw new Error("the archive ended early");
         if (message.kind === "json") summary = message.value;
         else {
           capacity.take(message.bytes.length);
@@ -234,7 +234,7 @@ class IncomingMove {
       ReadableStream.from({ [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) }),
     );
     for await (const _padding of chunks);
-    if (!summary) throw new Error("the transfer ended early");
+    if (!summary) throw new Error("the archive ended early");
     return summary;
   }
 
@@ -267,7 +267,7 @@ class IncomingMove {
     const nowMs = this.#deps.clock.monotonicMs();
     if (nowMs - this.#reportedMs < PROGRESS_INTERVAL_MS) return;
     this.#reportedMs = nowMs;
-    this.#send({ kind: "progress", progress }).catch(() => {}); // A reset aborts the transfer.
+    this.#send({ kind: "progress", progress }).catch(() => {}); // A reset aborts the attempt.
   }
 
   #send(message: TargetMessage): Promise<void> {

@@ -50,7 +50,7 @@ type Volumes = Record<string, string>;
 /** One attempt to move a space away. It only reads the volumes, so a failure at any point leaves them intact. */
 export class OutgoingMove {
   progress: MoveProgress | undefined;
-  readonly transferId: string;
+  readonly attemptId: string;
   /** The target has compared each volume so far with its listing. */
   #isVerifiedByPath = true;
   readonly #deps: SenderDeps;
@@ -59,7 +59,7 @@ export class OutgoingMove {
   readonly #abort = new AbortController();
 
   constructor(deps: SenderDeps, spaceId: string, move: MoveState) {
-    this.transferId = newRequestId(deps.entropy);
+    this.attemptId = newRequestId(deps.entropy);
     this.#deps = deps;
     this.#spaceId = spaceId;
     this.#move = move;
@@ -80,14 +80,14 @@ export class OutgoingMove {
         moveId,
         sequence,
         bindings: Object.keys(volumes),
-        transferId: this.transferId,
+        transferId: this.attemptId,
         lineage: entry && this.#deps.ledger.lineageOf(entry, this.#space()),
       };
-      await this.#deps.ledger.recordTransfer(this.#spaceId, Object.values(volumes), this.transferId);
+      await this.#deps.ledger.recordAttempt(this.#spaceId, Object.values(volumes), this.attemptId);
       const { stream } = await this.#deps.links.open(to, RECEIVE_SERVICE, offer, { signal });
       signal.addEventListener("abort", () => stream.reset(signal.reason));
       void stream.closed.then((reason) => this.#abort.abort(reason));
-      await this.#transfer(stream, volumes);
+      await this.#copyAndHandOver(stream, volumes);
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
     } finally {
@@ -105,7 +105,7 @@ export class OutgoingMove {
     if (obstacle) this.abort(obstacle);
   }
 
-  async #transfer(stream: ByteStream, volumes: Volumes): Promise<void> {
+  async #copyAndHandOver(stream: ByteStream, volumes: Volumes): Promise<void> {
     const responses = receiveValues<TargetMessage>(stream);
     const { capacityBytes } = await this.#expect(responses, "ready");
     const source = { driver: driverHolding(this.#deps, this.#space()), clock: this.#deps.clock };
@@ -135,7 +135,7 @@ export class OutgoingMove {
     );
     const workload = workloads.toWorkload(this.#space(), rendered, names);
     let sentBytes = 0, totalBytes = 0;
-    // Measuring can take minutes and only serves the progress display, so the transfer does not wait for it.
+    // Measuring can take minutes and only serves the progress display, so the copying does not wait for it.
     driver.volumes.sizes().then(
       (sizes) => Object.values(volumes).forEach((name) => totalBytes += sizes.get(name) ?? 0),
       () => {},
@@ -191,7 +191,7 @@ export class OutgoingMove {
       sequence,
       volumes,
       stage: "retained",
-      ...this.#isVerifiedByPath && { verified_as: this.transferId },
+      ...this.#isVerifiedByPath && { verified_as: this.attemptId },
     } as const;
     await this.#update(
       (space, move) => handOver(space, move, { zone, driver: targetDriver }),

@@ -42,14 +42,14 @@ export function freeze(space: Space, move: MoveState): Fields {
 /**
  * Ends a move without a change of host, and restarts the space if the move stopped it.
  *
- * @param transferId the transfer that this process saw fail, if it did
+ * @param attemptId the attempt that this process saw fail, if it did
  */
-export function abandon(space: Space, move: MoveState, reason: string, transferId?: string): Fields {
+export function abandon(space: Space, move: MoveState, reason: string, attemptId?: string): Fields {
   const outcome = space.move_cancelled === move.id ? { phase: "cancelled", reason: "" } : { phase: "failed", reason };
   return {
     move_state: { ...move, ...outcome },
     ...move.resume && { wanted: resumedState(space, move) },
-    ...transferId && { aborted_transfers: [transferId, ...space.aborted_transfers ?? []].slice(0, ABORTED_MAX) },
+    ...attemptId && { aborted_transfers: [attemptId, ...space.aborted_transfers ?? []].slice(0, ABORTED_MAX) },
   };
 }
 

@@ -73,21 +73,21 @@ export interface RepositoryStore {
   dump(key: RepositoryKey, at: StoredPath): AsyncIterable<Uint8Array>;
 }
 
-/** The progress of a transfer, in the names of the REST API. */
-export interface TransferProgress {
+/** The progress of an upload or download, in the names of the REST API. */
+export interface ByteProgress {
   readonly done_bytes: number;
   /** Grows while the files are being counted. */
   readonly total_bytes: number;
 }
 
 /** A worker's access to one repository. */
-export interface Transfer {
-  /** Leads to {@link RepositoryStore.serve}. The transfer releases it. */
+export interface RepositoryAccess {
+  /** Leads to {@link RepositoryStore.serve}. The worker releases it. */
   readonly stream: ByteStream;
   readonly password: string;
   /** Absolute paths under {@link VOLUMES_ROOT}. */
   readonly paths: readonly string[];
-  readonly onProgress: (progress: TransferProgress) => void;
+  readonly onProgress: (progress: ByteProgress) => void;
 }
 
 /** A snapshot that awaits admission, as the untrusted worker describes it. */
@@ -108,9 +108,9 @@ export type RestoreMode = "merge" | "mirror" | "rehearse";
 /** A temporary workload that moves files between volumes and repositories. */
 export interface SnapshotWorker extends AsyncDisposable {
   /** Uploads the paths. Files that are unchanged since the snapshot `parentId` are not read. */
-  backUp(transfer: Transfer, parentId: string | undefined): Promise<Upload>;
+  backUp(access: RepositoryAccess, parentId: string | undefined): Promise<Upload>;
   /** Restores the paths and flushes them to disk. */
-  restore(transfer: Transfer, resticId: string, mode: RestoreMode): Promise<void>;
+  restore(access: RepositoryAccess, resticId: string, mode: RestoreMode): Promise<void>;
 }
 
 /** The source of a host's workers. */

@@ -1,7 +1,7 @@
 /**
  * The link services of snapshots. A host takes a snapshot in two steps:
  *
- * 1. `upload` locks the subject's repository, and responds with a {@link TransferGrant}. The channel then carries the
+ * 1. `upload` locks the subject's repository, and responds with a {@link AccessGrant}. The channel then carries the
  *    worker's requests, and fixes the repository and the permissions.
  * 2. `admit` verifies the upload and adds it to the catalog. Only then does the snapshot exist.
  *
@@ -15,6 +15,9 @@ import type { Links } from "../../cluster/links/mod.ts";
 export const STORE_SERVICE = "snapshots.store";
 /** The service through which other servers query a host's progress by space ID. */
 export const PROGRESS_SERVICE = "snapshots.progress";
+
+/** The code with which a host resets an upload that a user has cancelled. After other resets, the next upload resumes. */
+export const UPLOAD_DISCARDED = "discarded";
 
 /** The part of the links that snapshots use. */
 export type SnapshotLinks = Pick<Links, "open" | "serve" | "call" | "serveCall">;
@@ -77,14 +80,14 @@ export const StoreRequest = z.discriminatedUnion("op", [
 export type StoreRequest<Op = string> = Extract<z.output<typeof StoreRequest>, { op: Op }>;
 
 /** The response to `upload` and `read`. */
-export const TransferGrant = z.object({
+export const AccessGrant = z.object({
   repositoryId: z.string(),
   password: z.string(),
   parentId: resticId.optional(),
 });
 
 /** The response to `upload` and `read`. */
-export type TransferGrant = Readonly<z.output<typeof TransferGrant>>;
+export type AccessGrant = Readonly<z.output<typeof AccessGrant>>;
 
 /** The response of {@link PROGRESS_SERVICE}. */
 export const SnapshotProgress = z.object({

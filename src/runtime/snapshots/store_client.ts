@@ -1,7 +1,7 @@
 import { closeStream, type OpenedChannel, StreamError, streamPair } from "../../channels/mod.ts";
 import type { LinkChannel } from "../../cluster/links/mod.ts";
-import type { Transfer } from "./backend.ts";
-import { type SnapshotLinks, STORE_SERVICE, type StoreRequest, TransferGrant } from "./protocol.ts";
+import type { RepositoryAccess } from "./backend.ts";
+import { AccessGrant, type SnapshotLinks, STORE_SERVICE, type StoreRequest } from "./protocol.ts";
 
 /** Dependencies of {@link StoreClient}. */
 export interface StoreClientDeps {
@@ -42,13 +42,13 @@ export class StoreClient {
   }
 
   /** Opens a worker's channel for the duration of `use`, and reports any damage that it finds to the server. */
-  async transfer<T>(
+  async withChannel<T>(
     serverId: string,
     { request, signal }: { request: StoreRequest<"upload" | "read">; signal: AbortSignal },
-    use: (channel: TransferGrant & Pick<Transfer, "stream">) => Promise<T>,
+    use: (channel: AccessGrant & Pick<RepositoryAccess, "stream">) => Promise<T>,
   ): Promise<T> {
     const { stream, response } = await this.open(serverId, request, signal);
-    const grant = TransferGrant.parse(response), release = () => stream.reset(signal.reason);
+    const grant = AccessGrant.parse(response), release = () => stream.reset(signal.reason);
     signal.addEventListener("abort", release);
     try {
       signal.throwIfAborted();

@@ -180,7 +180,7 @@ export class VolumeLedger implements DeletedSpaces {
    * Adds a move attempt to the lineage of the volumes that it is about to read. If the attempt fails, this proves to
    * its target that the originals still exist, so that it can delete its partial copy.
    */
-  async recordTransfer(spaceId: string, names: readonly string[], attemptId: string): Promise<void> {
+  async recordAttempt(spaceId: string, names: readonly string[], attemptId: string): Promise<void> {
     await this.update(spaceId, (entry) => {
       for (const name of names.filter((name) => holds(entry, name))) {
         entry.lineage[name] = extendLineage(attemptId, entry.lineage[name]);

@@ -31,7 +31,7 @@ export interface Container {
 }
 
 /** A volume to read or write, and a local image with a shell for the helper container. */
-export interface VolumeTransfer {
+export interface HelperSpec {
   readonly name: string;
   readonly image: string;
   readonly signal: AbortSignal;
@@ -127,9 +127,9 @@ export interface Engine {
   /** Deletes a volume and its contents. */
   removeVolume(name: string): Promise<void>;
   /** Archives a volume as tar. Entry names start with `volume/`. */
-  readVolume(transfer: VolumeTransfer): Promise<ReadableStream<Uint8Array>>;
+  readVolume(spec: HelperSpec): Promise<ReadableStream<Uint8Array>>;
   /** Extracts an archive from `readVolume` into an existing volume, and flushes it to disk. */
-  writeVolume(transfer: VolumeTransfer, archive: ReadableStream<Uint8Array>): Promise<void>;
+  writeVolume(spec: HelperSpec, archive: ReadableStream<Uint8Array>): Promise<void>;
   /** Measures volumes in bytes, omitting those of unknown size. Can take minutes. */
   volumeSizes(): Promise<ReadonlyMap<string, number>>;
   networks(): Promise<Network[]>;

@@ -4,31 +4,31 @@ import { z } from "zod";
 import { DriverError } from "../driver.ts";
 import { scriptOutput, scriptTest } from "../script.ts";
 import { type EngineClient, ignoreStatus } from "./client.ts";
-import type { Engine, VolumeTransfer } from "./engine.ts";
+import type { Engine, HelperSpec } from "./engine.ts";
 import { commandCalls } from "./process.ts";
 
 const MOUNT_POINT = "/volume";
-/** Bounds a transfer, and the life of a helper whose server has crashed. */
-const TRANSFER_TIMEOUT_MS = 12 * 3_600_000;
+/** Bounds the reading or writing of an archive, and the life of a helper whose server has crashed. */
+const ARCHIVE_TIMEOUT_MS = 12 * 3_600_000;
 const SYNC_TIMEOUT_MS = 10 * 60_000;
 /** The label of a helper container. Its value is the name of the volume. */
 export const HELPER_LABEL = "knot.volume-helper";
 
 const Identified = z.object({ Id: z.string() });
 
-/** Creates the calls that transfer volumes as tar archives. */
+/** Creates the calls that read and write volumes as tar archives. */
 export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolume" | "writeVolume"> {
   return {
-    async readVolume(transfer) {
-      const operation = `read volume "${transfer.name}"`;
+    async readVolume(spec) {
+      const operation = `read volume "${spec.name}"`;
       await using resources = new AsyncDisposableStack();
-      const id = await startHelper(client, transfer, resources);
-      const archive = client.name === "podman" ? await runTar(client, id, transfer) : await client.open({
+      const id = await startHelper(client, spec, resources);
+      const archive = client.name === "podman" ? await runTar(client, id, spec) : await client.open({
         operation,
         path: `/containers/${id}/archive`,
         query: { path: MOUNT_POINT },
-        bodyTimeoutMs: TRANSFER_TIMEOUT_MS,
-        signal: transfer.signal,
+        bodyTimeoutMs: ARCHIVE_TIMEOUT_MS,
+        signal: spec.signal,
       });
       const owned = resources.move();
       return ReadableStream.from((async function* () {
@@ -37,10 +37,10 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
       })());
     },
 
-    async writeVolume(transfer, archive) {
-      const operation = `write volume "${transfer.name}"`;
+    async writeVolume(spec, archive) {
+      const operation = `write volume "${spec.name}"`;
       await using resources = new AsyncDisposableStack();
-      const id = await startHelper(client, transfer, resources);
+      const id = await startHelper(client, spec, resources);
       // By default, Podman gives the files to the container's user.
       const query = { path: "/", copyUIDGID: "false" };
       await client.done({
@@ -49,11 +49,11 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
         path: `/containers/${id}/archive`,
         query,
         body: archive,
-        timeoutMs: TRANSFER_TIMEOUT_MS,
-        signal: transfer.signal,
+        timeoutMs: ARCHIVE_TIMEOUT_MS,
+        signal: spec.signal,
       });
       await scriptOutput((command) => commandCalls(client).run(id, command), `sync -f ${MOUNT_POINT} || sync`, {
-        operation: `flush volume "${transfer.name}" with the image's "sync"`,
+        operation: `flush volume "${spec.name}" with the image's "sync"`,
         timeoutMs: SYNC_TIMEOUT_MS,
       });
     },
@@ -64,7 +64,7 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
 async function runTar(
   client: EngineClient,
   id: string,
-  { name, signal }: VolumeTransfer,
+  { name, signal }: HelperSpec,
 ): Promise<AsyncIterable<Uint8Array>> {
   const { run } = commandCalls(client), operation = `read volume "${name}"`;
   if (!await scriptTest((command) => run(id, command), "command -v tar >/dev/null", { operation })) {
@@ -98,7 +98,7 @@ export async function removeVolumeHelpers(client: EngineClient, name: string): P
 /** Starts a helper and adds its removal to `resources`. Podman only reaches a volume's root in a running container. */
 async function startHelper(
   client: EngineClient,
-  { name, image }: VolumeTransfer,
+  { name, image }: HelperSpec,
   resources: AsyncDisposableStack,
 ): Promise<string> {
   const operation = `start a helper container for volume "${name}"`;
@@ -110,7 +110,7 @@ async function startHelper(
     User: "0",
     WorkingDir: "/",
     Entrypoint: ["sh"],
-    Cmd: ["-c", `sleep ${TRANSFER_TIMEOUT_MS / 1000}`],
+    Cmd: ["-c", `sleep ${ARCHIVE_TIMEOUT_MS / 1000}`],
     StopSignal: "SIGKILL",
     Healthcheck: { Test: ["NONE"] },
     Labels: { [HELPER_LABEL]: name },

@@ -2,7 +2,7 @@ import type { DriverVolumes, LeftoverScope, SpaceVolume, VolumeAccess, VolumeWor
 import { type DiskUsage, parseDf } from "../disk_usage.ts";
 import { runScript } from "../script.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
-import type { Engine, VolumeTransfer } from "./engine.ts";
+import type { Engine, HelperSpec } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { containerJobOf, pullImage } from "./workload.ts";
 import { removeLeftovers, removeWorkers, startWorker } from "./workers.ts";
@@ -44,7 +44,7 @@ export class DockerVolumes implements DriverVolumes {
   }
 
   async read(volume: VolumeAccess): Promise<ReadableStream<Uint8Array>> {
-    return await this.#engine.readVolume(await this.#transferOf(volume));
+    return await this.#engine.readVolume(await this.#helperSpecOf(volume));
   }
 
   async write(volume: VolumeAccess, archive: ReadableStream<Uint8Array>): Promise<void> {
@@ -52,7 +52,7 @@ export class DockerVolumes implements DriverVolumes {
       name: volume.name,
       labels: spaceLabels(this.#ownership, volume.workload.spaceId),
     });
-    await this.#engine.writeVolume(await this.#transferOf(volume), archive);
+    await this.#engine.writeVolume(await this.#helperSpecOf(volume), archive);
   }
 
   startWorker(spec: WorkerSpec): Promise<VolumeWorker> {
@@ -63,7 +63,7 @@ export class DockerVolumes implements DriverVolumes {
     return removeLeftovers(this.#engine, spaceId, scope);
   }
 
-  async #transferOf({ name, workload, signal }: VolumeAccess): Promise<VolumeTransfer> {
+  async #helperSpecOf({ name, workload, signal }: VolumeAccess): Promise<HelperSpec> {
     const job = containerJobOf(workload);
     // Any version of the image will do for the helper.
     await pullImage(this.#engine, { ...job, pull: job.pull === "never" ? "never" : "missing" }, {

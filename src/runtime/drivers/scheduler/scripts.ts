@@ -17,7 +17,7 @@ const USAGE_SCRIPT = shellScript(usageScript);
 /** Starts a command in an instance. */
 export type Exec = (instance: InstanceRef, command: Command) => Promise<Process>;
 
-/** Implements file transfer with the image's `tar`, as the space's user. Schedulers have no file API. */
+/** Copies files with the image's `tar`, as the space's user. Schedulers have no file API. */
 export function filesOverExec(exec: Exec): DriverFiles {
   return {
     async read(instance, path) {

@@ -17,7 +17,7 @@ import {
 } from "../../../model/spaces/mod.ts";
 import { updateSpace } from "../../volumes/mod.ts";
 import { coverageOf } from "../coverage.ts";
-import type { SnapshotProgress } from "../protocol.ts";
+import { type SnapshotProgress, UPLOAD_DISCARDED } from "../protocol.ts";
 import { storageServers } from "../repository.ts";
 import { restore } from "./restore.ts";
 import { begin, finish, isUnfinished } from "./restore_transitions.ts";
@@ -124,7 +124,9 @@ export class SnapshotController {
     if (this.#awaitsSource(space)) this.#waiting.add(spaceId);
     if (endCancelled(space, active?.trigger)) this.#cancellations.add(spaceId);
     if (active !== undefined) {
-      if (isTaskCancelled(this.#deps.node, active.trigger, active.space, space)) active.cancel.abort();
+      if (isTaskCancelled(this.#deps.node, active.trigger, active.space, space)) {
+        active.cancel.abort(new StreamError(UPLOAD_DISCARDED, "A user has cancelled the operation"));
+      }
       return;
     }
     const due = this.#dueTask(space);

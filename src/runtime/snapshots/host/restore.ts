@@ -156,7 +156,7 @@ function download(
 ): Promise<void> {
   const request = { op: "read", repositoryId: part.repository.id } as const;
   const step = mode === "rehearse" ? "verifying" : "restoring";
-  return client.transfer(
+  return client.withChannel(
     part.serverId,
     { request, signal },
     (channel) =>

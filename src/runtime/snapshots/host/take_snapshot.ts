@@ -100,7 +100,7 @@ async function saveGroup(
   const [server] = rankServers(space, coverageOf(deps, space).servers, histories.repositories(space, subjects));
   if (server === undefined) throw new Error("The snapshot server has become unreachable");
   const request = { op: "upload", subjects, name, userId: space.user_id } as const;
-  return await client.transfer(server.id, { request, signal }, async ({ repositoryId, parentId, ...channel }) => {
+  return await client.withChannel(server.id, { request, signal }, async ({ repositoryId, parentId, ...channel }) => {
     const startedMs = clock.monotonicMs(), idleBefore = idleSinceMs(deps, group);
     const { uploadId, isComplete, ...totals } = await worker.backUp({
       ...channel,

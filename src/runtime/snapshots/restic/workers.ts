@@ -14,10 +14,10 @@ import {
 } from "../../connect/mod.ts";
 import { type Command, type Driver, type Process, scriptOutput, type WorkerSpec } from "../../drivers/mod.ts";
 import {
+  type RepositoryAccess,
   type RestoreMode,
   type SnapshotWorker,
   type SnapshotWorkers,
-  type Transfer,
   type Upload,
   VOLUMES_ROOT,
 } from "../backend.ts";
@@ -64,12 +64,12 @@ export class ResticWorkers implements SnapshotWorkers {
     const launch: Launch = (args) => exec({ command: ["sh", "-c", SCRIPT, args[0], ...program, ...args] });
     const resources = stack.move();
     return {
-      backUp: (transfer, parentId) => backUp(launch, transfer, parentId),
-      async restore(transfer, resticId, mode) {
-        if (await restore(launch, transfer, { resticId, mode })) return;
+      backUp: (access, parentId) => backUp(launch, access, parentId),
+      async restore(access, resticId, mode) {
+        if (await restore(launch, access, { resticId, mode })) return;
         if (mode === "merge") throw new StreamError("not_found", "The snapshot does not contain the requested files");
         // restic only deletes beside files that it restores.
-        if (mode === "mirror") await remove(exec, transfer.paths);
+        if (mode === "mirror") await remove(exec, access.paths);
       },
       [Symbol.asyncDispose]: () => resources.disposeAsync(),
     };
@@ -91,13 +91,13 @@ async function resticTool(executable: string): Promise<Tool> {
   return createTool("restic", await Array.fromAsync(files, ([name, path]) => hostFile(name, path)));
 }
 
-async function backUp(launch: Launch, transfer: Transfer, parentId: string | undefined): Promise<Upload> {
-  const args = ["backup", "--host", "knot", ...parentId ? ["--parent", parentId] : ["--force"], ...transfer.paths];
+async function backUp(launch: Launch, access: RepositoryAccess, parentId: string | undefined): Promise<Upload> {
+  const args = ["backup", "--host", "knot", ...parentId ? ["--parent", parentId] : ["--force"], ...access.paths];
   // A running space deletes files between their listing and their reading.
   const { exitCode, summary, errors, diagnosis } = await run(
     launch,
     args,
-    transfer,
+    access,
     ({ error }) => error.message.endsWith("no such file or directory"),
   );
   if (!summary?.snapshot_id || (exitCode !== 0 && exitCode !== EXIT_INCOMPLETE)) throw diagnosis.toError(exitCode);
@@ -108,7 +108,7 @@ async function backUp(launch: Launch, transfer: Transfer, parentId: string | und
 /** Returns false if the snapshot has none of the paths. */
 async function restore(
   launch: Launch,
-  transfer: Transfer,
+  access: RepositoryAccess,
   { resticId, mode }: { resticId: string; mode: RestoreMode },
 ): Promise<boolean> {
   const args = [
@@ -117,13 +117,13 @@ async function restore(
     `--target=${mode === "rehearse" ? "rehearsal" : VOLUMES_ROOT}`,
     "--sparse",
     ...mode === "mirror" ? ["--delete"] : [],
-    ...transfer.paths.map((path) => `--include=${path.slice(VOLUMES_ROOT.length).replace(/[\\*?[\]]/g, "\\$&")}`),
+    ...access.paths.map((path) => `--include=${path.slice(VOLUMES_ROOT.length).replace(/[\\*?[\]]/g, "\\$&")}`),
   ];
   // A worker that may not run as root cannot change a mount point.
   const { exitCode, summary, errors, diagnosis } = await run(
     launch,
     args,
-    transfer,
+    access,
     ({ error, item }) => /^\/[^/]*$/.test(item) && error.message.endsWith("operation not permitted"),
   );
   if (!summary || (exitCode !== 0 && !(exitCode === 1 && errors === "harmless"))) throw diagnosis.toError(exitCode);
@@ -143,14 +143,14 @@ interface Outcome {
   readonly diagnosis: Diagnosis;
 }
 
-/** Runs restic to its end. Throws the reason if the transfer's stream is reset first. */
+/** Runs restic to its end. Throws the reason if the repository's stream is reset first. */
 async function run(
   launch: Launch,
   args: readonly string[],
-  transfer: Transfer,
+  access: RepositoryAccess,
   isHarmless: (error: Extract<ResticMessage, { message_type: "error" }>) => boolean,
 ): Promise<Outcome> {
-  const { stream, onProgress } = transfer;
+  const { stream, onProgress } = access;
   using cleanup = new DisposableStack();
   cleanup.defer(() => stream.reset());
   const process = cleanup.adopt(await launch(args), (process) => process.close());
@@ -166,7 +166,7 @@ async function run(
   cleanup.defer(() => clearInterval(watchdog));
 
   const outcome: Outcome = { diagnosis: new Diagnosis() };
-  for await (const message of parseOutput(relay(process, transfer, () => isActive = true))) {
+  for await (const message of parseOutput(relay(process, access, () => isActive = true))) {
     if (message.message_type === "status") {
       const done_bytes = message.bytes_done + message.bytes_restored;
       isActive ||= done_bytes !== seenBytes;
@@ -183,10 +183,10 @@ async function run(
   return { ...outcome, exitCode: await process.exitCode() };
 }
 
-/** Joins the stdin and stdout of a process to a transfer's stream, and yields its stderr. */
+/** Joins the stdin and stdout of a process to the repository's stream, and yields its stderr. */
 async function* relay(
   process: Process,
-  { stream, password }: Transfer,
+  { stream, password }: RepositoryAccess,
   onTraffic: () => void,
 ): AsyncGenerator<Uint8Array> {
   const feed = async () => {

@@ -5,7 +5,7 @@ import { closeStream, StreamError, writeAll } from "../../../channels/mod.ts";
 import type { LinkChannel } from "../../../cluster/links/mod.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId } from "../../../cluster/records/mod.ts";
 import { repositoriesWithoutBackup } from "../password_backups.ts";
-import type { StoreRequest, TransferGrant } from "../protocol.ts";
+import { type AccessGrant, type StoreRequest, UPLOAD_DISCARDED } from "../protocol.ts";
 import { listRepositories, type Repository, REPOSITORY_KIND, storageServers } from "../repository.ts";
 import { Capacity, type SizeLimits } from "./capacity.ts";
 import { check, maintain, type MaintenanceDeps, recordDamage } from "./maintenance.ts";
@@ -103,7 +103,8 @@ export class SnapshotServer {
       const reserve = this.#capacity.begin(repository.record, await store.freeBytes());
       const stream = incoming.accept({ ...grantOf(repository), parentId: entries.at(-1)?.restic_id });
       await store.serve(repository.id, stream, reserve).catch((error) => stream.reset(error));
-      if ((await stream.closed)?.code === "limit") await this.#discardUpload(repository);
+      const code = (await stream.closed)?.code;
+      if (code === "limit" || code === UPLOAD_DISCARDED) await this.#discardUpload(repository);
     });
   }
 
@@ -222,6 +223,6 @@ export class SnapshotServer {
   }
 }
 
-function grantOf({ key }: StoredRepository): TransferGrant {
+function grantOf({ key }: StoredRepository): AccessGrant {
   return { repositoryId: key.id, password: key.password };
 }
