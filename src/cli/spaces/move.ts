@@ -1,14 +1,16 @@
 import { Command, Option } from "commander";
 import { printable } from "../../base/mod.ts";
-import type { MovePlan, MoveReport } from "../../runtime/moves/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
-import { remoteOf } from "../client/remote.ts";
+import { remoteOf, type ResponseOf } from "../client/remote.ts";
 import { addressOf, settled } from "./space.ts";
 import { chooseMoveZone } from "./zones.ts";
 import { followProgress } from "./progress.ts";
 import { confirm } from "../io/confirm.ts";
+
+type MovePlan = ResponseOf<"GET /api/spaces/:id/move/plan">;
+type MoveReport = ResponseOf<"GET /api/spaces/:id/move">;
 
 interface MoveOptions {
   readonly zone?: string;
@@ -49,24 +51,24 @@ async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: M
   const errorPrefix = `Cannot move space "${name}"`;
   if (!zone && !node) throw new CommandFailure(`${errorPrefix}: specify the target with --zone or --node`, "usage");
   const remote = remoteOf(io);
-  const path = `${addressOf(name)}/move`;
-  const plan = await remote.read<MovePlan>({
-    path: `${path}/plan?${new URLSearchParams({ zone: await chooseMoveZone(io, name, zone), node_id: node })}`,
-    errorPrefix,
-  });
+  const call = { id: name, errorPrefix }, query = { zone: await chooseMoveZone(io, name, zone), node_id: node };
+  const plan = await remote.request("GET /api/spaces/:id/move/plan", { ...call, query });
   io.stderr(`${describePlan(name, plan).map(printable).join("\n")}\n`);
   if (!yes) await confirmMove(io, errorPrefix);
-  const { move_id } = await remote.read({ method: "POST", path, json: { node_id: plan.to.node_id }, errorPrefix });
+  const { move_id } = await remote.request("POST /api/spaces/:id/move", {
+    ...call,
+    json: { node_id: plan.to.node_id },
+  });
   if (!wait) return await readReport(io, name);
   const report = await follow(io, name);
   if (report.phase !== "done" || report.to.node_id !== plan.to.node_id) {
     const cause = report.move_id === move_id ? report.reason || report.message : "another request replaced the move";
-    const { node_hostname } = await remote.read({ path: addressOf(name), errorPrefix });
+    const { node_hostname } = await remote.request("GET /api/spaces/:id", call);
     throw new CommandFailure(
       [`${errorPrefix}: ${cause}`, `The space and its files are on ${node_hostname}`].map(printable),
     );
   }
-  const { state } = await remote.read({ path: addressOf(name), errorPrefix });
+  const { state } = await remote.request("GET /api/spaces/:id", call);
   if (state === "starting" || state === "failed") {
     await settled(remote, io, { name, errorPrefix: `Space "${name}" was moved, but cannot start`, state: "running" });
   }
@@ -113,8 +115,8 @@ function follow(io: Io, name: string): Promise<MoveReport> {
 }
 
 function readReport(io: Io, name: string): Promise<MoveReport> {
-  return remoteOf(io).read<MoveReport>({
-    path: `${addressOf(name)}/move`,
+  return remoteOf(io).request("GET /api/spaces/:id/move", {
+    id: name,
     errorPrefix: `Cannot get the move status of space "${name}"`,
   });
 }

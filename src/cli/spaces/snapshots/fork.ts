@@ -2,7 +2,7 @@ import { Command } from "commander";
 import { remoteOf } from "../../client/remote.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
-import { addressOf, startHint } from "../space.ts";
+import { startHint } from "../space.ts";
 import { awaitSeed } from "./restore.ts";
 
 interface ForkOptions {
@@ -26,9 +26,8 @@ export function forkCommand(io: Io): Command {
     .option("--json", "print the ID as JSON")
     .addHelpText("after", "\nExample:\n  knot spaces fork web-shop experiment --start")
     .action(async (source: string, name: string, { snapshot, zone, start, wait, json }: ForkOptions) => {
-      const { space_id } = await remoteOf(io).read<{ space_id: string }>({
-        method: "POST",
-        path: `${addressOf(source)}/fork`,
+      const { space_id } = await remoteOf(io).request("POST /api/spaces/:id/fork", {
+        id: source,
         json: { name, snapshot_id: snapshot, zone, start },
         errorPrefix: `Cannot fork space "${source}"`,
       });

@@ -8,7 +8,7 @@ import { confirm } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
 import { timeCell } from "../../io/table.ts";
-import { addressOf, qualifiedNameOf } from "../space.ts";
+import { qualifiedNameOf } from "../space.ts";
 import { describeConsistency } from "./browse.ts";
 import { awaitSeed } from "./restore.ts";
 
@@ -60,8 +60,8 @@ export function recoverCommand(io: Io): Command {
 }
 
 async function lostSpaces(io: Io, { node = "" }: RecoverOptions): Promise<Target[]> {
-  const { spaces } = await remoteOf(io).read<{ spaces: { space_id: string; name: string; username: string }[] }>({
-    path: `/api/recoverable-spaces?${new URLSearchParams({ node_id: node })}`,
+  const { spaces } = await remoteOf(io).request("GET /api/recoverable-spaces", {
+    query: { node_id: node },
     errorPrefix: "Cannot list the spaces of lost servers",
   });
   if (spaces.length === 0) io.stderr("No space is waiting to be recovered\n");
@@ -88,11 +88,8 @@ async function recover(io: Io, targets: readonly Target[], options: RecoverOptio
     return results;
   };
   const planned = await forEach(targets, async (target, errorPrefix) => {
-    const query = new URLSearchParams({ zone, snapshot_id: snapshot });
-    const plan = await remote.read<RecoveryPlan>({
-      path: `${addressOf(target.id)}/recover/plan?${query}`,
-      errorPrefix,
-    });
+    const query = { zone, snapshot_id: snapshot };
+    const plan = await remote.request("GET /api/spaces/:id/recover/plan", { id: target.id, query, errorPrefix });
     io.stderr(`${describePlan(target.name, plan, io.nowMs()).map(printable).join("\n")}\n`);
     return { ...target, zone: plan.to.zone, snapshot_id: plan.snapshot?.snapshot_id ?? "" };
   });
@@ -102,8 +99,8 @@ async function recover(io: Io, targets: readonly Target[], options: RecoverOptio
     if (!await confirm(io, question)) throw new CommandFailure("Nothing was recovered");
   }
   const created = await forEach(planned, async ({ id, name, ...json }, errorPrefix) => {
-    const { space_id } = await remote.read({ method: "POST", path: `${addressOf(id)}/recover`, json, errorPrefix });
-    return { id: String(space_id), name, ...json };
+    const { space_id } = await remote.request("POST /api/spaces/:id/recover", { id, json, errorPrefix });
+    return { id: space_id, name, ...json };
   });
   const recovered = await forEach(created, async ({ id, ...space }) => {
     const isEmpty = space.snapshot_id === "", verb = options.wait || isEmpty ? "Recovered" : "Recovering";

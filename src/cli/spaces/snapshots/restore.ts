@@ -7,7 +7,7 @@ import { confirm } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
 import { followProgress } from "../progress.ts";
-import { addressOf, settled } from "../space.ts";
+import { settled } from "../space.ts";
 
 const CONSEQUENCES = "The space's own volumes are replaced, and the current ones are kept for --undo.\n" +
   "Its container is recreated, so files outside volumes are lost.\n";
@@ -73,13 +73,15 @@ async function restore(
       throw new CommandFailure("The space was not restored");
     }
   }
-  const { restore_id } = await remoteOf(io).read({
-    method: "POST",
-    path: `${addressOf(name)}/restore${undo ? "/undo" : ""}`,
-    json: { snapshot_id: snapshot, path, force },
-    isStream: true, // Looking up a path in a large snapshot can outlast the usual timeout.
-    errorPrefix,
-  });
+  const { restore_id } = await remoteOf(io).request(
+    undo ? "POST /api/spaces/:id/restore/undo" : "POST /api/spaces/:id/restore",
+    {
+      id: name,
+      json: { snapshot_id: snapshot, path, force },
+      isStream: true, // Looking up a path in a large snapshot can outlast the usual timeout.
+      errorPrefix,
+    },
+  );
   const report = await (wait ? awaitRestore(io, name, errorPrefix) : readReport(io, name));
   if (report.restore_id !== restore_id) {
     throw new CommandFailure(`${errorPrefix}: another request replaced the restore`);
@@ -91,7 +93,7 @@ async function restore(
 async function awaitRestore(io: Io, name: string, errorPrefix: string): Promise<RestoreReport> {
   const remote = remoteOf(io), report = await followProgress(io, () => readReport(io, name));
   if (report.phase === "failed") throw new CommandFailure(printable(`${errorPrefix}: ${report.reason}`));
-  const space = await remote.read({ path: addressOf(name), errorPrefix });
+  const space = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
   if (space.state === "starting") {
     await settled(remote, io, {
       name,
@@ -113,8 +115,8 @@ export async function awaitSeed(io: Io, { id, name }: { id: string; name: string
 }
 
 function readReport(io: Io, name: string): Promise<RestoreReport> {
-  return remoteOf(io).read<RestoreReport>({
-    path: `${addressOf(name)}/restore`,
+  return remoteOf(io).request("GET /api/spaces/:id/restore", {
+    id: name,
     errorPrefix: `Cannot get the restore status of space "${name}"`,
   });
 }

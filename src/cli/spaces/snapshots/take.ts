@@ -1,12 +1,10 @@
 import { Command } from "commander";
 import { printable } from "../../../base/mod.ts";
-import type { SnapshotReport } from "../../../runtime/snapshots/mod.ts";
 import { remoteOf } from "../../client/remote.ts";
 import { CommandFailure } from "../../failure.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
 import { followProgress } from "../progress.ts";
-import { addressOf } from "../space.ts";
 
 /** Creates `knot spaces snapshot`. */
 export function snapshotCommand(io: Io): Command {
@@ -17,13 +15,15 @@ export function snapshotCommand(io: Io): Command {
     .option("--json", "print the status, with the snapshot's ID, as JSON")
     .action(async (name: string, { wait, json }: { wait: boolean; json?: true }) => {
       const remote = remoteOf(io), errorPrefix = `Cannot take a snapshot of space "${name}"`;
-      const request = { path: `${addressOf(name)}/snapshot`, errorPrefix };
-      const requested = await remote.read<SnapshotReport>({ ...request, method: "POST" });
-      const report = wait ? await followProgress(io, () => remote.read<SnapshotReport>(request)) : requested;
+      const request = { id: name, errorPrefix };
+      const requested = await remote.request("POST /api/spaces/:id/snapshot", request);
+      const report = wait
+        ? await followProgress(io, () => remote.request("GET /api/spaces/:id/snapshot", request))
+        : requested;
       if (report.phase === "failed") throw new CommandFailure(printable(`${errorPrefix}: ${report.reason}`));
       if (json) printJson(io, report);
       else io.stdout(`${wait ? printable(report.message) : "Requested a snapshot"} of space "${name}"\n`);
-      const warning = wait && (await remote.read({ path: addressOf(name), errorPrefix })).snapshot_warning;
-      if (warning) io.stderr(`Warning: ${printable(String(warning))}\n`);
+      const warning = wait && (await remote.request("GET /api/spaces/:id", request)).snapshot_warning;
+      if (warning) io.stderr(`Warning: ${printable(warning)}\n`);
     });
 }
