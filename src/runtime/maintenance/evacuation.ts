@@ -182,10 +182,13 @@ export class Evacuation {
   async #follow(move: DrainMove): Promise<Outcome> {
     const { moves, nodeId } = this.#deps, { spaceId: id } = move;
     let report = await moves.report(this.#require(id));
-    for (; report?.move_id === move.id && isInProgress(report); report = await moves.report(this.#require(id))) {
+    for (; report !== undefined && isInProgress(report); report = await moves.report(this.#require(id))) {
       this.#context.reportSpace(id, { status: "moving", message: report.message }, report.progress);
       const space = this.#require(id);
-      if (this.#context.isCancelled() && space.move_cancelled !== move.id) await moves.cancel(OPERATOR, space);
+      if (this.#context.isCancelled()) {
+        if (report.move_id !== move.id) break;
+        if (space.move_cancelled !== move.id) await moves.cancel(OPERATOR, space);
+      }
       await this.#pause(id);
     }
     delete this.#state.move;

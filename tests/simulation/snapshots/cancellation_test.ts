@@ -1,0 +1,151 @@
+import assert from "node:assert/strict";
+import { OPERATOR, Permission } from "../../../src/model/accounts/mod.ts";
+import { isOngoing, type Operation, operationsOf } from "../../../src/model/spaces/mod.ts";
+import { SnapshotCluster } from "./cluster.ts";
+
+function operationOf(cluster: SnapshotCluster, kind: Operation["kind"], name = "shop"): Operation {
+  return operationsOf(cluster.hosts[1].disk, cluster.space(name)).find((operation) => operation.kind === kind)!;
+}
+
+function cancel(cluster: SnapshotCluster, kind: Operation["kind"], name = "shop") {
+  return cluster.during(
+    cluster.entry.operations.cancel(OPERATOR, cluster.space(name), operationOf(cluster, kind, name).id),
+  );
+}
+
+/** Counts the volumes and the workers of the first host. */
+async function contentsOf(cluster: SnapshotCluster): Promise<{ volumes: number; workers: number }> {
+  const [engine] = cluster.hosts[0].engines;
+  const [volumes, workers] = await cluster.during(
+    Promise.all([engine.volumes({}), engine.containers({ "knot.worker": "true" })]),
+  );
+  return { volumes: volumes.filter(({ labels }) => labels["knot.space"]).length, workers: workers.length };
+}
+
+for (const isWhole of [true, false]) {
+  const subject = isWhole ? "a whole restore" : "the restore of a path";
+  Deno.test(`${subject} that is cancelled at any moment either changes nothing or completes, and says which`, async () => {
+    using cluster = await SnapshotCluster.start();
+    const snapshot_id = await cluster.save("saved"), [{ directories: [directory] }] = await cluster.snapshots();
+    const input = { snapshot_id, path: isWhole ? undefined : directory }, outcomes = new Set<string>();
+    for (let delayMs = 0; !outcomes.has("done saved"); delayMs += 2_000) {
+      cluster.write("newer");
+      const { volumes } = await contentsOf(cluster);
+      await cluster.during(cluster.entry.snapshots.requests.restore(OPERATOR, cluster.space(), input));
+      await cluster.pass(delayMs);
+      await cancel(cluster, "restore");
+      await cluster.settle();
+      const { phase } = operationOf(cluster, "restore");
+      outcomes.add(`${phase} ${cluster.read()}`);
+      if (phase === "cancelled") assert.equal((await contentsOf(cluster)).volumes, volumes);
+      else assert.ok(phase === "done" && delayMs > 0);
+    }
+    assert.deepEqual([...outcomes], ["cancelled newer", "done saved"]);
+    assert.match(JSON.stringify(await cancel(cluster, "restore")), /has already finished/);
+  });
+}
+
+Deno.test("the right snapshot can be restored immediately after the wrong one is cancelled", async () => {
+  using cluster = await SnapshotCluster.start();
+  const { requests } = cluster.entry.snapshots,
+    wrong = await cluster.save("wrong"),
+    right = await cluster.save("right");
+  cluster.write("newer");
+  await cluster.during(requests.restore(OPERATOR, cluster.space(), { snapshot_id: wrong }));
+  await cluster.until(() => cluster.space().restore_state?.filling !== undefined);
+  await cancel(cluster, "restore");
+  await cluster.settle(requests.restore(OPERATOR, cluster.space(), { snapshot_id: right }));
+  assert.deepEqual([cluster.read(), (await contentsOf(cluster)).volumes], ["right", 2]);
+  await cluster.settle(requests.undo(OPERATOR, cluster.space()));
+  assert.equal(cluster.read(), "newer");
+});
+
+Deno.test("a host that was down when its work was cancelled ends that work, and cleans up", async () => {
+  using cluster = await SnapshotCluster.start();
+  const { requests } = cluster.entry.snapshots,
+    snapshot_id = await cluster.save("saved"),
+    [engine] = cluster.hosts[0].engines;
+  const starts = {
+    snapshot: () => requests.snapshot(OPERATOR, cluster.space()),
+    restore: () => requests.restore(OPERATOR, cluster.space(), { snapshot_id }),
+  };
+  cluster.write("newer");
+  for (const kind of ["snapshot", "restore"] as const) {
+    await cluster.during<unknown>(starts[kind]());
+    await cluster.until(() => engine.runningSpecs().some(({ name }) => name.startsWith(`knot-${kind}`)));
+    cluster.setAlive(0, false);
+    await cancel(cluster, kind);
+    const report = (await cluster.during(cluster.entry.operations.report(cluster.space()))).find(isOngoing)!;
+    assert.equal(report.message, `Waiting for the space's host, which is unreachable, to cancel the ${kind}`);
+    cluster.setAlive(0, true);
+    await cluster.settle();
+    assert.deepEqual([operationOf(cluster, kind).phase, cluster.read()], ["cancelled", "newer"]);
+    assert.deepEqual(await contentsOf(cluster), { volumes: 1, workers: 0 });
+  }
+});
+
+Deno.test("a database from the middle of a restore does not delete the volumes that the space has used since", async () => {
+  using cluster = await SnapshotCluster.start();
+  const snapshot_id = await cluster.save("saved"), [engine] = cluster.hosts[0].engines;
+  await cluster.during(cluster.entry.snapshots.requests.restore(OPERATOR, cluster.space(), { snapshot_id }));
+  await cluster.until(() => cluster.space().restore_state?.filling !== undefined);
+  const [volume] = cluster.space().restore_state!.filling!.volumes,
+    rollBack = cluster.copyDataDirectories(cluster.hosts);
+  await cluster.settle();
+  cluster.write("precious");
+  await cluster.settle(cluster.entry.snapshots.requests.undo(OPERATOR, cluster.space())); // No container mounts it now.
+  await rollBack();
+  cluster.heal();
+  await cluster.settle();
+  assert.equal(new TextDecoder().decode(engine.volumeContents.get(volume)), "precious");
+});
+
+Deno.test("a snapshot that was requested before a restore saves the earlier files", async () => {
+  using cluster = await SnapshotCluster.start();
+  const { requests } = cluster.entry.snapshots, snapshot_id = await cluster.save("saved");
+  cluster.write("newer");
+  cluster.describe(cluster.hosts[0], { state: "alive" });
+  cluster.hosts[0].kill(); // The others do not notice, so both requests reach the host together.
+  await cluster.during(requests.snapshot(OPERATOR, cluster.space()));
+  await cluster.during(requests.restore(OPERATOR, cluster.space(), { snapshot_id }));
+  cluster.setAlive(0, true);
+  await cluster.settle();
+  const requested = { snapshot_id: cluster.space().snapshot_state!.handled!.snapshot_id };
+  await cluster.settle(requests.restore(OPERATOR, cluster.space(), requested));
+  assert.equal(cluster.read(), "newer");
+});
+
+Deno.test("a fork is cancelled while it waits for its source's snapshot, and never starts empty", async () => {
+  using cluster = await SnapshotCluster.start();
+  await cluster.during(cluster.entry.snapshots.requests.fork(OPERATOR, cluster.space(), { name: "copy", start: true }));
+  await cancel(cluster, "fork", "copy");
+  await cluster.until(() => operationOf(cluster, "fork", "copy").phase === "cancelled");
+  assert.ok(isOngoing(operationOf(cluster, "snapshot")));
+  await cluster.settle();
+  assert.match(cluster.space("copy").state!.reason, /no files yet.*cancelled/);
+  assert.equal((await contentsOf(cluster)).volumes, 1);
+});
+
+Deno.test("cancelling needs the permission to request, and a host that can honor it", async () => {
+  using cluster = await SnapshotCluster.start();
+  const { operations, snapshots: { requests } } = cluster.entry, snapshot_id = await cluster.save("saved");
+  const bob = { ...OPERATOR, userId: "bob", can: (permission: number) => permission === Permission.UseSpaces };
+  const id = await cluster.during(requests.restore(OPERATOR, cluster.space(), { snapshot_id }));
+  assert.equal((await operations.cancel(bob, cluster.space(), id)).kind, "forbidden");
+  assert.equal((await operations.cancel(OPERATOR, cluster.space(), "other")).kind, "not_found");
+  cluster.describe(cluster.hosts[0], { protocolMax: 4, version: "0.4.0" });
+  assert.equal(operationOf(cluster, "restore").can_cancel, false);
+  assert.match(
+    JSON.stringify(await cancel(cluster, "restore")),
+    /upgrade_required.*knot 0.5 or later on the space's host/,
+  );
+});
+
+Deno.test("the warning about failing snapshots keeps the first error", async () => {
+  using cluster = await SnapshotCluster.start();
+  await cluster.save("x".repeat(1_000));
+  for (const index of [1, 2]) cluster.stores[index]!.isFull = true;
+  await cluster.save("small");
+  const { snapshot_warning } = cluster.entry.snapshots.status.summary(cluster.space());
+  assert.match(snapshot_warning, /The first failure was: .*exceed their limit/);
+});
