@@ -112,7 +112,9 @@ function storedValue(
 ): { value?: string; protected_value?: string } {
   const before = readFields(record ?? { fields: {} }, { value: "", protected: false, protected_value: "" });
   if (!(given.isProtected ?? before.protected)) {
-    return { value: given.value, protected_value: before.protected ? "" : undefined };
+    // A merge can leave a protected value in an unprotected variable, where it would override every new value.
+    const replaces = before.protected || (before.protected_value !== "" && given.value !== undefined);
+    return { value: given.value, protected_value: replaces ? "" : undefined };
   }
   // Newly protected: encrypt the existing plaintext value.
   const text = given.value || (before.protected ? "" : before.value);

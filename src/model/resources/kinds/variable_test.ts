@@ -137,6 +137,8 @@ Deno.test("merging concurrent edits cannot expose a protected value", async () =
   const merged = there.variables.get(OPERATOR, id)!;
   assert.notEqual(merged.value, "secret");
   assert.ok(!merged.protected && merged.value === "open");
+  await there.variables.update(OPERATOR, id, { value: "replaced" });
+  assert.deepEqual(Object.values(there.resources.variableValues()), ["replaced"]);
 });
 
 Deno.test("a value that was edited while another server protected it is not shown", async () => {
