@@ -35,8 +35,6 @@ const CAPABILITIES = {
   sign_in_age: SINCE_0_4,
   /** Places no space on a cordoned server, and takes part in drains. */
   cordon: SINCE_0_4,
-  /** Records removed grants beside their lists, so that a merge cannot restore them. */
-  revocations: SINCE_0_5,
   /** Announces digests of its cluster-wide settings, and of its `server.encrypt` keys. */
   compared_settings: SINCE_0_5,
   /** Keeps earlier versions of templates, variables, roles and groups, and answers queries for them. */

@@ -46,8 +46,8 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
     other: `username ${QUOTAS} quota_groups preferred_shell timezone github_username git_name git_email dotfiles_repo
       starred last_login_at oidc_email oidc_created`,
   },
-  role: { lists: { permissions: PERMISSION_LIST }, other: "name" },
-  group: { other: `name ${QUOTAS}` },
+  role: { lists: { permissions: PERMISSION_LIST }, other: "name former_ids" },
+  group: { other: `name former_ids ${QUOTAS}` },
   template: {
     lists: { max_port_visibility: VISIBILITY },
     sets: "groups zones",
@@ -58,9 +58,13 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
       disable_user_activity disable_snapshots require_update compute_units storage_units max_uptime max_uptime_unit
       idle_timeout_minutes schedule_enabled schedule auto_start custom_fields ports startup_script_id health_check_type
       health_check_config health_check_skip_ssl_verify health_check_timeout health_check_interval
-      health_check_max_failures health_check_auto_restart shutdown_script_id setup_timeout_seconds`,
+      health_check_max_failures health_check_auto_restart shutdown_script_id setup_timeout_seconds former_ids`,
   },
-  template_variable: { sets: "zones", values: "value protected protected_value", other: "name restricted local" },
+  template_variable: {
+    sets: "zones",
+    values: "value protected protected_value",
+    other: "name restricted local former_ids",
+  },
   session: { values: "user_id token_hash expires_at", epochs: "password_stamp epoch", other: "ip user_agent" },
   api_token: {
     lists: { scopes: SCOPE_LIST },

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { writeAsOld } from "../../../tests/fakes/old_member.ts";
 import { sshKey } from "../../../tests/fakes/ssh_key.ts";
 import {
   type AccountsFixture,
@@ -6,7 +7,7 @@ import {
   CALLER,
   PASSWORD,
 } from "../../../tests/support/in_process/accounts_fixture.ts";
-import { encodeValue, formatTimestamp, linkEpoch, type Value } from "../../cluster/records/mod.ts";
+import { linkEpoch } from "../../cluster/records/mod.ts";
 import { oidcIdentityFields, OPERATOR, parseAuthorizedKeys, Permission } from "../accounts/mod.ts";
 
 const { ManageTemplates, UseSpaces, UseWebTerminal } = Permission;
@@ -25,16 +26,6 @@ async function partitioned(
   await clock.advance(1_000);
   await second();
   node.accept(ofFirst);
-}
-
-/** Delivers a write of knot 0.4, which changes only the registers that it knows. */
-async function writeAsOld({ node, clock }: AccountsFixture, kind: string, id: string, fields: Record<string, Value>) {
-  await clock.advance(1_000);
-  const timestamp = formatTimestamp({ ms: clock.wallMs(), counter: 0, node: "4".repeat(32) });
-  const registers = Object.entries(fields).map(([name, value]) =>
-    [name, { timestamp, value: encodeValue(value) }] as const
-  );
-  node.accept([{ kind, id, fields: new Map(registers), sets: new Map() }]);
 }
 
 async function signsIn({ accounts }: AccountsFixture, password: string): Promise<boolean> {

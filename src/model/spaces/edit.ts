@@ -58,7 +58,8 @@ export async function editSpace(
     const wanted = { ...NEVER_STARTED, request: newRequestId(deps.entropy) };
     Object.assign(fields, { node_id: host.node_id, zone: host.zone, wanted });
   }
-  const change = { op: "update", kind: "space", id: space.space_id, fields, version } as const;
+  const base = { fields: {}, sets: {} }; // Marks the write as a user's save, which dismisses withheld grants.
+  const change = { op: "update", kind: "space", id: space.space_id, fields, base, version } as const;
   const outcome = updated(await node.write([change], write));
   if (outcome.kind === "updated" && outcome.version !== space.version) auditSpace(deps, principal, "Update", space);
   return outcome;
