@@ -11,6 +11,7 @@ export interface FilterOptions {
   readonly server?: string;
   readonly zone?: string;
   readonly state?: string;
+  readonly status?: string;
   readonly outdated?: true;
   readonly unusedFor?: string;
   readonly usedWithin?: string;
@@ -22,7 +23,8 @@ export function addFilterOptions(command: Command): Command {
     .option("--template <NAME>", "only spaces of this template")
     .option("--server <NAME>", "only spaces on this server, by hostname or ID")
     .option("--zone <ZONE>", "only spaces in this zone")
-    .option("--state <STATE>", "running, stopped, starting, stopping, failed or waiting")
+    .option("--status <STATUS>", "only spaces that are listed as this, such as setup_failed; problem for any problem")
+    .option("--state <STATE>", "only spaces whose container is running, stopped, starting, stopping, failed or waiting")
     .option("--outdated", "only spaces with an available update")
     .option("--unused-for <TIME>", "only spaces not used for this long, such as 12h, 30d or 2w")
     .option("--used-within <TIME>", "only spaces used within this time");
@@ -30,8 +32,8 @@ export function addFilterOptions(command: Command): Command {
 
 /** Returns the given options of {@link addFilterOptions} under their API names. */
 export function filterOf(options: FilterOptions): Record<string, string> {
-  const { template, server, zone, state, outdated, unusedFor: unused_for, usedWithin: used_within } = options;
-  const given = Object.entries({ template, server, zone, state, outdated, unused_for, used_within })
+  const { template, server, zone, state, status, outdated, unusedFor: unused_for, usedWithin: used_within } = options;
+  const given = Object.entries({ template, server, zone, state, status, outdated, unused_for, used_within })
     .filter(([, value]) => value !== undefined);
   // The API ignores an empty filter, so an unset shell variable would select more spaces.
   const [empty] = given.find(([, value]) => value === "") ?? [];
@@ -54,6 +56,9 @@ export async function findSpaces(
   const spaces = rowsOf(await list(allUsers ? {} : { user_id: String(user_id) }));
   if (isFiltered && spaces.some((space) => !("last_used_at" in space))) {
     throw new CommandFailure(`${errorPrefix}: the server needs knot 0.4 or later to apply filters`);
+  }
+  if ("status" in filter && spaces.some((space) => !("status" in space))) {
+    throw new CommandFailure(`${errorPrefix}: the server needs knot 0.5 or later to filter by status`);
   }
   if (isFiltered && !allUsers && user === undefined) {
     // An admin who checks a rollout must not mistake their own list for everyone's.

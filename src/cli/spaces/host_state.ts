@@ -7,8 +7,9 @@ export function hasLostHost({ host_state }: Fields): boolean {
   return host_state === "unreachable" || host_state === "removed";
 }
 
-/** Formats a space's state. A space on a lost host is never shown as running. */
+/** Formats a space's derived status. For a server before 0.5, it is the state unless the host is lost. */
 export function stateCell(space: Fields): string {
+  if (space.status !== undefined) return String(Object(space.status).code);
   const isStale = hasLostHost(space) && ["running", "starting", "stopping"].includes(String(space.state));
   return isStale ? "unreachable" : String(space.state);
 }

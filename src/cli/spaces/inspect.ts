@@ -66,7 +66,8 @@ export function showCommand(io: Io): Command {
       if (json) return printJson(io, space);
       warnOfVolumeLoss(io, space);
       const shown = ["name", "state", "reason", "template_name", "zone", "node_hostname", "description", "started_at"];
-      const cells: Fields = { ...space, state: stateCell(space), node_hostname: serverCell(space) };
+      const { reason = space.reason } = Object(space.status);
+      const cells: Fields = { ...space, state: stateCell(space), reason, node_hostname: serverCell(space) };
       const rows = shown.map((field) => [`${field}:`, timeCell(String(cells[field] ?? ""))]);
       const { status = "none", error } = Object(space.setup);
       if (space.repo) rows.push(["repo:", `${space.repo} ${space.branch}`.trim()]);
@@ -79,8 +80,9 @@ export function showCommand(io: Io): Command {
 
 /** Lists the conditions that may need the user's attention. */
 function noticeRows(space: Fields, name: string): string[][] {
+  const hasProblem = ["warning", "error"].includes(Object(space.status).severity);
   const notices = {
-    health: space.health_known && (space.healthy ? "healthy" : "unhealthy"),
+    health: space.health_known && (!space.healthy ? "unhealthy" : hasProblem ? "the check passes" : "healthy"),
     update: space.update_available && `${updateCell(space)}: run knot spaces update ${name}`,
     update_failed: space.update_failed,
     last_used_at: space.last_used_at && timeCell(String(space.last_used_at)),

@@ -57,7 +57,7 @@ export const CONFLICTS = {
   fork: VOLUME_ACCESSES,
   /** The rest of the space is unaffected, so its programs keep running. */
   path_restore: [...VOLUME_ACCESSES, "sftp"],
-  /** A rebuild supersedes a setup. */
+  /** Also the rest of a rebuild that has replaced the container. A rebuild supersedes it. */
   setup: ["setup"],
   /** A file that is copied into the old dev container would be lost with it. */
   rebuild: ["setup", "rebuild", "write_files", "sftp"],
@@ -105,7 +105,8 @@ function operationsInProgress(node: Pick<Node, "get">, space: Space): RecordedOp
   return recordedOperations(node, space).filter((operation) => isOngoing(operation) && !isCancelling(space, operation));
 }
 
-function rowOf({ restore }: Space, { kind }: RecordedOperation): keyof typeof CONFLICTS {
+function rowOf({ restore, setup }: Space, { kind, phase }: RecordedOperation): keyof typeof CONFLICTS {
+  if (kind === "rebuild" && phase === "running" && setup.rebuild === "replaced") return "setup";
   if (kind === "recovery") return "fork";
   return kind === "restore" && restore?.action.kind === "path" ? "path_restore" : kind;
 }

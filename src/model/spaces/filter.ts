@@ -9,6 +9,7 @@ import { lastUseOf } from "./last_use.ts";
 import type { QuotaDeps } from "./quota.ts";
 import { formerHostnameOf } from "./server_record.ts";
 import { type Space, type SpaceStatus, statusOf } from "./space.ts";
+import { isProblem, STATUSES, statusReader } from "./status.ts";
 import { isOutdated } from "./updates.ts";
 
 /** The values of the `state` filter. */
@@ -34,6 +35,8 @@ export const SpaceFilter = z.object({
   server: name.describe("Hostname or ID of the host"),
   zone: name,
   state: emptyAsOmitted(z.enum(SPACE_STATUSES)),
+  status: emptyAsOmitted(z.enum(["problem", ...Object.keys(STATUSES)]))
+    .describe('The code of the derived status, or "problem" for any warning or error'),
   outdated: emptyAsOmitted(z.union([z.boolean(), z.enum(["true", "false"])], "must be true or false")),
   unused_for: duration.describe("Neither used nor created within this time, such as 12h, 30d or 2w"),
   used_within: duration.describe("Used within this time"),
@@ -57,7 +60,7 @@ export function filterSpaces(
   const { node, resources: { templates } } = deps;
   const checked = check(SpaceFilter, input);
   if (!checked.ok) return { kind: "invalid", fields: checked.fields };
-  const { template, server, zone, state, outdated, unused_for, used_within } = checked.value;
+  const { template, server, zone, state, status, outdated, unused_for, used_within } = checked.value;
   const conditions: Array<(space: Space) => boolean> = [];
   if (template !== undefined) {
     const id = templates.get(OPERATOR, template)?.id, matches = (space: Space) => space.template_id === id;
@@ -85,6 +88,10 @@ export function filterSpaces(
   if (unused_for) conditions.push((space) => (lastUseOf(space) ?? space.created_at_ms) <= agoMs(unused_for));
   if (used_within) conditions.push((space) => (lastUseOf(space) ?? -Infinity) > agoMs(used_within));
   if (state !== undefined) conditions.push((space) => shownStatusOf(node, space) === state);
+  if (status !== undefined) {
+    const derive = statusReader(node);
+    conditions.push((space) => status === "problem" ? isProblem(derive(space)) : derive(space).code === status);
+  }
   if (outdated !== undefined) conditions.push((space) => String(isOutdated(deps, space)) === String(outdated));
   return spaces.filter((space) => conditions.every((matches) => matches(space)));
 }

@@ -2,7 +2,7 @@
 import type { Node, Value } from "../../cluster/node/mod.ts";
 import { splitRepositoryUrl } from "../resources/mod.ts";
 import { setupInputs } from "./setup.ts";
-import { encodeSetup } from "./setup_state.ts";
+import { NEVER_RUN } from "./setup_state.ts";
 import type { Space } from "./space.ts";
 
 /** Far more transfers than happen between two starts. */
@@ -35,7 +35,7 @@ export function handoverFields(
     former_owners: [...space.former_owners, owner].filter(({ user_id }) => user_id !== recipientId)
       .slice(-FORMER_OWNERS_MAX),
     // An error can quote the output of the owner's scripts. See also `awaitsHandover()`.
-    setup: encodeSetup({ ...setup, start: "", status: "none", step: "", error: "" }),
+    setup: { ...NEVER_RUN, request: setup.request, directory: setup.directory, completed: setup.completed },
     // The new owner's history is empty, so a snapshot is due after the handover.
     ...snapshot_state && { snapshot_state: { ...snapshot_state, at_ms: 0, saved_stop_ms: 0, error: "", failures: 0 } },
   };

@@ -46,7 +46,8 @@ export { type TemplateUsage, templateUsage } from "./template_usage.ts";
 export { isSharedWith, PORT_VISIBILITIES, type PortVisibility, type Share, shareElement } from "./shares.ts";
 export { extendSpace, IdleExtension, idleStatusOf, idleWarningText } from "./idle.ts";
 export { editableFields, mergeSpaceEdit } from "./conditional_update.ts";
-export { isSetupDue, rebuildDevContainer, retrySetup, setupInputs, setupOf, startId } from "./setup.ts";
+export * from "./setup.ts";
+export { rebuildDevContainer, retrySetup } from "./setup_requests.ts";
 export {
   encodeSetup,
   SETUP_STEP_TITLES,
@@ -72,5 +73,7 @@ export { FILTER_NAMES, SPACE_STATUSES } from "./filter.ts";
 export { lastUseOf, LastUseRecorder } from "./last_use.ts";
 export { ShareIndex } from "./share_index.ts";
 export { checkTemplateAccess, describeLostAccess, receivesTemplateValues } from "./template_access.ts";
+export { currentReasonOf, reasonOf, RESTART_NOTICE, SCHEDULE_CLOSED } from "./reason.ts";
+export * from "./status.ts";
 export { isUpdating } from "./updates.ts";
 export { awaitsHandover } from "./handover.ts";

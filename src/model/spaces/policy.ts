@@ -1,13 +1,13 @@
 import { OPERATOR } from "../accounts/mod.ts";
 import { type Clock, normalizeTimezone } from "../../base/mod.ts";
 import { isGone } from "../../cluster/node/mod.ts";
-import { isFrozenByMove } from "./move.ts";
+import { whyBlocked } from "./reason.ts";
 import type { Template } from "../resources/mod.ts";
 import { fitsComputeQuota, type QuotaDeps, quotaOf } from "./quota.ts";
 import { ALWAYS_OPEN, type DaySchedule, scheduleAt, type ScheduleWindow } from "./schedule.ts";
 import { detailsOf, type Space } from "./space.ts";
 import { isUpdateRequired } from "./updates.ts";
-import { blockedByRestore, isRecovered } from "./snapshot_state.ts";
+import { isRecovered } from "./snapshot_state.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = { minute: 60_000, hour: 3_600_000, day: 86_400_000 };
 /** Schedules have a resolution of one minute, so a smaller clock difference does not matter. */
@@ -51,9 +51,7 @@ export class RunPolicies {
     const { template_id, user_id } = space;
     const { resources } = this.#deps;
     const template = resources.templates.get(OPERATOR, template_id);
-    const blocked = isFrozenByMove(space)
-      ? "The space is being moved to another server."
-      : blockedByRestore(space) ?? this.#blockedReason(user_id);
+    const blocked = whyBlocked(this.#deps.node, space);
     const unlimited: RunPolicy = {
       blocked,
       schedule: ALWAYS_OPEN,
@@ -90,14 +88,6 @@ export class RunPolicies {
     const window = this.#windows.bySchedule.get(key) ?? scheduleAt(schedule, { nowMs, timezone });
     this.#windows.bySchedule.set(key, window);
     return window;
-  }
-
-  /** An owner whose record has not been replicated here yet blocks nothing. */
-  #blockedReason(userId: string): string | undefined {
-    const { node } = this.#deps;
-    const owner = node.get("user", userId);
-    if (owner?.fields.active === false) return "The owner's account is deactivated.";
-    return owner === undefined && node.isKnown("user", userId) ? "The owner's account was deleted." : undefined;
   }
 }
 

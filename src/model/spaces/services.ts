@@ -6,7 +6,7 @@ export const ServiceStatus = z.object({
   image: z.string(),
   /** `starting` lasts until the first health check passes. A `failed` service is restarted automatically. */
   state: z.enum(["starting", "running", "unhealthy", "failed", "stopped"]),
-  /** Why the service is unhealthy or has failed; otherwise "". */
+  /** Why the service is unhealthy, has failed or is in a crash loop; otherwise "". */
   reason: z.string(),
 });
 

@@ -1,12 +1,8 @@
-import { type Accounts, auditEventOf, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import { readFields } from "../../cluster/records/mod.ts";
-import { authorize } from "./authorize.ts";
-import type { SetupStep, SetupSummary } from "./setup_state.ts";
-import { isDevContainerSpace, type Space, statusOf } from "./space.ts";
-import { RebuildRequest } from "./devcontainer.ts";
+import type { SetupState, SetupStep, SetupSummary } from "./setup_state.ts";
+import { isDevContainerSpace, type Space } from "./space.ts";
 import { receivesTemplateValues } from "./template_access.ts";
-import { check } from "../../base/mod.ts";
 
 /** Identifies the current start of a space's container. Undefined unless the container is running. */
 export function startId({ state }: Pick<Space, "state">): string | undefined {
@@ -22,13 +18,13 @@ export function setupInputs(node: Pick<Node, "get">, space: Space): Readonly<Rec
     on_start_script: "",
   });
   const { dotfiles_repo } = readFields(node.get("user", space.user_id) ?? absent, { dotfiles_repo: "" });
-  const isNested = isDevContainerSpace(space), { rebuild, setup, setup_request } = space;
-  const rebuilds = isNested && rebuild?.request === setup_request && setup.request !== setup_request;
+  const isNested = isDevContainerSpace(space);
+  const rebuilds = isSetupDue(space) ? isRebuildDue(space) : isNested && space.setup.rebuild === "replacing";
   return {
     git: isNested ? dotfiles_repo : space.repo || dotfiles_repo, // A runner clones with its own Git.
     clone: space.clone_url,
     devcontainer: isNested && !rebuilds ? "start" : "",
-    rebuild: !rebuilds ? "" : rebuild.no_cache ? "rebuild --no-cache" : "rebuild",
+    rebuild: rebuilds ? "rebuild" : "",
     lifecycle: isNested ? "lifecycle" : "",
     dotfiles: dotfiles_repo,
     create: template.on_create_script.trim(),
@@ -42,72 +38,31 @@ export function isSetupDue(space: Space): boolean {
   return start !== undefined && (space.setup.start !== start || space.setup.request !== space.setup_request);
 }
 
+/** Checks whether the host has yet to begin a requested rebuild. */
+export function isRebuildDue(space: Space): boolean {
+  const { rebuild, setup, setup_request } = space;
+  return isDevContainerSpace(space) && rebuild?.request === setup_request && setup.request !== setup_request;
+}
+
 /** Summarizes the setup of a space, on any server. */
 export function setupOf(node: Pick<Node, "get">, space: Space): SetupSummary {
-  const { status, step, error, directory, start } = space.setup;
+  const { status, step, error, directory, start, first_failure } = space.setup;
   const isDue = start === "" || isSetupDue(space);
-  if (!isDue) return { status, step, error, directory };
+  const first_error = status === "failed" && first_failure?.error;
+  if (!isDue) return { status, step, error, directory, ...first_error && first_error !== error && { first_error } };
   const hasSteps = Object.values(setupInputs(node, space)).some((input) => input !== "");
   return { status: hasSteps ? "pending" : "none", step: "", error: "", directory };
 }
 
-interface SetupRequestDeps {
-  readonly node: Node;
-  readonly accounts: Pick<Accounts, "audit">;
+/**
+ * Checks whether the latest run left a space completely set up. A rebuild that was cancelled before its commit point
+ * changes nothing, so the run before it counts.
+ */
+export function isSetUp({ status, cancelled, rebuild, was_ready }: SetupState): boolean {
+  return status === "succeeded" || status === "none" || (cancelled && rebuild === "building" && was_ready);
 }
 
-/** Requests that the host of a running space rerun its setup. It never repeats a rebuild, which discards files. */
-export function retrySetup(deps: SetupRequestDeps, principal: Principal, space: Space): Promise<UpdateOutcome> {
-  return requestSetup(deps, principal, space, null);
-}
-
-/** Requests that the host of a running space rebuild its dev container, given a {@link RebuildRequest}. */
-export async function rebuildDevContainer(
-  deps: SetupRequestDeps,
-  principal: Principal,
-  space: Space,
-  input: unknown,
-): Promise<UpdateOutcome> {
-  const checked = check(RebuildRequest, input);
-  return checked.ok
-    ? await requestSetup(deps, principal, space, checked.value)
-    : { kind: "invalid", fields: checked.fields };
-}
-
-async function requestSetup(
-  { node, accounts }: SetupRequestDeps,
-  principal: Principal,
-  space: Space,
-  rebuild: { readonly no_cache: boolean } | null,
-): Promise<UpdateOutcome> {
-  // Like an update, a rebuild discards files.
-  const authorization = authorize(node, principal, space, rebuild ? "manage" : "operate");
-  if (authorization.kind !== "allowed") return authorization;
-  const { space_id: id, name } = space;
-  if (statusOf(space) !== "running") {
-    const remedy = rebuild ? "Start it first" : "Starting it also retries its setup";
-    return { kind: "wrong_state", reason: `Space "${name}" is not running. ${remedy}` };
-  }
-  if (rebuild && !isDevContainerSpace(space)) {
-    return {
-      kind: "wrong_state",
-      reason: `Space "${name}" has no dev container. To recreate its container, update the space`,
-    };
-  }
-  if (["pending", "running"].includes(setupOf(node, space).status)) {
-    return { kind: "wrong_state", reason: `The setup of space "${name}" is still running` };
-  }
-  const request = crypto.randomUUID();
-  const fields = { setup_request: request, ...rebuild && { rebuild: { ...rebuild, request } } };
-  const outcome = updated(await node.write([{ op: "update", kind: "space", id, fields }]));
-  if (outcome.kind === "updated") {
-    accounts.audit.record(
-      auditEventOf(principal, {
-        event: rebuild ? "Space Rebuild" : "Space Setup",
-        details: `${rebuild ? "Requested a rebuild" : "Retried the setup"} of space ${name}`,
-        properties: { id },
-      }),
-    );
-  }
-  return outcome;
+/** Formats why a setup failed, together with the failure that preceded its retries. */
+export function describeSetupFailure({ error, first_error }: SetupSummary): string {
+  return first_error === undefined ? error : `${error}. The first attempt: ${first_error}`;
 }

@@ -42,17 +42,33 @@ const SetupFields = z.object({
   directory: z.string(),
   /** For each completed step, a hash of the inputs with which it need not run again. */
   completed: z.record(z.string(), z.string()),
+  /** The run failed because a user cancelled or superseded it. */
+  cancelled: z.boolean().catch(false),
+  /** How far a rebuild has come; "" for any other run. `replacing` begins at its commit point. */
+  rebuild: z.enum(["", "building", "replacing", "replaced"]).catch(""),
+  /** The space was completely set up when this run began. */
+  was_ready: z.boolean().catch(false),
+  /** The first of several failed runs, until a run gets past its step. A retry often fails only because of it. */
+  first_failure: z.object({ step: z.enum([...SETUP_STEPS, ""]), error: z.string() }).nullable().catch(null),
 });
 
-/** The `setup` register of a space. Only the host writes it. */
+/**
+ * The `setup` register of a space, which describes its latest run. Only the host writes it.
+ *
+ * A run begins after each start of the space, and after each request for a retry or a rebuild. For example, a retry whose
+ * creation script is running has `status: "running"`, `step: "create"`, and the clone in `completed`.
+ */
 export type SetupState = Readonly<z.output<typeof SetupFields>>;
 
 /** Setup as users see it. `pending`: it runs as soon as the space and its host are ready. */
 export interface SetupSummary extends Pick<SetupState, "step" | "error" | "directory"> {
   readonly status: SetupState["status"] | "pending";
+  /** The error of an earlier attempt, if it differs from `error`. */
+  readonly first_error?: string;
 }
 
-const NEVER_RUN: SetupState = {
+/** The register of a space whose setup has never run. */
+export const NEVER_RUN: SetupState = {
   start: "",
   request: "",
   status: "none",
@@ -60,6 +76,10 @@ const NEVER_RUN: SetupState = {
   error: "",
   directory: "",
   completed: {},
+  cancelled: false,
+  rebuild: "",
+  was_ready: false,
+  first_failure: null,
 };
 
 /** Parses the `setup` register. */

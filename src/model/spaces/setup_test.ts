@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { connectFixture } from "../../../tests/support/in_process/connect_fixture.ts";
-import { rebuildDevContainer, retrySetup } from "./setup.ts";
+import { rebuildDevContainer, retrySetup } from "./setup_requests.ts";
 import { findSpace } from "./mod.ts";
 
 Deno.test("a retry and a rebuild are audited as different events", async () => {

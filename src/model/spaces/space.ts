@@ -244,18 +244,12 @@ function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
   };
 }
 
-/** Returns the message that explains a space's status, or "". */
-export function reasonOf({ state }: Pick<Space, "state">): string {
-  if (state === undefined || state.reason !== "" || state.update_failed === "") return state?.reason ?? "";
-  return `The update failed, so the space uses its previous container: ${state.update_failed}`;
-}
-
 /** Checks whether the template was switched after the container was created. The next start then recreates it. */
 export function hasNewTemplate({ template_id, state }: Pick<Space, "template_id" | "state">): boolean {
   return ![undefined, "", template_id].includes(state?.template_id);
 }
 
-/** The status shown to users. `waiting`: the host is unreachable and has not accepted the last request. */
+/** The API's `state`, which describes the container alone; see `DerivedStatus`. `waiting`: the host is unreachable and has not accepted the last request. */
 export type SpaceStatus = "stopped" | "starting" | "running" | "stopping" | "failed" | "waiting";
 
 /** Derives the status from the desired and the observed state. */

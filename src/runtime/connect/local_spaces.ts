@@ -2,7 +2,7 @@ import type { Login } from "../agent/mod.ts";
 import { type Clock, pause } from "../../base/mod.ts";
 import type { DriverInstance, DriverRegistry } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { findSpace, hasNewOwner, type Space, statusOf, waitForChange } from "../../model/spaces/mod.ts";
+import { currentReasonOf, findSpace, hasNewOwner, type Space, statusOf, waitForChange } from "../../model/spaces/mod.ts";
 import { ConnectError, type ExecRequest, type LocalSpace, spaceMoved } from "./connection.ts";
 import { agentLogin, drainProcesses, launch, type LaunchDefaults, type LaunchedProcess } from "./launch.ts";
 
@@ -65,7 +65,8 @@ export class LocalSpaces {
       const hasDriver = drivers.available.some(({ name }) => name === space.state?.engine);
       if (status === "starting") await waitForChange(node, spaceId, { clock, signal });
       else if (status !== "running") {
-        throw space.state?.reason ? new ConnectError("not_running", space.state.reason) : notRunning(space);
+        const reason = space.state?.reason && currentReasonOf(node, space);
+        throw reason ? new ConnectError("not_running", reason) : notRunning(space);
       } else if (!hasDriver && clock.monotonicMs() < deadlineMs) await pause(clock, DRIVER_POLL_MS, signal);
       else return this.get(spaceId);
     }

@@ -12,5 +12,5 @@ export { type DriverInstance, DriverRegistry } from "./registry.ts";
 export { openSchedulers } from "./open_scheduler.ts";
 export { hostRoutes } from "./docker/subnets.ts";
 export type { NetworkSettings } from "./docker/user_networks.ts";
-export { DEVCONTAINER_SCRIPT } from "./docker/runner/scripts.ts";
+export { devContainerScript } from "./docker/runner/scripts.ts";
 export { splitLines } from "./scheduler/lines.ts";

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type ObservedState, type SetupState, startId } from "../../model/spaces/mod.ts";
+import { NEVER_RUN as NEW } from "../../model/spaces/setup_state.ts";
 import { type PlanInputs, planSetup } from "./plan.ts";
 
 const ALL: PlanInputs = {
@@ -15,7 +16,6 @@ const ALL: PlanInputs = {
   },
   isCloneMissing: false,
 };
-const NEW: SetupState = { start: "", request: "", status: "none", step: "", error: "", directory: "", completed: {} };
 const running = (container_id: string, since_ms: number) =>
   ({ phase: "running", container_id, since_ms }) as ObservedState;
 const FIRST = running("one", 1);

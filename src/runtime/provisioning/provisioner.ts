@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { pause } from "../../base/mod.ts";
 import type { LogLine, LogOptions } from "../drivers/mod.ts";
 import type { Value } from "../../cluster/node/mod.ts";
@@ -5,38 +6,52 @@ import { maskRepositoryUrl } from "../../model/resources/mod.ts";
 import {
   encodeSetup,
   findSpace,
+  isDevContainerSpace,
   isSetupDue,
-  type SetupState,
+  setupRunId,
   type Space,
   startId,
   statusOf,
 } from "../../model/spaces/mod.ts";
+import { inspectDevContainer, outerShell } from "./shell.ts";
 import { SetupLogs } from "./setup_logs.ts";
-import { SetupRun, type SetupRunDeps } from "./setup_run.ts";
+import { INTERRUPTIONS, SetupRun, type SetupRunDeps } from "./setup_run.ts";
 
 /** Shorter than the shortest idle timeout, so that a space is not stopped during its setup. */
 const TOUCH_INTERVAL_MS = 20_000;
+/** A dev container runs in a nested engine, which sends the host no event when it exits. */
+const DEVCONTAINER_POLL_MS = 60_000;
 const FOLLOW_INTERVAL_MS = 200;
 /** Delay before another attempt to store a status, for example on a full disk. */
 const WRITE_RETRY_MS = 5_000;
 
 /** Dependencies of {@link Provisioner}. */
-export interface ProvisionerDeps extends Omit<SetupRunDeps, "logs" | "store" | "signal"> {
+export interface ProvisionerDeps extends Omit<SetupRunDeps, "logs" | "store" | "signal" | "halt"> {
   readonly nodeId: string;
   readonly idle: { touch(spaceId: string): void };
 }
 
 interface ActiveRun {
   readonly start: string | undefined;
-  readonly controller: AbortController;
+  readonly request: string;
+  /** Aborting one of these ends the run. After `halt` it does not clean up, because the space or the server stops. */
+  readonly cancel: AbortController;
+  readonly halt: AbortController;
   readonly finished: Promise<void>;
 }
 
-/** Runs the setup of this server's spaces after each start and retry request. It never affects a space's phase. */
+/**
+ * Runs the setup of this server's spaces after each start, and after each request for a retry or a rebuild. It never
+ * affects a space's phase.
+ *
+ * A step outlives its server, because it runs in the space. After a restart, the provisioner therefore kills the step of
+ * an unfinished run before it reports that run as failed. Only a rebuild that has passed its commit point continues.
+ */
 export class Provisioner {
   readonly #deps: ProvisionerDeps;
   readonly #logs: SetupLogs;
   readonly #runs = new Map<string, ActiveRun>();
+  readonly #closing = new AbortController();
   #unsubscribe: (() => void) | undefined;
 
   constructor(deps: ProvisionerDeps) {
@@ -51,13 +66,15 @@ export class Provisioner {
       if (kind === "user") this.#refreshGitFiles(id);
     });
     for (const { id } of [...node.list("space"), ...node.list("setup_log")]) this.#check(id);
+    void this.#watchDevContainers();
   }
 
-  /** Interrupts all runs, and waits until they have stored their status. */
+  /** Interrupts all runs. They stay `running` in their records, and the next start treats them as after a crash. */
   async close(): Promise<void> {
     this.#unsubscribe?.();
     this.#unsubscribe = undefined;
-    for (const { controller } of this.#runs.values()) controller.abort();
+    this.#closing.abort();
+    for (const { halt } of this.#runs.values()) halt.abort(INTERRUPTIONS.restarted);
     await Promise.all(this.#runs.values().map(({ finished }) => finished));
   }
 
@@ -80,35 +97,54 @@ export class Provisioner {
     if (this.#unsubscribe === undefined) return;
     const space = findSpace(node, spaceId), active = this.#runs.get(spaceId);
     const start = space?.node_id === nodeId && statusOf(space) === "running" ? startId(space) : undefined;
-    if (active !== undefined) return active.start === start ? undefined : active.controller.abort();
+    if (active !== undefined) return interruptIfDue(active, space, start);
     const report = (error: unknown) => log.error("Space setup failed unexpectedly", { spaceId, error });
     if (start === undefined) environments.forget(spaceId);
     if (space === undefined) return void this.#logs.delete(spaceId).catch(report);
     this.#logs.assignToOwner(space).catch(report);
     const isDue = start !== undefined && isSetupDue(space);
     if (!isDue && (space.node_id !== nodeId || space.setup.status !== "running")) return;
-    const controller = new AbortController(), { signal } = controller;
-    const interrupted = {
-      ...space.setup,
-      status: "failed",
-      error: "Setup was interrupted by a server restart",
-    } as const;
+    const cancel = new AbortController(), halt = new AbortController();
     // Deferred, so that the run is registered before its first write triggers another check.
     const finished = Promise.resolve()
-      .then(() => isDue ? this.#run(space, signal) : interrupted)
-      .then((setup) => this.#store(spaceId, { setup: encodeSetup(setup) }, signal))
+      .then(() => this.#run(space, { signal: AbortSignal.any([cancel.signal, halt.signal]), halt: halt.signal }))
       .finally(() => this.#runs.delete(spaceId))
       .then(() => this.#check(spaceId), report);
-    this.#runs.set(spaceId, { start, controller, finished });
+    const run = { start, request: space.setup_request, cancel, halt, finished };
+    this.#runs.set(spaceId, run);
+    if (start === undefined) return halt.abort(INTERRUPTIONS.restarted);
+    interruptIfDue(run, space, start);
+    if (!isDue && ["", "building"].includes(space.setup.rebuild)) cancel.abort(INTERRUPTIONS.restarted);
   }
 
-  async #run(space: Space, signal: AbortSignal): Promise<SetupState> {
-    const store: SetupRunDeps["store"] = (fields) => this.#store(space.space_id, fields, signal);
+  async #run(space: Space, { signal, halt }: Pick<SetupRunDeps, "signal" | "halt">): Promise<void> {
+    const store: SetupRunDeps["store"] = (fields) => this.#store(space.space_id, fields, halt);
     const ended = new AbortController();
     void this.#keepAwake(space.space_id, ended.signal);
-    return await new SetupRun(space, { ...this.#deps, logs: this.#logs, store, signal }).run().finally(() =>
-      ended.abort()
-    );
+    const setup = await new SetupRun(space, { ...this.#deps, logs: this.#logs, store, signal, halt }).run()
+      .finally(() => ended.abort());
+    const isShuttingDown = this.#unsubscribe === undefined;
+    if (setup.status !== "failed" || !isShuttingDown) await store({ setup: encodeSetup(setup) });
+  }
+
+  /** Publishes dev containers that have exited or been started again outside a setup. Never rejects. */
+  async #watchDevContainers(): Promise<void> {
+    const { node, nodeId, localSpaces, clock, log } = this.#deps, { signal } = this.#closing;
+    while (await pause(clock, DEVCONTAINER_POLL_MS, signal).then(() => !signal.aborted)) {
+      for (const { id } of node.list("space").filter(({ fields }) => fields.node_id === nodeId)) {
+        const space = findSpace(node, id);
+        if (!space || !isDevContainerSpace(space) || statusOf(space) !== "running" || this.#runs.has(id)) continue;
+        try {
+          const devcontainer = await inspectDevContainer(outerShell(localSpaces.running(id)));
+          if (signal.aborted) return;
+          if (isDeepStrictEqual(devcontainer, space.devcontainer)) continue;
+          // The version keeps this from overwriting the result of a setup that has begun since.
+          await node.write([{ op: "update", kind: "space", id, version: space.version, fields: { devcontainer } }]);
+        } catch (error) {
+          log.debug("Cannot inspect a dev container", { spaceId: id, error });
+        }
+      }
+    }
   }
 
   /** Updates the Git files in a user's running spaces, so that open terminals gain and lose credentials immediately. */
@@ -137,4 +173,13 @@ export class Provisioner {
       await pause(clock, WRITE_RETRY_MS, signal);
     }
   }
+}
+
+/** Ends a run whose space has stopped, or that a user has cancelled or superseded. */
+function interruptIfDue(run: ActiveRun, space: Space | undefined, start: string | undefined): void {
+  if (space === undefined || start !== run.start) return run.halt.abort(INTERRUPTIONS.stopped);
+  const { status, rebuild, request } = space.setup;
+  if (status === "running" && rebuild === "replacing" && request === run.request) return;
+  if (space.setup_request !== run.request) run.cancel.abort(INTERRUPTIONS.superseded);
+  else if (space.setup_cancelled === setupRunId(space)) run.cancel.abort(INTERRUPTIONS.cancelled);
 }

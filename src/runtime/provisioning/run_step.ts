@@ -3,21 +3,28 @@ import type { LocalSpace } from "../connect/mod.ts";
 import {
   awaitExit,
   describeExit,
-  DEVCONTAINER_SCRIPT,
+  devContainerScript,
   feedInput,
   NoAnswerError,
   scriptOutput,
+  wasKilled,
 } from "../drivers/mod.ts";
 import { isDevContainerSpace, type SetupStep } from "../../model/spaces/mod.ts";
 import { splitRepositoryUrl } from "../../model/resources/mod.ts";
 import { CLONE_REPOSITORY, INSTALL_DOTFILES, INSTALL_GIT, KILL_STEP, RUN_STEP } from "./scripts.ts";
 import type { StepOutput } from "./setup_logs.ts";
-import { HELPER_TIMEOUT_MS, outerShell, type Shell } from "./shell.ts";
+import { HELPER_TIMEOUT_MS, manageDevContainer, outerShell, type Shell } from "./shell.ts";
+
+/** In a dev container space, these steps produce the container that the others need. */
+export const BUILD_STEPS: readonly SetupStep[] = ["clone", "devcontainer", "rebuild"];
+
+/** Removes the staging directories of `clone_library.sh`. */
+const REMOVE_PARTIAL_CLONES = 'rm -rf "${KNOT_REPO_DIR%/*}/.knot-clone-$KNOT_SPACE_ID" ~/".knot-clone-$KNOT_SPACE_ID"';
 
 /** One execution of a setup step. */
 export interface StepRun {
   readonly step: SetupStep;
-  /** The step's repository, script or runner command. */
+  /** The step's repository or script, or its arguments for `devcontainer.sh`. */
   readonly input: string;
   readonly shell: Shell;
   readonly output: StepOutput;
@@ -27,15 +34,15 @@ export interface StepRun {
 }
 
 /**
- * Runs a step as the space's user.
+ * Runs a step as the space's user, and returns its exit code.
  *
- * @returns undefined on success, or a phrase that completes the step's title
- * @throws {ConnectError | DriverError}
+ * @throws {ConnectError | DriverError} unless the step exited. It may then still be running; see {@link cleanUpStep}
  */
 export async function runStep(
   local: LocalSpace,
   { step, input, shell, output, clock, timeoutMs, signal }: StepRun,
-): Promise<string | undefined> {
+): Promise<number> {
+  signal.throwIfAborted();
   const script = scriptOf(step, input);
   const environment = [
     markerOf(local, step),
@@ -45,26 +52,25 @@ export async function runStep(
   ];
   const process = await shell({ command: ["sh", "-c", RUN_STEP, "knot-setup", step], environment });
   void feedInput(process, [new TextEncoder().encode(`${script}\n`)]);
-  try {
-    const exitCode = await awaitExit(process, { clock, timeoutMs, signal }, (chunks) => output.capture(chunks));
-    return exitCode === 0 ? undefined : describeExit(exitCode);
-  } catch (error) {
-    if (!(error instanceof NoAnswerError)) throw error;
-    if (error.ending === "cancelled") return "was interrupted because the space or its server stopped";
-    await killStep(local, step);
-    return error.phrase;
-  }
+  const exitCode = await awaitExit(process, { clock, timeoutMs, signal }, (chunks) => output.capture(chunks));
+  if (wasKilled(exitCode)) throw new NoAnswerError("killed", describeExit(exitCode));
+  return exitCode;
 }
 
-/** Kills what is left of a step, including processes that ignore SIGHUP or have left their process group. */
-export async function killStep(local: LocalSpace, step: SetupStep): Promise<void> {
-  const shells = isDevContainerSpace(local.space) ? [outerShell(local), local.exec] : [local.exec];
-  const options = {
-    operation: "end the step's processes",
-    args: [markerOf(local, step)],
-    timeoutMs: HELPER_TIMEOUT_MS,
-  };
-  for (const shell of shells) await scriptOutput(shell, KILL_STEP, options);
+/**
+ * Removes what is left of a step that did not finish: its processes, even those that ignore SIGHUP or have left their
+ * process group, and a partial clone or dev container. Idempotent.
+ *
+ * @param shell the one in which the step ran
+ */
+export async function cleanUpStep(local: LocalSpace, step: SetupStep, shell: Shell): Promise<void> {
+  const options = { operation: "clean up after the step", args: [markerOf(local, step)], timeoutMs: HELPER_TIMEOUT_MS };
+  // The runner's user cannot signal the processes of a dev container that has another user.
+  const isNested = isDevContainerSpace(local.space), entersContainer = !isNested || !BUILD_STEPS.includes(step);
+  if (isNested) await scriptOutput(outerShell(local), KILL_STEP, options);
+  if (entersContainer) await scriptOutput(local.exec, KILL_STEP, options);
+  if (step === "clone" || step === "dotfiles") await scriptOutput(shell, REMOVE_PARTIAL_CLONES, options);
+  if (step === "devcontainer" || step === "rebuild") await manageDevContainer(shell, "discard");
 }
 
 function scriptOf(step: SetupStep, input: string): string {
@@ -78,7 +84,7 @@ function scriptOf(step: SetupStep, input: string): string {
     case "devcontainer":
     case "rebuild":
     case "lifecycle":
-      return `${DEVCONTAINER_SCRIPT} ${input}`;
+      return devContainerScript(input);
     case "create":
     case "start":
       return input.replaceAll("\r\n", "\n");

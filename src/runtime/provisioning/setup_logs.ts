@@ -12,12 +12,18 @@ const LINE_CHARACTERS_MAX = 4_096;
 /** Progress bars redraw their line many times per second. */
 const PROGRESS_INTERVAL_MS = 2_000;
 
-const StoredLines = z.array(z.object({ sequence: z.number(), time: z.string(), text: z.string() })).catch([]);
+const StoredLines = z.array(
+  z.object({ sequence: z.number(), time: z.string(), text: z.string(), first: z.boolean().optional() }),
+).catch([]);
 
 const NO_OUTPUT = Object.fromEntries(SETUP_STEPS.map((step) => [step, []]));
 
 /** A line of setup output. Sequence numbers increase across all steps and runs of a space. */
-export type SetupLine = Pick<LogLine, "time" | "text"> & { readonly sequence: number };
+export type SetupLine = Pick<LogLine, "time" | "text"> & {
+  readonly sequence: number;
+  /** The line belongs to the first of its step's failed attempts. */
+  readonly first?: boolean;
+};
 
 /** The output of one run of a step: its heading and its last lines. */
 export class StepOutput {
@@ -26,6 +32,8 @@ export class StepOutput {
   #sequence: number;
   #characters = 0;
   #omitted = 0;
+  /** How the step ended. Undefined if it was interrupted. */
+  outcome: "succeeded" | "failed" | undefined;
 
   constructor(clock: Clock, lastSequence: number) {
     this.#clock = clock;
@@ -99,11 +107,16 @@ export class SetupLogs {
     const space = findSpace(this.#node, spaceId),
       stored = space && this.#ownersOutput(space),
       live = this.#live.get(spaceId);
-    return SETUP_STEPS.flatMap((step) => step === live?.step ? live.output.lines : StoredLines.parse(stored?.[step]))
-      .sort((a, b) => a.sequence - b.sequence);
+    return SETUP_STEPS.flatMap((step) => {
+      const lines = StoredLines.parse(stored?.[step]);
+      return step === live?.step ? [...lines.filter(({ first }) => first), ...live.output.lines] : lines;
+    }).sort((a, b) => a.sequence - b.sequence);
   }
 
-  /** Runs a step whose output is readable while it runs, and stores the output afterwards. */
+  /**
+   * Runs a step whose output is readable while it runs, and stores the output afterwards. It replaces the previous
+   * attempt's, except that the output of the first failure stays until the step succeeds.
+   */
   async record<T>(space: Space, step: SetupStep, run: (output: StepOutput) => Promise<T>): Promise<T> {
     const { space_id: id, user_id } = space;
     const output = new StepOutput(this.#clock, this.read(id).at(-1)?.sequence ?? 0);
@@ -111,12 +124,16 @@ export class SetupLogs {
     try {
       return await run(output);
     } finally {
+      const stored = this.#ownersOutput(space);
+      const kept = output.outcome === "succeeded" ? [] : StoredLines.parse(stored?.[step]).filter(({ first }) => first);
+      const isFirstFailure = output.outcome === "failed" && kept.length === 0;
+      const lines = [...kept, ...output.lines.map((line) => isFirstFailure ? { ...line, first: true } : line)];
       const op = this.#node.get("setup_log", id) === undefined ? "create" : "update";
       await this.#node.write([{
         op,
         kind: "setup_log",
         id,
-        fields: { ...this.#ownersOutput(space) ? {} : NO_OUTPUT, user_id, [step]: [...output.lines] },
+        fields: { ...stored ? {} : NO_OUTPUT, user_id, [step]: lines },
       }]);
       this.#live.delete(id);
     }

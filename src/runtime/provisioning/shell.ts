@@ -1,7 +1,7 @@
 /** Runs the short scripts that inspect or prepare a space. */
 import { type DevContainer, DevContainerRegister, type Space } from "../../model/spaces/mod.ts";
 import { launch, type LocalSpace } from "../connect/mod.ts";
-import { DEVCONTAINER_SCRIPT, runScript, type ScriptOptions, scriptTest } from "../drivers/mod.ts";
+import { devContainerScript, runScript, type ScriptOptions, scriptOutput, scriptTest } from "../drivers/mod.ts";
 import { REMOVE_FORMER_OWNERS } from "./scripts.ts";
 
 /** A space controls the output of its scripts, so only a plausible path is accepted. */
@@ -52,16 +52,18 @@ export function shouldInstallGit(shell: Shell, options: ProbeOptions): Promise<b
   return scriptTest(shell, condition, { ...options, operation: "check for Git", timeoutMs: HELPER_TIMEOUT_MS });
 }
 
-/** Queries a runner for its dev container. Returns null if none is running. */
-export async function inspectDevContainer(runner: Shell): Promise<DevContainer | null> {
-  const operation = "inspect the dev container";
-  const { exitCode, stdout, stderr } = await runScript(runner, `${DEVCONTAINER_SCRIPT} summary`, {
-    operation,
+/** Runs a short command of `devcontainer.sh` in a runner, and returns its output. */
+export function manageDevContainer(runner: Shell, command: "summary" | "exists" | "discard"): Promise<string> {
+  return scriptOutput(runner, 'exec bash -ec "$1"', {
+    operation: `${command === "discard" ? "remove" : "inspect"} the dev container`,
+    args: [devContainerScript(command)],
     timeoutMs: HELPER_TIMEOUT_MS,
   });
-  if (exitCode === 0) return DevContainerRegister.parse(JSON.parse(stdout.toString()));
-  if (exitCode === 1 && stderr === "") return null; // A runner that knot 0.4 started.
-  throw new Error(`Cannot ${operation}: ${stderr || `exit code ${exitCode}`}`);
+}
+
+/** Queries a runner for its dev container. Returns null if none is running. */
+export async function inspectDevContainer(runner: Shell): Promise<DevContainer | null> {
+  return DevContainerRegister.parse(JSON.parse(await manageDevContainer(runner, "summary")));
 }
 
 /**

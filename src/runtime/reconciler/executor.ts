@@ -1,9 +1,9 @@
 import { Mutex } from "../../base/mod.ts";
 import { type DriverInstance, type PrepareOptions, STOP_GRACE_PERIOD_MS } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { findSpace, type Space } from "../../model/spaces/mod.ts";
+import { findSpace, RESTART_NOTICE, type Space } from "../../model/spaces/mod.ts";
 import type { Observer } from "./observer.ts";
-import { type Action, isActive, rankInstances, RESTART_NOTICE, type Snapshot } from "./plan.ts";
+import { type Action, isActive, rankInstances, type Snapshot } from "./plan.ts";
 import type { StatusWriter } from "./status_writer.ts";
 import type { VolumeLedger, VolumeLosses } from "../volumes/mod.ts";
 import { identityOf, type Workloads } from "./workloads.ts";

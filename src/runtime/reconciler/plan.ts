@@ -1,13 +1,18 @@
 import type { Instance } from "../drivers/mod.ts";
-import type { DesiredState, Health, ObservedState, Phase, RunPolicy } from "../../model/spaces/mod.ts";
+import {
+  type DesiredState,
+  type Health,
+  type ObservedState,
+  type Phase,
+  RESTART_NOTICE,
+  type RunPolicy,
+  SCHEDULE_CLOSED,
+} from "../../model/spaces/mod.ts";
 
 /** An exit within this time of the start counts as a crash. An update can be rolled back for as long. */
 export const CRASH_WINDOW_MS = 60_000;
 /** Consecutive crashes after which a start has failed. */
 const CRASHES_MAX = 3;
-
-/** Prefix of the message that a running space keeps after a crash with a known cause. */
-export const RESTART_NOTICE = "Restarted automatically: ";
 
 const STATE_RANKS = ["running", "unknown", "pending", "stopping", "stopped", "created", "removing"];
 const DURATION_UNITS = [["day", 86_400_000], ["hour", 3_600_000], ["minute", 60_000]] as const;
@@ -97,7 +102,7 @@ export function isActive(instance: Instance | undefined): boolean {
 }
 
 function acceptRequest({ desired, state, blocked, schedule }: Snapshot, { active }: { active: boolean }): Step<never> {
-  const rejection = blocked ?? (schedule.isOpen ? undefined : "The template's schedule does not allow a start now.");
+  const rejection = blocked ?? (schedule.isOpen ? undefined : SCHEDULE_CLOSED);
   // The schedule may have started a space since its update was requested, and an update keeps the run state.
   const run = desired.run || (desired.renew && active && state?.phase === "running");
   if (!run || rejection !== undefined) {

@@ -67,6 +67,7 @@ interface Failures {
   readonly requestId: string;
   readonly sinceMs: number;
   readonly count: number;
+  readonly firstError: string | undefined;
 }
 
 /**
@@ -244,22 +245,26 @@ export class Reconciler {
     const space = observer.hostedSpace(spaceId);
     const requestId = this.#requestOf(spaceId);
     const known = this.#failures.get(spaceId);
-    const { sinceMs, count } = known?.requestId === requestId ? known : { sinceMs: clock.monotonicMs(), count: 0 };
-    this.#failures.set(spaceId, { requestId, sinceMs, count: count + 1 });
+    const previous = known?.requestId === requestId ? known : undefined;
+    const { sinceMs, count } = previous ?? { sinceMs: clock.monotonicMs(), count: 0 };
     const message = error instanceof Error ? error.message : String(error);
+    // A retry can fail only because of what the first attempt left behind. An outage of the runtime explains nothing.
+    const isOutage = error instanceof DriverError && error.kind === "unavailable";
+    const firstError = previous?.firstError ?? (isOutage ? undefined : message);
+    const reason = (firstError ?? message) === message ? message : `${firstError} (a retry failed too: ${message})`;
+    this.#failures.set(spaceId, { requestId, sinceMs, count: count + 1, firstError });
     log[count === 0 ? "warn" : "debug"]("Space reconciliation step failed", { space: spaceId, error: message });
     if (error instanceof DriverError) {
       this.#emit({ kind: "driver_error", driver: (space && observer.driverOf(space)) ?? "unknown", error });
     }
     const isPermanent = error instanceof InvalidJobError || (error instanceof DriverError && error.kind === "rejected");
     // Failing the start would stop a workload that an unreachable scheduler may be running.
-    const isSchedulerDown = error instanceof DriverError && error.kind === "unavailable" &&
-      this.#deps.claims.schedulerOf(spaceId) !== undefined;
+    const isSchedulerDown = isOutage && this.#deps.claims.schedulerOf(spaceId) !== undefined;
     const isFinal = isPermanent || (!isSchedulerDown && clock.monotonicMs() - sinceMs >= START_TIMEOUT_MS);
     try {
       // A first transient failure is not shown, because the retry usually succeeds.
       const rollsBack = space !== undefined && (isFinal || count > 0) &&
-        await status.reportFailure(space, message, { isFinal });
+        await status.reportFailure(space, reason, { isFinal });
       if (rollsBack) this.#failures.delete(spaceId);
     } finally {
       if (this.#requestOf(spaceId) === requestId) this.#queue.cancel(spaceId); // Our own write must not skip the backoff.

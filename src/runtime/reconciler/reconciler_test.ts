@@ -208,3 +208,13 @@ Deno.test("the name of a space cannot select a volume that knot did not create f
   await server.run(await server.create("postgres", "home"));
   assert.match(engine.runningSpecs()[0].mounts[0].source, /^postgres-data-[\da-f]{8}$/);
 });
+
+Deno.test("a failed start reports its first error, although its retries fail with another one", async () => {
+  const server = new SingleHost();
+  await server.begin();
+  const id = await server.create("web", "home"), errors = [new DriverError("transient", "no space left on device")];
+  server.host.engines[0].fault = ({ method }) =>
+    method === "create" ? errors.pop() ?? new DriverError("rejected", "the name is in use") : undefined;
+  await server.start(id);
+  assert.equal(server.space(id)?.state?.reason, "no space left on device (a retry failed too: the name is in use)");
+});

@@ -10,6 +10,8 @@ import { CRASH_WINDOW_MS } from "./plan.ts";
 const STARTING_INTERVAL_MS = 2_000;
 /** Bounds of the doubling delay between restarts. Each restart replicates a new status. */
 const RESTART_MS_MIN = 1_000, RESTART_MS_MAX = 5 * 60_000;
+/** A service is in a crash loop after this many exits, each within the crash window of its start. */
+const CRASH_LOOP_EXITS = 2;
 
 /** Dependencies of {@link ServiceSupervisor}. */
 export interface ServiceSupervisorDeps {
@@ -80,7 +82,12 @@ class ServiceWatch {
   /** Present while health checks are running. */
   #checks: AbortController | undefined;
   #restarts = 0;
-  #restartedAtMs = 0;
+  /** Exits since the service last ran for the whole crash window, and how the first of them ended. */
+  #exits = 0;
+  #firstExit = "";
+  #isDown = false;
+  /** Present while a restarted service runs, until it has outlived the crash window. */
+  #cancelProbation: CancelTimer | undefined;
   #startError: string | undefined;
   /** Present until the next restart is allowed. */
   #cancelBackoff: CancelTimer | undefined;
@@ -91,14 +98,39 @@ class ServiceWatch {
     this.#notify = () => onChange(target.spaceId);
   }
 
-  observe({ state, exitCode, reason, healthCheck }: ServiceInstance): Condition {
-    if (state !== "running") {
+  /** A service in a crash loop keeps a reason while it is up, so that its space does not look healthy in between. */
+  observe(service: ServiceInstance): Condition {
+    const condition = service.state === "stopped" ? this.#observeExit(service) : this.#observeRun(service);
+    if (this.#exits < CRASH_LOOP_EXITS || condition.reason !== "") return condition;
+    return {
+      ...condition,
+      reason: `restarted after ${this.#exits} exits in a row${this.#firstExit && ` (at first: ${this.#firstExit})`}`,
+    };
+  }
+
+  #observeExit({ exitCode, reason }: ServiceInstance): Condition {
+    this.#stopChecks();
+    const exit = exitCode === 0 && reason ? reason : `exited with code ${exitCode}${reason ? `: ${reason}` : ""}`;
+    const latest = this.#startError ?? exit;
+    if (!this.#isDown && this.#exits++ === 0) this.#firstExit = "";
+    this.#isDown = true;
+    if (exitCode !== 0 || reason) this.#firstExit ||= exit; // A container that was never started has the code 0.
+    const first = this.#firstExit || latest;
+    return { state: "failed", reason: latest.includes(first) ? latest : `${latest} (at first: ${first})` };
+  }
+
+  #observeRun({ state, healthCheck }: ServiceInstance): Condition {
+    this.#isDown = false;
+    if (state === "pending") {
       this.#stopChecks();
-      if (state === "pending") return STARTING;
-      const exit = exitCode === 0 && reason ? reason : `exited with code ${exitCode}${reason ? `: ${reason}` : ""}`;
-      return { state: "failed", reason: this.#startError ?? exit };
+      return STARTING;
     }
-    if (this.#clock.monotonicMs() - this.#restartedAtMs >= CRASH_WINDOW_MS) this.#restarts = 0;
+    if (this.#exits > 0) {
+      this.#cancelProbation ??= this.#clock.after(CRASH_WINDOW_MS, () => {
+        this.#exits = this.#restarts = 0;
+        this.#notify();
+      });
+    }
     if (healthCheck === undefined) return RUNNING;
     if (this.#checks === undefined) {
       this.#checks = new AbortController();
@@ -109,7 +141,6 @@ class ServiceWatch {
 
   async restart(space: SpaceIdentity): Promise<void> {
     if (this.#cancelBackoff !== undefined) return;
-    this.#restartedAtMs = this.#clock.monotonicMs();
     this.#cancelBackoff = this.#clock.after(Math.min(RESTART_MS_MAX, RESTART_MS_MIN * 2 ** this.#restarts++), () => {
       this.#cancelBackoff = undefined;
       this.#notify();
@@ -118,6 +149,7 @@ class ServiceWatch {
       () => undefined,
       (error: Error) => error.message,
     );
+    if (this.#startError === undefined) this.#isDown = false;
     this.#notify();
   }
 
@@ -127,6 +159,8 @@ class ServiceWatch {
   }
 
   #stopChecks(): void {
+    this.#cancelProbation?.();
+    this.#cancelProbation = undefined;
     this.#checks?.abort();
     this.#checks = undefined;
     this.#health = STARTING;

@@ -48,3 +48,19 @@ Deno.test("a service that keeps exiting is restarted with a doubling delay", asy
   assert.equal(await stateAfter(60), "failed");
   assert.equal(runtime.starts, 6);
 });
+
+Deno.test("a service in a crash loop keeps its first error, also while it is up, until it has run for a minute", () => {
+  const clock = new VirtualClock(), supervisor = new ServiceSupervisor({ clock, onChange() {} });
+  const reasonAt = (state: ServiceInstance["state"], exitCode = 0) => {
+    const services = [{ name: "db", image: "db", state, exitCode }];
+    return supervisor.observe({ spaceId: "space", id: "1", services } as unknown as DriverInstance)![0].reason;
+  };
+  assert.deepEqual([reasonAt("stopped", 3), reasonAt("running"), reasonAt("stopped", 1), reasonAt("running")], [
+    "exited with code 3",
+    "",
+    "exited with code 1 (at first: exited with code 3)",
+    "restarted after 2 exits in a row (at first: exited with code 3)",
+  ]);
+  clock.advance(60_000);
+  assert.equal(reasonAt("running"), "");
+});

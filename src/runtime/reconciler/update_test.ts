@@ -3,7 +3,7 @@ import type { SimulatedTemplate } from "../../../tests/simulation/spaces/templat
 import { SingleHost } from "../../../tests/simulation/spaces/single_host.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
-import { reasonOf } from "../../model/spaces/space.ts";
+import { reasonOf } from "../../model/spaces/mod.ts";
 
 const MINUTE_MS = 60_000;
 

@@ -4,12 +4,14 @@ import { isGone, type MemberStatus } from "../../cluster/node/mod.ts";
 import type { Template } from "../../model/resources/mod.ts";
 import {
   authorize,
+  type DerivedStatus,
   fullDiskWarning,
   isUpdating,
   type Space,
   type SpaceAction,
   type SpaceStatus,
   statusOf,
+  statusReader,
 } from "../../model/spaces/mod.ts";
 import { serverName } from "./cluster_summary.ts";
 import type { SignedIn, Site } from "./site.ts";
@@ -37,7 +39,10 @@ export interface SpaceView {
   readonly path: string;
   /** Its name in commands: `NAME`, or `OWNER--NAME` for another user's space. */
   readonly handle: string;
+  /** The state of its container, which decides what can be done with it. */
   readonly status: SpaceStatus;
+  /** The status to show. */
+  readonly derived: DerivedStatus;
   readonly server: ServerView;
   /** Undefined if it was deleted. */
   readonly template: Template | undefined;
@@ -67,7 +72,7 @@ const RESERVED_NAME = "create";
 /** Returns a function that builds one user's views of spaces, caching the lookups that they share. */
 export function spaceViewer(site: Site, principal: Principal): (space: Space) => SpaceView {
   const { node, spaces, probes, resources: { templates, users } } = site;
-  const { nodeId, members } = node.status();
+  const { nodeId, members } = node.status(), derive = statusReader(node);
   const memberOf = memoize((id) => members.find((member) => member.id === id));
   const templateOf = memoize((id) => templates.get(OPERATOR, id));
   const usernameOf = memoize((id) => users.nameOf(id) ?? "deleted user");
@@ -81,6 +86,7 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
       path: `/spaces/${isOwn && !space.in_conflict && space.name !== RESERVED_NAME ? space.name : space.space_id}`,
       handle: isOwn ? space.name : `${usernameOf(space.user_id)}--${space.name}`,
       status,
+      derived: derive(space),
       server,
       template,
       owner: isOwn ? "" : usernameOf(space.user_id),

@@ -1,6 +1,6 @@
 import type { Random } from "../../../src/base/mod.ts";
 import type { Command } from "../../../src/runtime/drivers/mod.ts";
-import { CHOOSE_DIRECTORY } from "../../../src/runtime/provisioning/scripts.ts";
+import { CHOOSE_DIRECTORY, KILL_STEP } from "../../../src/runtime/provisioning/scripts.ts";
 import { EchoShell } from "../../fakes/echo_shell.ts";
 import type { VirtualClock } from "../virtual_clock.ts";
 
@@ -16,6 +16,8 @@ const LATENCY_MS_MAX = 500;
 export class SimulatedScripts {
   /** The setup steps that have begun, as `SPACE_ID STEP`. */
   readonly steps: string[] = [];
+  /** The markers that the provisioner has killed processes by, as `STEP:SPACE_ID`. */
+  readonly kills: string[] = [];
   readonly violations: string[] = [];
   /** The directories that hold a clone. */
   readonly #clones = new Set<string>();
@@ -62,6 +64,7 @@ export class SimulatedScripts {
 
   /** Returns the output of a script that inspects or prepares a space. */
   #probe(script: string, [first, ...rest]: readonly string[]): string {
+    if (script === KILL_STEP) this.kills.push(first.split("=")[1]);
     if (script === CHOOSE_DIRECTORY) return rest.length > 0 ? `${rest[0]}/${first}` : "";
     if (!script.includes("echo yes")) return "";
     return script.includes('"$1/.git"') && this.#clones.has(first) ? "yes" : "no";

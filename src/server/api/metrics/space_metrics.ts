@@ -1,5 +1,5 @@
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import { isCordoned, spaceOf, statusOf } from "../../../model/spaces/mod.ts";
+import { isCordoned, spaceOf, STATUSES, statusOf, statusReader } from "../../../model/spaces/mod.ts";
 import type { ApiDeps } from "../deps.ts";
 
 const STATES = ["stopped", "starting", "running", "stopping", "failed"] as const;
@@ -9,16 +9,30 @@ const START_BUCKETS_S = [0.25, 0.5, 1, 2, 5, 10, 30, 60, 180, 600];
 /** Adds the metrics of the spaces that this server hosts. Summing them over all servers gives the cluster's. */
 export function addSpaceMetrics(registry: Registry, { node, spaces }: Pick<ApiDeps, "node" | "spaces">): void {
   const registers = [registry];
+  const hostedSpaces = () => {
+    const { nodeId } = node.status();
+    return node.list("space").filter(({ fields }) => fields.node_id === nodeId).map((record) => spaceOf(node, record));
+  };
   new Gauge({
     name: "knot_spaces",
     help: "Spaces hosted by this server, by state.",
     labelNames: ["state"],
     registers,
     collect() {
-      const { nodeId } = node.status();
-      const hosted = node.list("space").filter(({ fields }) => fields.node_id === nodeId);
-      const byState = Map.groupBy(hosted, (record) => statusOf(spaceOf(node, record)));
+      const byState = Map.groupBy(hostedSpaces(), (space) => statusOf(space));
       for (const state of STATES) this.set({ state }, byState.get(state)?.length ?? 0);
+    },
+  });
+  new Gauge({
+    name: "knot_space_status",
+    help: "Spaces hosted by this server, by the status that lists show.",
+    labelNames: ["status", "severity"],
+    registers,
+    collect() {
+      const byStatus = Map.groupBy(hostedSpaces().map(statusReader(node)), ({ code }): string => code);
+      for (const [status, { severity }] of Object.entries(STATUSES)) {
+        this.set({ status, severity }, byStatus.get(status)?.length ?? 0);
+      }
     },
   });
   new Gauge({

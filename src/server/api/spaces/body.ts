@@ -1,6 +1,8 @@
 import { z } from "zod";
 import { formatRfc3339 } from "../../../base/mod.ts";
 import {
+  currentReasonOf,
+  DerivedStatus,
   detailsOf,
   devContainerOf,
   encodeSetup,
@@ -11,13 +13,13 @@ import {
   idleStatusOf,
   isUpdating,
   lastUseOf,
-  reasonOf,
   removedHostAdvice,
   servicesOf,
   ServiceStatus,
   setupOf,
   type Space,
   statusOf,
+  statusReader,
 } from "../../../model/spaces/mod.ts";
 import type { ApiDeps } from "../deps.ts";
 import { AccessFields, accessFields } from "./access_fields.ts";
@@ -63,14 +65,21 @@ const CommonBody = z.object({
   is_pending: yesNo,
   has_terminal: yesNo,
   has_state: yesNo,
-  healthy: yesNo,
+  healthy: yesNo.describe("The container runs, and its health check is not failing. See also `status`"),
   health_known: yesNo,
   started_at: text,
   idle_stop_at: text.nullable(),
   last_used_at: text.nullable(),
   repo: text,
   branch: text,
-  setup: z.object({ status: text, step: text, devcontainer_step: text.optional(), error: text, directory: text }),
+  setup: z.object({
+    status: text,
+    step: text,
+    devcontainer_step: text.optional(),
+    error: text,
+    first_error: text.optional().describe("The error of an earlier attempt, if it was another one"),
+    directory: text,
+  }),
   devcontainer: z.object({
     container_id: text,
     started_at: text,
@@ -79,7 +88,8 @@ const CommonBody = z.object({
     extensions: z.array(text),
   }).nullable(),
   custom_fields: z.array(CustomField),
-  state: text,
+  status: DerivedStatus.describe("Takes the setup, services, health check, operations and host into account"),
+  state: text.describe("The state of the container alone"),
   reason: text,
   host_state: z.enum(HOST_STATES).describe('Unless it is "reachable", `state` is the last one that the host reported'),
   host_warning: text.describe("Names the host's disk if that is full"),
@@ -185,8 +195,9 @@ function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof Comm
     devcontainer: devContainerOf(space) ?? null,
     custom_fields: space.custom_fields,
     /** Extensions to upstream's response. */
+    status: statusReader(node)(space),
     state: statusOf(space, isReached),
-    reason: (!isReached && removedHostAdvice(node, space)) || reasonOf(space) ||
+    reason: (!isReached && removedHostAdvice(node, space)) || currentReasonOf(node, space) ||
       (isReached ? "" : "The space's server is unreachable."),
     host_state: hostState,
     host_warning: fullDiskWarning(member),

@@ -3,7 +3,7 @@ import type { Child, FC } from "hono/jsx";
 import type { NodeStatus } from "../../../cluster/node/mod.ts";
 import { Permission, type Principal } from "../../../model/accounts/mod.ts";
 import type { Collection } from "../../../model/resources/mod.ts";
-import { hostStateOf } from "../../../model/spaces/mod.ts";
+import { type DerivedStatus, isProblem, statusReader } from "../../../model/spaces/mod.ts";
 import { beginsWithSpaces, usesSpaces } from "../menu.ts";
 import { Icon, type IconName } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
@@ -20,20 +20,33 @@ interface Tile {
   readonly of?: string;
 }
 
+/** The statuses of the spaces that a user oversees, and the path of their list. */
+interface SpaceStatuses {
+  readonly path: string;
+  readonly statuses: readonly DerivedStatus[];
+}
+
 /** Renders the dashboard: alerts, counts and shortcuts. */
 export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const { principal } = c.var;
   if (beginsWithSpaces(principal)) return c.redirect("/spaces", 303);
   const status = site.node.status();
   const seesCluster = status.clustered && principal.can(Permission.ViewClusterInfo);
+  const seesAll = principal.can(Permission.ManageSpaces);
+  const spaces: SpaceStatuses = {
+    path: seesAll ? "/spaces?who=everybody" : "/spaces",
+    statuses: site.spaces.service.list(principal, seesAll ? undefined : principal.userId).map(statusReader(site.node)),
+  };
+  const spaceProblems = usesSpaces(principal) ? spaceAlerts(spaces) : [];
   const needs = [
     ...problemsFor(principal, status),
     ...(principal.can(Permission.ViewClusterInfo) ? snapshotAlerts(site.node) : []),
+    ...spaceProblems,
     ...conflictsOf(principal, site),
   ];
-  const tiles = await tilesOf(principal, site, seesCluster ? clusterSummary(status) : undefined);
+  const tiles = await tilesOf(principal, site, spaces, seesCluster ? clusterSummary(status) : undefined);
   const checks = [...(seesCluster ? clusterChecks(status) : []), { isOk: true, text: "No name conflicts" }];
-  const showsHealth = managed(principal, site).length > 0 ||
+  const showsHealth = managed(principal, site).length > 0 || spaceProblems.length > 0 ||
     (needs.length > 0 && principal.can(Permission.ViewClusterInfo));
   const content = (
     <>
@@ -81,6 +94,19 @@ function problemsFor(principal: Principal, status: NodeStatus): Alert[] {
   return status.problems.length === 0 ? [] : [{ tone: "warn", title: "A server has a problem", detail }];
 }
 
+/** Returns one alert for each status that needs attention, with the reason of its first space. */
+function spaceAlerts({ path, statuses }: SpaceStatuses): Alert[] {
+  return [...Map.groupBy(statuses.filter(isProblem), ({ code }) => code).values()].map((same) => {
+    const [{ code, label, severity, reason }] = same;
+    return {
+      tone: severity === "error" ? "bad" : "warn",
+      title: `${label}: ${same.length} ${same.length === 1 ? "space" : "spaces"}`,
+      detail: same.every((other) => other.reason === reason) ? reason : `For example: ${reason}`,
+      step: { label: "View spaces", path: `${path}${path.includes("?") ? "&" : "?"}status=${code}` },
+    };
+  });
+}
+
 const CONFLICT = "The same name was used on two servers during a network partition. Rename or delete the newer record.";
 
 /** Returns the collections that the user manages. */
@@ -109,18 +135,14 @@ function conflictsOf(principal: Principal, site: Site): Alert[] {
 
 async function tilesOf(
   principal: Principal,
-  { node, resources, spaces }: Site,
+  { resources }: Site,
+  { path, statuses }: SpaceStatuses,
   summary: ClusterSummary | undefined,
 ): Promise<Tile[]> {
   const tiles: Tile[] = [];
   if (usesSpaces(principal)) {
-    const seesAll = principal.can(Permission.ManageSpaces);
-    const seen = spaces.service.list(principal, seesAll ? undefined : principal.userId);
-    const running = seen.filter((space) =>
-      space.state?.phase === "running" && hostStateOf(node, space) === "reachable"
-    ).length;
-    const path = seesAll ? "/spaces?who=everybody" : "/spaces";
-    const of = seen.length === 0 ? undefined : `of ${seen.length} running`;
+    const running = statuses.filter(({ code }) => code === "running").length;
+    const of = statuses.length === 0 ? undefined : `of ${statuses.length} running`;
     tiles.push({ path, label: "Spaces", value: running.toLocaleString("en"), of });
   }
   for (const collection of resources.all) {

@@ -18,7 +18,7 @@ import { portsCard } from "../parts/space_ports.tsx";
 import { terminalsCard } from "../parts/space_terminals.tsx";
 import { setupCard } from "../parts/space_setup.tsx";
 import { Glyph, SpaceButtons } from "../parts/space_row.tsx";
-import { distanceText, ImageProgress, signalOf, SpaceState, statusStyleOf } from "../parts/space_state.tsx";
+import { distanceText, ImageProgress, signalOf, SpaceState } from "../parts/space_state.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import type { SpaceProps, SpaceView } from "../space_view.ts";
 import { SharingCard } from "./space_sharing.tsx";
@@ -79,7 +79,7 @@ const Head: FC<SpaceProps> = ({ site, view, principal }) => {
   const nowMs = site.clock.wallMs();
   const refreshMs = liveMs([view], status === "running" ? RUNNING_REFRESH_MS : undefined);
   return (
-    <div class="stack tight" id="state" data-live={refreshMs} data-said={`${space.name}: ${statusStyleOf(view).label}`}>
+    <div class="stack tight" id="state" data-live={refreshMs} data-said={`${space.name}: ${view.derived.label}`}>
       <div class="page-head">
         <Glyph name={template?.name ?? "?"} id={space.template_id} />
         <div class="grow">
@@ -89,9 +89,7 @@ const Head: FC<SpaceProps> = ({ site, view, principal }) => {
             <span class="quiet">
               <Icon name={signalOf(server)} />{" "}
               {[distanceText(server), `${server.zone}, on ${server.name}`, template?.name ?? "deleted template", owner]
-                .filter((text) =>
-                  text !== ""
-                ).join(" · ")}
+                .filter((text) => text !== "").join(" · ")}
             </span>
             {view.can("manage") && site.node.status().members.length > 1 && <a href={movePath(space)}>Move…</a>}
           </div>

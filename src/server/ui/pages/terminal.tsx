@@ -5,16 +5,18 @@ import { systemEntropy } from "../../../base/mod.ts";
 import { outdatedMembers } from "../../../cluster/node/mod.ts";
 import {
   authorize,
+  currentReasonOf,
   isFrozenByMove,
   SHELLS,
   type Space,
   type SpaceStatus,
+  STATUSES,
   statusOf,
 } from "../../../model/spaces/mod.ts";
 import { takeFlash } from "../flash.ts";
 import { Icon } from "../parts/icon.tsx";
 import { barePage } from "../parts/layout.tsx";
-import { STATUS_STYLES } from "../parts/space_state.tsx";
+import { toneOf } from "../parts/space_state.tsx";
 import { State } from "../parts/state.tsx";
 import { asSentence } from "../form_errors.ts";
 import { allowOwnStyles } from "../security_headers.ts";
@@ -70,7 +72,7 @@ function offPage(c: Context, site: Site, { space, status }: { space: Space; stat
   const isBusy = status === "stopping" || isFrozenByMove(space);
   if (isBusy) c.header("Refresh", REFRESH_S);
   const flash = takeFlash(c);
-  const reason = space.state?.reason ?? "";
+  const reason = currentReasonOf(site.node, space);
   return noTerminal(c, site, space, {
     status,
     content: (
@@ -98,7 +100,7 @@ function noTerminal(
   const main = (
     <main class="screen full" id="main">
       <Head space={space}>
-        <State {...STATUS_STYLES[status]} />
+        <State kind={toneOf(STATUSES[status])} label={STATUSES[status].label} />
       </Head>
       <div class="body stack tight">{content}</div>
     </main>
@@ -118,7 +120,7 @@ function openPage(c: Context, site: Site, { space, status }: { space: Space; sta
     <main class="screen full" id="main" nonce={nonce} data-terminal={`/proxy/spaces/${space.space_id}/terminal`}>
       <Head space={space}>
         <span id="state" role="status">
-          <State {...STATUS_STYLES[status]} />
+          <State kind={toneOf(STATUSES[status])} label={STATUSES[status].label} />
         </span>
         <span class="quiet wide">
           <span id="distance"></span>

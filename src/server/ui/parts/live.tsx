@@ -1,9 +1,8 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
-import { isFrozenByMove, isUpdating } from "../../../model/spaces/mod.ts";
 import type { SpaceView } from "../space_view.ts";
 
-/** Refresh intervals while a space is starting, stopping or moving, and otherwise. */
+/** Refresh intervals while a space is busy, for example starting or moving, and otherwise. */
 const BUSY_MS = 1_000, CALM_MS = 30_000;
 
 /** Checks whether `live.js` is requesting only the live parts of a page. */
@@ -13,9 +12,7 @@ export function isPartWanted(c: Context): boolean {
 
 /** Returns the `data-live` polling interval for a part that shows these spaces. */
 export function liveMs(views: readonly SpaceView[], calmMs = CALM_MS): number {
-  const isBusy = ({ space, status }: SpaceView) =>
-    ["starting", "stopping"].includes(status) || isFrozenByMove(space) || (status === "stopped" && isUpdating(space));
-  return views.some(isBusy) ? BUSY_MS : calmMs;
+  return views.some(({ derived }) => derived.severity === "busy") ? BUSY_MS : calmMs;
 }
 
 /** The live regions in which `live.js` announces a lost connection and status changes. */

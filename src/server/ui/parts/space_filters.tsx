@@ -3,15 +3,18 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { searchKey } from "../../../base/mod.ts";
 import { Permission, type Principal, type Rejection } from "../../../model/accounts/mod.ts";
-import { type Space, SPACE_STATUSES } from "../../../model/spaces/mod.ts";
+import { type Space, STATUSES } from "../../../model/spaces/mod.ts";
 import { serverName } from "../cluster_summary.ts";
 import { pageIn, searchIn } from "../listing.ts";
 import type { Site } from "../site.ts";
-import { STATUS_STYLES } from "./space_state.tsx";
 
-/** The conditions that have a menu, under the names of `SpaceFilter`. */
-const CONDITIONS = ["template", "server", "state", "outdated", "unused_for"] as const;
+/** The conditions that have a menu, under the names of `SpaceFilter`. `state` has one only if a link sets it. */
+const CONDITIONS = ["template", "server", "state", "status", "outdated", "unused_for"] as const;
 
+const STATUS_OPTIONS = [
+  ["problem", "Any problem"],
+  ...Object.entries(STATUSES).map(([code, { label }]) => [code, label]),
+];
 const UNUSED_FOR = [["1d", "a day"], ["7d", "a week"], ["30d", "30 days"], ["90d", "90 days"]];
 
 /** The list's filters, from the query string. */
@@ -101,7 +104,8 @@ export const FilterForm: FC<{ site: Site; filter: ListFilter; selection: Selecti
       <input id="q" name="q" type="search" value={filter.search} autocomplete="off" placeholder="Search spaces" />
       {menu("template", "Template", "Any template", templates)}
       {menu("server", "Server", "Any server", optionsOf(({ node_id }) => node_id, (id) => members.get(id)))}
-      {menu("state", "State", "Any state", SPACE_STATUSES.map((status) => [status, STATUS_STYLES[status].label]))}
+      {menu("status", "Status", "Any status", STATUS_OPTIONS)}
+      {"state" in filter.conditions && menu("state", "State", "Any state", [])}
       {menu("outdated", "Version", "Any version", [["true", "Outdated"], ["false", "Up to date"]])}
       {menu("unused_for", "Last use", "Any last use", UNUSED_FOR.map(([value, text]) => [value, `Unused for ${text}`]))}
       <noscript>

@@ -1,14 +1,20 @@
 import type { FC } from "hono/jsx";
-import { hasNewTemplate, isFrozenByMove, mayHaveFiles, reasonOf } from "../../../model/spaces/mod.ts";
+import {
+  describeVolumeLoss,
+  hasNewTemplate,
+  isProblem,
+  mayHaveFiles,
+  volumeLossOf,
+} from "../../../model/spaces/mod.ts";
 import { asSentence } from "../form_errors.ts";
 import type { SpaceView } from "../space_view.ts";
-import { lengthText, statusStyleOf } from "./space_state.tsx";
+import { lengthText, toneOf } from "./space_state.tsx";
 
 /** A space's most important problem or pending change, with its remedy. */
 export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: number }> = (
   { view, editsTemplates, nowMs },
 ) => {
-  const { space, status, server, template } = view;
+  const { space, status, derived, server, template } = view;
   const edit = `/spaces/${space.space_id}/edit`;
   if (space.in_conflict) {
     return (
@@ -56,8 +62,10 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
       </p>
     );
   }
-  if (isFrozenByMove(space)) return null; // `MoveNotice` gives the reason.
-  const reason = reasonOf(space);
+  // Operations, lost volumes and a full disk have notices of their own.
+  if (derived.severity === "busy" && !["starting", "stopping", "updating"].includes(derived.code)) return null;
+  const loss = volumeLossOf(space);
+  const reason = [server.warning, loss && describeVolumeLoss(loss)].includes(derived.reason) ? "" : derived.reason;
   if (status === "failed") {
     return (
       <p class="notice bad">
@@ -89,11 +97,9 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
   }
   return reason === "" ? null : (
     <p
-      class={status === "running" && (statusStyleOf(view).kind === "warn" || space.state?.update_failed !== "")
-        ? "notice warn"
-        : "notice"}
+      class={isProblem(derived) ? `notice ${toneOf(derived)}` : space.state?.update_failed ? "notice warn" : "notice"}
     >
-      {asSentence(reason)}
+      {asSentence(reason)} {/^(setup|rebuild)_/.test(derived.code) && <a href={`${view.path}#setup`}>Show the setup</a>}
     </p>
   );
 };

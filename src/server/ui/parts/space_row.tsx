@@ -6,7 +6,7 @@ import { VolumeLossNotice } from "./volume_loss_notice.tsx";
 import { Moment } from "./moment.tsx";
 import { MoveNotice } from "./move_notice.tsx";
 import { FullDiskNotice, SpaceNotice } from "./space_notice.tsx";
-import { distanceText, ImageProgress, signalOf, SpaceState, statusStyleOf } from "./space_state.tsx";
+import { distanceText, ImageProgress, signalOf, SpaceState } from "./space_state.tsx";
 import { LastSaved, RestoreNotice, snapshotsPath } from "./space_snapshots.tsx";
 
 /** One space in a list: its status, location and actions. */
@@ -16,7 +16,7 @@ export const SpaceRow: FC<{ view: SpaceView; editsTemplates: boolean; showsLastU
   const { space, path, template, owner, server } = props.view;
   const about = [owner, template?.name ?? "deleted template", space.description].filter((text) => text !== "");
   return (
-    <li class="space" id={`space-${space.space_id}`} data-said={`${space.name}: ${statusStyleOf(props.view).label}`}>
+    <li class="space" id={`space-${space.space_id}`} data-said={`${space.name}: ${props.view.derived.label}`}>
       <Glyph name={template?.name ?? "?"} id={space.template_id} />
       <div>
         <h2>

@@ -13,6 +13,7 @@ const STYLES = {
   failed: { kind: "bad", label: "Failed" },
   stopped: { kind: "off", label: "Stopped" },
 } as const;
+const CRASH_LOOP = { kind: "warn", label: "Restarting" } as const;
 
 /** Returns the path of a service's page. */
 export function servicePagePath({ path }: SpaceView, { name }: ServiceStatus): string {
@@ -22,7 +23,7 @@ export function servicePagePath({ path }: SpaceView, { name }: ServiceStatus): s
 /** A service's state, and the reason for it. */
 export const ServiceState: FC<{ service: ServiceStatus }> = ({ service: { state, reason } }) => (
   <div>
-    <State {...STYLES[state]} />
+    <State {...reason !== "" && (state === "running" || state === "starting") ? CRASH_LOOP : STYLES[state]} />
     {reason !== "" && <p class="small quiet">{asSentence(reason)}</p>}
   </div>
 );

@@ -2,12 +2,15 @@ import type { Child, FC } from "hono/jsx";
 import { withTimeout } from "../../../base/mod.ts";
 import { ConnectError } from "../../../runtime/connect/mod.ts";
 import {
+  conflictOf,
+  describeSetupFailure,
   devContainerOf,
   isDevContainerSpace,
   SETUP_STEP_TITLES,
   setupOf,
   type SetupSummary,
 } from "../../../model/spaces/mod.ts";
+import { asSentence } from "../form_errors.ts";
 import type { SpaceProps } from "../space_view.ts";
 import { Card } from "./card.tsx";
 import { type Errors, TextField } from "./fields.tsx";
@@ -26,10 +29,14 @@ export async function setupCard(props: SpaceProps): Promise<Child> {
   const advice = isDevContainerSpace(space) && devContainerOf(space) === undefined
     ? "No dev container is running, but a terminal still opens beside it, where you can fix the cause."
     : "You can still use the space.";
+  const isInHeader = props.view.derived.reason === describeSetupFailure(setup);
+  // A rebuild supersedes a running setup.
+  const canRebuild = status === "running" && isDevContainerSpace(space) && can("manage") &&
+    conflictOf(props.site.node, space, "rebuild") === undefined;
   return (
-    <Card id="setup" title="Setup" more={<SetupStatus setup={setup} />} live>
+    <Card id="setup" title="Setup" more={<SetupStatus setup={setup} isCancelled={space.setup.cancelled} />} live>
       <div class="body stack tight" data-said={`Setup ${setup.status}`}>
-        {setup.status === "failed" && <p class="notice bad">{`${setup.error}. ${advice}`}</p>}
+        {setup.status === "failed" && <p>{isInHeader ? advice : asSentence(describeSetupFailure(setup))}</p>}
         <div class="row">
           <dl class="facts grow">
             {Object.entries(facts).filter(([, value]) => value !== "").map(([label, value]) => (
@@ -41,9 +48,7 @@ export async function setupCard(props: SpaceProps): Promise<Child> {
               </>
             ))}
           </dl>
-          {hasEnded && status === "running" && isDevContainerSpace(space) && can("manage") && (
-            <a class="button" href={`/spaces/${space.space_id}/rebuild`}>Rebuild</a>
-          )}
+          {canRebuild && <a class="button" href={`/spaces/${space.space_id}/rebuild`}>Rebuild</a>}
           {hasEnded && status === "running" && can("operate") && (
             <form method="post" action={`/spaces/${space.space_id}/setup`}>
               <button class="button" type="submit">{setup.status === "failed" ? "Retry setup" : "Run again"}</button>
@@ -62,8 +67,10 @@ export async function setupCard(props: SpaceProps): Promise<Child> {
   );
 }
 
-const SetupStatus: FC<{ setup: SetupSummary }> = ({ setup: { status, step } }) => {
-  if (status === "failed") return <State kind="bad" label="Failed" />;
+const SetupStatus: FC<{ setup: SetupSummary; isCancelled: boolean }> = ({ setup: { status, step }, isCancelled }) => {
+  if (status === "failed") {
+    return isCancelled ? <State kind="warn" label="Cancelled" /> : <State kind="bad" label="Failed" />;
+  }
   if (status === "succeeded") return <State kind="good" label="Done" />;
   return <State kind="off" label={step === "" ? "Waiting" : `${SETUP_STEP_TITLES[step]}…`} />;
 };

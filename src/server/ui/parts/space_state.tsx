@@ -1,33 +1,15 @@
 import type { Child, FC } from "hono/jsx";
-import { isFrozenByMove, isUpdating, type SpaceStatus } from "../../../model/spaces/mod.ts";
+import type { DerivedStatus } from "../../../model/spaces/mod.ts";
 import type { ServerView, SpaceView } from "../space_view.ts";
 import type { IconName } from "./icon.tsx";
 import { Moment } from "./moment.tsx";
 import { State } from "./state.tsx";
 
-/** The tone and label of each status. */
-export const STATUS_STYLES = {
-  running: { kind: "good", label: "Running" },
-  starting: { kind: "busy", label: "Starting" },
-  stopping: { kind: "busy", label: "Stopping" },
-  stopped: { kind: "off", label: "Stopped" },
-  failed: { kind: "bad", label: "Failed" },
-  waiting: { kind: "warn", label: "Waiting" },
-} as const satisfies Record<SpaceStatus, object>;
+const TONES = { ok: "good", busy: "busy", off: "off", warning: "warn", error: "bad" } as const;
 
-/** Returns the tone and label of a space's status, including its health and its host's reachability. */
-export function statusStyleOf({ status, space, server }: SpaceView) {
-  if (isStale({ status, server })) return { kind: "warn", label: "Unreachable" } as const;
-  if (isFrozenByMove(space)) return { kind: "busy", label: "Moving" } as const;
-  if (status === "running" && space.state?.health === "unhealthy") {
-    return { kind: "warn", label: "Unhealthy" } as const;
-  }
-  return STATUS_STYLES[status];
-}
-
-/** Checks whether a space was active when its host was lost. */
-function isStale({ status, server }: Pick<SpaceView, "status" | "server">): boolean {
-  return server.reach !== "reached" && ["running", "starting", "stopping"].includes(status);
+/** Returns the CSS class for the severity of a status. */
+export function toneOf({ severity }: Pick<DerivedStatus, "severity">): (typeof TONES)[keyof typeof TONES] {
+  return TONES[severity];
 }
 
 /** Round trips up to these, in ms, have three bars and two. */
@@ -35,10 +17,9 @@ const NEAR_MS = 50, FAR_MS = 150;
 
 /** A space's status, with its duration or a link to an available update. */
 export const SpaceState: FC<{ view: SpaceView; nowMs: number }> = ({ view, nowMs }) => {
-  const { kind, label } = statusStyleOf(view);
   return (
     <>
-      <State kind={kind} label={label} /> {view.isOutdated && view.can("manage")
+      <State kind={toneOf(view.derived)} label={view.derived.label} /> {view.isOutdated && view.can("manage")
         ? (
           <div>
             <a class="tag own" href={`/spaces/${view.space.space_id}/update`}>
@@ -51,21 +32,23 @@ export const SpaceState: FC<{ view: SpaceView; nowMs: number }> = ({ view, nowMs
   );
 };
 
-function sinceText({ space, status, server, progress }: SpaceView, nowMs: number): Child {
+function sinceText({ space, derived: { code, severity }, server, progress }: SpaceView, nowMs: number): Child {
   const { state } = space;
-  if (status === "waiting") return `for ${server.name}`;
+  if (code === "waiting") return `for ${server.name}`;
   if (progress !== undefined) return "pulling the image";
-  if (status === "stopped" && isUpdating(space)) return "updating";
-  if (state === undefined) return status === "stopped" ? "never started" : "";
-  if (isStale({ status, server })) {
-    return (
+  if (severity === "busy") return "";
+  if (state === undefined) return code === "stopped" ? "never started" : "";
+  if (code === "unreachable") {
+    return server.reach !== "reached" && (
       <>
         last seen <Moment atMs={server.lastContactMs} nowMs={nowMs} never="earlier" isPast />
       </>
     );
   }
-  if (status === "running") return `for ${lengthText(nowMs - state.since_ms)}`;
-  return status === "starting" || status === "stopping" ? "" : <Moment atMs={state.since_ms} nowMs={nowMs} isPast />;
+  if (state.phase === "running") {
+    return `${code === "running" ? "for" : "up for"} ${lengthText(nowMs - state.since_ms)}`;
+  }
+  return <Moment atMs={state.since_ms} nowMs={nowMs} isPast />;
 }
 
 /** Formats a duration in its two largest units: "3 h 12 min". */

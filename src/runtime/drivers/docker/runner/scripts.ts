@@ -12,7 +12,6 @@ import summary from "./scripts/summary.jq" with { type: "text" };
 export const RUNNER_FILES: Readonly<Record<string, string>> = {
   "etc/profile.d/knot.sh": profile,
   "opt/knot/daemon.json": JSON.stringify({ rootless: true }),
-  "opt/knot/devcontainer.sh": devcontainer,
   "opt/knot/docker.sh": docker,
   "opt/knot/engine.sh": engine,
   "opt/knot/enter.sh": enter,
@@ -22,5 +21,10 @@ export const RUNNER_FILES: Readonly<Record<string, string>> = {
   "opt/knot/summary.jq": summary,
 };
 
-/** The program in a runner that manages the dev container. */
-export const DEVCONTAINER_SCRIPT = "/opt/knot/devcontainer.sh";
+/**
+ * Returns the bash script that manages a runner's dev container, with its arguments. The server sends it for each use,
+ * because a runner that was started before an upgrade still has the earlier release's files.
+ */
+export function devContainerScript(args: string): string {
+  return devcontainer.replace(". /opt/knot/library.sh", () => `${library}\nset -- ${args}`);
+}

@@ -1,9 +1,11 @@
 #!/bin/bash -e
-# Usage: devcontainer.sh start | rebuild [--no-cache] | lifecycle | summary
+# Usage: devcontainer.sh start | build [--no-cache] | replace | rebuild [--no-cache] | lifecycle | summary | exists | discard
 # Manages the dev container with the reference CLI.
+# shellcheck source-path=SCRIPTDIR source=library.sh disable=SC2016 # jq and inner shells expand the quoted text.
 . /opt/knot/library.sh
 
 workspace=${KNOT_REPO_DIR:-/workspaces/project}
+config=
 RESULT=$STATE/result.json
 MARKERS=$STATE/markers
 BUILT_COPY=$STATE/built.json
@@ -123,15 +125,32 @@ has_container() {
   read_target && inspect_target
 }
 
-rebuild() {
-  local previous
+# Builds the images, and leaves an existing container alone.
+build() {
+  local remark=
   select_config
   check_config
-  ! has_container || previous=$container
-  # "up" removes the existing container before it builds.
-  if [ -n "$previous$1" ] && ! { cli_with_result build "$@" && pull_services; }; then
-    fail "The build failed; the cause is above.${previous:+ The previous dev container is unchanged.}"
+  ! has_container || remark=" The previous dev container is unchanged."
+  { cli_with_result build "$@" && pull_services; } || fail "The build failed; the cause is above.$remark"
+}
+
+# Both steps at once. "up" also builds, so a first container needs no separate build.
+# shellcheck disable=SC2120 # The last line passes the arguments.
+rebuild() {
+  if [ $# = 0 ] && ! has_container; then
+    select_config
+    check_config
+  else
+    build "$@"
   fi
+  replace
+}
+
+# Removes any existing container first, so its successor should have been built. Idempotent.
+replace() {
+  local previous
+  [ -n "$config" ] || select_config
+  ! has_container || previous=$container
   if ! up --remove-existing-container; then
     ! has_container || previous=
     fail "The dev container could not be built or started; the cause is above.${previous:+ The previous one has been removed.}"
@@ -193,6 +212,21 @@ lifecycle() {
   fi
 }
 
+exists() {
+  if has_container; then echo yes; else echo no; fi
+}
+
+# Removes the containers of an interrupted first start. Their volumes stay.
+discard() {
+  local id project
+  ! has_container || return 0
+  for id in $(docker ps -aq --filter "label=devcontainer.local_folder=$workspace"); do
+    project=$(docker inspect --format '{{index .Config.Labels "com.docker.compose.project"}}' "$id")
+    docker rm --force "$id"
+    [ -z "$project" ] || (cd / && docker compose --project-name "$project" down)
+  done
+}
+
 # Prints "null" unless the dev container is running.
 summary() {
   rm -f $RESUMING
@@ -200,5 +234,5 @@ summary() {
   jq -c --argjson inspected "$(jq '{State}' <<<"$inspected")" -f /opt/knot/summary.jq $RESULT
 }
 
-[ "$1" = summary ] || { mkdir -p "$workspace" && cd "$workspace"; }
+case $1 in summary | exists | discard) ;; *) mkdir -p "$workspace" && cd "$workspace" ;; esac
 "$@"

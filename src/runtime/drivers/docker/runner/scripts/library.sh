@@ -1,4 +1,5 @@
 # Paths and functions that the runner's scripts share.
+# shellcheck shell=bash disable=SC2034 # Those scripts use the variables.
 
 export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 ROOTLESS=/dev/shm/knot-engine
