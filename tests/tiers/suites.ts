@@ -64,7 +64,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "devcontainers",
     tier: "system",
-    nightly: ["configurations"],
+    nightly: ["configurations", "operations"],
     needs: [...DEV_CONTAINERS, "chromium", "code-server", "restic"],
   },
   {

@@ -13,6 +13,7 @@ interface SpaceWithSetup {
   readonly setup?: {
     readonly status: string;
     readonly error: string;
+    readonly first_error?: string;
     readonly step?: string;
     readonly devcontainer_step?: string;
   };
@@ -119,10 +120,11 @@ export async function followSetup(
     if (!(error instanceof CommandFailure)) throw error;
     io.stderr(`knot: warning: ${error.message}\n`);
   }
-  const { status, error, step, devcontainer_step } = await waitWhile("running");
+  const { status, error, first_error, step, devcontainer_step } = await waitWhile("running");
   if (status !== "failed") return status;
   throw new CommandFailure([
     printable(`Setup of space "${name}" failed: ${error}`),
+    ...first_error ? [printable(`The first attempt: ${first_error}`)] : [],
     ...remediesFor(name, devcontainer_step ?? step),
   ]);
 }

@@ -2,7 +2,14 @@ import type { Login } from "../agent/mod.ts";
 import { type Clock, pause } from "../../base/mod.ts";
 import type { DriverInstance, DriverRegistry } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { currentReasonOf, findSpace, hasNewOwner, type Space, statusOf, waitForChange } from "../../model/spaces/mod.ts";
+import {
+  currentReasonOf,
+  findSpace,
+  hasNewOwner,
+  type Space,
+  statusOf,
+  waitForChange,
+} from "../../model/spaces/mod.ts";
 import { ConnectError, type ExecRequest, type LocalSpace, spaceMoved } from "./connection.ts";
 import { agentLogin, drainProcesses, launch, type LaunchDefaults, type LaunchedProcess } from "./launch.ts";
 

@@ -81,8 +81,8 @@ export class OperationService {
 
   /** Describes a cancellation or an unreachable host, in the same words for every kind. */
   #describeInterruption(space: Space, operation: Operation): string | undefined {
-    const { kind, phase, is_cancelling } = operation;
-    if (phase === "cancelled") return `The ${kind} was cancelled`;
+    const { kind, phase, reason, is_cancelling } = operation;
+    if (phase === "cancelled") return `The ${kind} was cancelled${reason && `. ${reason}`}`;
     if (!isOngoing(operation)) return undefined;
     if (hostStateOf(this.#deps.node, space) === "reachable") {
       return is_cancelling ? `Cancelling the ${kind}` : undefined;

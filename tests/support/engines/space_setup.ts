@@ -28,3 +28,14 @@ export async function retrySetup(api: ApiClient, name: string, expected: string)
   assert.equal((await api.request("POST", `/api/spaces/${name}/setup`)).status, 200);
   return await expectSetup(api, name, expected);
 }
+
+/** Waits until a space has a derived status, and returns its reason. */
+export async function expectStatus(api: ApiClient, name: string, code: string): Promise<string> {
+  const { reason } = await until(`space "${name}" is ${code}`, TIMEOUT_MS, async () => {
+    await delay(POLL_INTERVAL_MS);
+    const { status } = await api.get(`/api/spaces/${name}`);
+    assert.equal(status.code, code, status.reason);
+    return status;
+  });
+  return reason;
+}
