@@ -9,7 +9,7 @@ import { openBrowser } from "../support/browser/browser.ts";
 import { newSender, signInAs } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
 import { loseEdit } from "../support/in_process/concurrent_edit.ts";
-import { spaceScene } from "../support/browser/space_scene.ts";
+import { addOperations, spaceScene } from "../support/browser/space_scene.ts";
 import { serveUi } from "../support/browser/ui_server.ts";
 
 const OUTPUT_DIRECTORY = new URL("../../screenshots/", import.meta.url).pathname;
@@ -150,7 +150,21 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
     "busy-dashboard": "/",
   };
   const stopped = { "update-stopped-space": "/spaces/ana--notebook/update" };
-  const all = { "spaces-empty": "/spaces", "templates-empty": "/templates", ...pages, ...administered, ...stopped };
+  const busy = {
+    "operations-list": "/spaces?who=everybody",
+    "operations-setup": "/spaces/ana--web-shop",
+    "operations-failed": "/spaces/ana--notebook",
+    "operations-move": "/spaces/ana--playground/move/status",
+    "operations-dashboard": "/",
+  };
+  const all = {
+    ...busy,
+    "spaces-empty": "/spaces",
+    "templates-empty": "/templates",
+    ...pages,
+    ...administered,
+    ...stopped,
+  };
   if (!Object.keys(all).some(isSelected)) return;
   await using scene = await spaceScene();
   await using bare = await serveUi({ runsSpaces: true });
@@ -164,6 +178,8 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
   await capture(variantPages, scene.url, pages);
   for (const { page } of variantPages) await signInAs(page, await newSender(scene));
   await capture(variantPages, scene.url, administered);
+  await addOperations(scene);
+  await capture(variantPages, scene.url, busy);
   await scene.spaces.service.act(scene.ana, scene.ids.notebook, "stop");
   await until("the space has stopped", STOPPED_WITHIN_MS, () => {
     scene.clock.advance(500);

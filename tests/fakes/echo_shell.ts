@@ -25,6 +25,14 @@ export function scriptOf(command: readonly string[]): Script {
   return { output, exitCode: 0 };
 }
 
+/** An `interpret` function for a simulated engine, with which setup steps run until they are closed. */
+export function hangingSetup(
+  { environment = [] }: { readonly environment?: readonly string[] },
+): EchoShell | undefined {
+  if (!environment.some((entry) => entry.startsWith("KNOT_SETUP_STEP="))) return undefined;
+  return Object.assign(new EchoShell(["sh", "-c", "", "knot", "wait"]), { closeInput: () => Promise.resolve() });
+}
+
 /** A process that echoes its input, and exits on the line `exit N`. */
 export class EchoShell implements Process {
   readonly output: AsyncIterable<OutputChunk>;

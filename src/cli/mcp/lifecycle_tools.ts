@@ -1,17 +1,32 @@
 import { z } from "zod";
-import { type Fields, rowsOf } from "../client/remote.ts";
+import { rowsOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
+import { hasLostHost } from "../spaces/host_state.ts";
+import { describeActivity, isIdle, KINDS } from "../spaces/operations.ts";
+import { OperationsClient, type SpaceActivity } from "../spaces/operations_client.ts";
+import { hasEnded, poll } from "../spaces/progress.ts";
 import { addressOf } from "../spaces/space.ts";
 import { chooseZone } from "../spaces/zones.ts";
 import { defineTool, pick, space, type Tool, type ToolContext } from "./tool.ts";
 
 /** Less than the 60 s after which MCP clients give up by default. */
 const MAX_WAIT_MS = 45_000;
-const POLL_MS = 500;
 
 const TEMPLATE_FIELDS = ["name", "description", "custom_fields", "ports"];
-const LISTED_FIELDS = ["space_id", "name", "username", "state", "host_state", "template_name", "zone", "repo"];
+const LISTED_FIELDS = [
+  "space_id",
+  "name",
+  "username",
+  "status",
+  "state",
+  "host_state",
+  "template_name",
+  "zone",
+  "repo",
+];
 const DETAIL_FIELDS = [...LISTED_FIELDS, "description", "branch", "reason", "setup", "services"];
+
+const OPERATION_FIELDS = ["kind", "phase", "message", "progress", "can_cancel"];
 
 const name = z.string().min(1).describe("Name of the new space: letters, digits and hyphens");
 
@@ -45,11 +60,27 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
   defineTool({
     name: "get_space",
     description:
-      "Show a space's state, services and setup status. Waits up to 45 s while it is starting, stopping or in setup.",
+      "Show a space's status, services and operations. Only the status running means that nothing is wrong. " +
+      "Waits up to 45 s for a start, stop, setup, rebuild, move, snapshot, restore or fork in progress.",
     effect: "read",
     reach: "space",
-    input: { space },
-    run: async ({ space }, context) => void await reportState(space, context),
+    input: { space, wait: z.boolean().default(true).describe("false returns the current progress immediately") },
+    run: async ({ space, wait }, context) => void await reportState(space, context, wait ? MAX_WAIT_MS : 0),
+  }),
+  defineTool({
+    name: "cancel_operation",
+    description: "Cancel one of the operations that get_space shows in progress, and wait for its end.",
+    effect: "destructive",
+    reach: "space",
+    input: { space, kind: z.enum(KINDS) },
+    async run({ space, kind }, context) {
+      const errorPrefix = `Cannot cancel the ${kind} of space "${space}"`;
+      const client = await OperationsClient.open(context.io, space, errorPrefix);
+      const operation = (await client.read()).operations.find((one) => one.kind === kind && !hasEnded(one));
+      if (operation === undefined) throw new CommandFailure(`${errorPrefix}: none is in progress`);
+      await client.cancel(operation);
+      await reportState(space, context);
+    },
   }),
   defineTool({
     name: "create_space",
@@ -134,21 +165,21 @@ async function act(space: string, action: "start" | "stop", context: ToolContext
   if (await reportState(space, context) === "failed") throw new CommandFailure(errorPrefix);
 }
 
-/** Waits a limited time for the space to settle, then outputs its details and returns its state. */
-async function reportState(space: string, { io, remote, output, signal }: ToolContext): Promise<unknown> {
-  const read = () => remote.read({ path: addressOf(space), errorPrefix: `Cannot show space "${space}"` });
-  const endMs = io.nowMs() + MAX_WAIT_MS;
-  let details = await read();
-  while (isBusy(details) && io.nowMs() < endMs && !signal.aborted) {
-    await io.pause(POLL_MS);
-    details = await read();
+/** Waits a limited time for the work on a space to end, then outputs its details. Returns `failed` if it cannot run. */
+async function reportState(name: string, context: ToolContext, timeoutMs = MAX_WAIT_MS): Promise<string> {
+  const { io, output, signal, reportProgress } = context;
+  const client = await OperationsClient.open(io, name, `Cannot show space "${name}"`), followed = new Set<string>();
+  let activity!: SpaceActivity, reported = "";
+  for await (activity of poll(io, () => client.read(), { timeoutMs })) {
+    if (isIdle(activity) || hasLostHost(activity.space) || signal.aborted) break;
+    for (const operation of activity.operations) if (!hasEnded(operation)) followed.add(operation.id);
+    const { message } = describeActivity(activity);
+    if (message !== reported) reportProgress(reported = message);
   }
-  const hint = isBusy(details) ? "Still in progress. Call get_space to keep waiting" : undefined;
-  output.append(JSON.stringify({ ...pick(details, DETAIL_FIELDS), hint }));
-  return details.state;
-}
-
-function isBusy({ state, setup }: Fields): boolean {
-  if (state === "running") return ["pending", "running"].includes(Object(setup).status);
-  return state === "starting" || state === "stopping";
+  const { space } = activity;
+  const operations = activity.operations.filter((one) => !hasEnded(one) || one.is_latest || followed.has(one.id))
+    .map((one) => pick(one, OPERATION_FIELDS));
+  const hint = isIdle(activity) || hasLostHost(space) ? undefined : "Still in progress. Call get_space to keep waiting";
+  output.append(JSON.stringify({ ...pick(space, DETAIL_FIELDS), operations, hint }));
+  return space.status?.code === "failed" ? "failed" : space.state;
 }

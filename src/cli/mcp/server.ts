@@ -56,10 +56,16 @@ function createServer(io: Io, { isReadOnly, space }: McpOptions): McpServer {
     const inputs = Object.entries(tool.input).filter(([key]) => space === undefined || key !== "space");
     const inputSchema = z.strictObject(Object.fromEntries(inputs));
     const annotations = { readOnlyHint: effect === "read", destructiveHint: effect === "destructive" };
-    server.registerTool(name, { description, inputSchema, annotations }, async (input, { mcpReq: { signal } }) => {
-      const output = new BoundedText();
+    server.registerTool(name, { description, inputSchema, annotations }, async (input, { mcpReq }) => {
+      const output = new BoundedText(), { signal } = mcpReq, progressToken = mcpReq._meta?.progressToken;
+      let progress = 0; // It must increase, and the bytes of an operation start again with each step.
+      const reportProgress = (message: string) => {
+        if (progressToken === undefined) return;
+        mcpReq.notify({ method: "notifications/progress", params: { progressToken, progress: ++progress, message } })
+          .catch((error) => io.stderr(`knot: ${readable(error)}\n`));
+      };
       const isError = await Promise.try(() =>
-        tool.run({ space, ...input }, { io, remote: remoteOf(io), output, signal })
+        tool.run({ space, ...input }, { io, remote: remoteOf(io), output, signal, reportProgress })
       )
         .then(() => false, (error: Error) => {
           output.appendLine(error.message);

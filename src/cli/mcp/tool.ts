@@ -14,6 +14,8 @@ export interface ToolContext {
   readonly output: BoundedText;
   /** Aborts when the agent cancels the call. */
   readonly signal: AbortSignal;
+  /** Tells the agent what a long call is waiting for, if it has asked for progress. */
+  readonly reportProgress: (message: string) => void;
 }
 
 /** An MCP tool. */

@@ -9,7 +9,8 @@ import { printJson } from "../io/print_json.ts";
 import { OperationsClient, type SpaceActivity } from "./operations_client.ts";
 import { follow, hasEnded, type Progress } from "./progress.ts";
 
-const KINDS: readonly OperationReport["kind"][] = [
+/** The kinds of operation. */
+export const KINDS: readonly OperationReport["kind"][] = [
   "move",
   "snapshot",
   "restore",
@@ -115,11 +116,13 @@ export function cancelCommand(io: Io): Command {
     });
 }
 
-function isIdle({ space, operations }: SpaceActivity): boolean {
+/** Checks whether a space has no work in progress. */
+export function isIdle({ space, operations }: SpaceActivity): boolean {
   return operations.every(hasEnded) && !["starting", "stopping", "waiting"].includes(space.state) && !space.is_updating;
 }
 
-function describeActivity({ space: { state, reason, is_updating }, operations }: SpaceActivity): Progress {
+/** Describes the work in progress on a space. */
+export function describeActivity({ space: { state, reason, is_updating }, operations }: SpaceActivity): Progress {
   const operation = operations.find((operation) => !hasEnded(operation));
   if (operation) return { message: operation.message, step: operation.progress ? operation.step : undefined };
   return { message: `The space is ${is_updating ? "being updated" : state}${reason && `: ${reason}`}` };

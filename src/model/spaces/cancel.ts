@@ -1,7 +1,7 @@
 import type { Node } from "../../cluster/node/mod.ts";
 import { auditEventOf, type AuditService, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
 import { authorize } from "./authorize.ts";
-import { CANCEL_REGISTERS } from "./operation.ts";
+import { actionToCancel, CANCEL_REGISTERS } from "./operation.ts";
 import { checkCancellation, recordedOperations } from "./operations.ts";
 import type { Space } from "./space.ts";
 
@@ -20,7 +20,7 @@ export async function cancelOperation(
   const operation = recordedOperations(node, space).find(({ id }) => id === operationId);
   if (operation === undefined) return { kind: "not_found" };
   const { kind } = operation, { space_id: id, name } = space;
-  const access = authorize(node, principal, space, kind === "snapshot" || kind === "setup" ? "operate" : "manage");
+  const access = authorize(node, principal, space, actionToCancel(kind));
   if (access.kind !== "allowed") return access;
   const rejection = checkCancellation(node, space, operation);
   if (rejection !== undefined) return rejection;

@@ -19,7 +19,6 @@ export {
   type MoveState,
   type MoveStatus,
   moveStatusOf,
-  rejectWhileMoving,
 } from "./move.ts";
 export {
   cordonedServers,

@@ -62,15 +62,3 @@ export function moveStatusOf({ move, move_state, move_cancelled }: MoveFields): 
 export function isFrozenByMove({ move_state }: MoveFields): boolean {
   return move_state?.phase === "stopping" || move_state?.phase === "copying";
 }
-
-/** Returns the rejection for changes that conflict with a move in progress. */
-export function rejectWhileMoving(
-  space: MoveFields & { readonly name: string },
-): { readonly kind: "wrong_state"; readonly reason: string } | undefined {
-  // Cancelling is enough, so that a lost host cannot block the space forever.
-  if (!isInProgress(moveStatusOf(space)) || space.move_cancelled === space.move?.id) return undefined;
-  return {
-    kind: "wrong_state",
-    reason: `Space "${space.name}" is being moved. Wait for the move to finish, or cancel it`,
-  };
-}

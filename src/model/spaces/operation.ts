@@ -68,6 +68,11 @@ export const CANCEL_REGISTERS = {
   rebuild: "setup_cancelled",
 } as const satisfies Record<Operation["kind"], keyof Space>;
 
+/** Returns the action that cancelling an operation needs, which is the one that requesting it needs. */
+export function actionToCancel(kind: Operation["kind"]): "operate" | "manage" {
+  return kind === "snapshot" || kind === "setup" ? "operate" : "manage";
+}
+
 /** Checks whether an operation has yet to end. */
 export function isOngoing({ phase }: Pick<Operation, "phase">): boolean {
   return phase === "pending" || phase === "running";

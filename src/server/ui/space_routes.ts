@@ -7,7 +7,7 @@ import { readForm } from "./form_body.ts";
 import { bulkPage, submitBulk } from "./pages/bulk_spaces.tsx";
 import { editSpacePage, saveSpace } from "./pages/edit_space.tsx";
 import { forbiddenPage } from "./pages/forbidden.tsx";
-import { cancelMove, movePage, moveStatusPage, requestMove } from "./pages/move_space.tsx";
+import { movePage, moveStatusPage, requestMove } from "./pages/move_space.tsx";
 import { createSpace, newSpacePage } from "./pages/new_space.tsx";
 import { notFoundPage } from "./pages/not_found.tsx";
 import { spacePage } from "./pages/space.tsx";
@@ -21,6 +21,7 @@ import {
   unshareSpace,
 } from "./pages/space_sharing.tsx";
 import { spacesPage } from "./pages/spaces.tsx";
+import { cancelOperation } from "./parts/operation_notice.tsx";
 import { submitExtension } from "./parts/idle_notice.tsx";
 import { asSentence, formErrorsOf, isGone, rejectionText } from "./form_errors.ts";
 import type { SignedIn, Site } from "./site.ts";
@@ -82,7 +83,8 @@ export function spaceRoutes(site: Site): Hono<SignedIn> {
   routes.get("/:id/move", withSpace("manage", movePage));
   routes.post("/:id/move", withSpace("manage", requestMove));
   routes.get("/:id/move/status", withSpace("view", moveStatusPage));
-  routes.post("/:id/move/cancel", withSpace("manage", cancelMove));
+  routes.post("/:id/move/cancel", withSpace("manage", cancelOperation)); // The form of a server that runs knot 0.4.
+  routes.post("/:id/operations/:operation/cancel", withSpace("operate", cancelOperation));
   routes.post("/:id/dismiss-loss", withSpace("manage", dismissVolumeLoss));
   routes.route("/", snapshotRoutes(site, withSpace));
   routes.get("/:id/delete", withSpace("manage", deleteSpacePage));

@@ -3,7 +3,9 @@ import { OPERATOR, type Principal } from "../../model/accounts/mod.ts";
 import { isGone, type MemberStatus } from "../../cluster/node/mod.ts";
 import type { Template } from "../../model/resources/mod.ts";
 import {
+  type Access,
   authorize,
+  conflictOf,
   type DerivedStatus,
   fullDiskWarning,
   isUpdating,
@@ -55,6 +57,8 @@ export interface SpaceView {
   /** The template rejects a start until the space is updated. */
   readonly isUpdateRequired: boolean;
   readonly backup: SnapshotSummary;
+  /** Returns why an operation in progress excludes an access, if it does. */
+  readonly conflictWith: (access: Access) => string | undefined;
   /** Checks whether the user may perform an action. */
   readonly can: (action: SpaceAction) => boolean;
 }
@@ -98,14 +102,15 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
       isOutdated: template !== undefined && spaces.service.isOutdated(space) && !isUpdating(space),
       isUpdateRequired: spaces.service.isUpdateRequired(space),
       backup: spaces.snapshots.status.summary(space),
+      conflictWith: (access) => conflictOf(node, space, access)?.reason,
       can: (action) => authorize(node, principal, space, action).kind === "allowed",
     };
   };
 }
 
-/** Checks whether a space is running on a reachable host. */
-export function isConnectable({ status, server }: SpaceView): boolean {
-  return status === "running" && server.reach === "reached";
+/** Checks whether a space is running on a reachable host, and no operation keeps shells out. */
+export function isConnectable({ status, server, conflictWith }: SpaceView): boolean {
+  return status === "running" && server.reach === "reached" && !conflictWith("shell");
 }
 
 function serverOf({ zone }: Space, member: MemberStatus | undefined, isHere: boolean): ServerView {

@@ -63,7 +63,7 @@ export async function agentWorksInSpace(machine: Workstation): Promise<void> {
   await until("the space is gone", DEADLINE_MS, async () => !(await agent.call("list_spaces")).includes('"agent"'));
   assert.deepEqual(
     agent.tools.filter(({ annotations }) => annotations?.destructiveHint).map(({ name }) => name).sort(),
-    ["delete_space", "edit_file", "run_command", "stop_space", "write_file"],
+    ["cancel_operation", "delete_space", "edit_file", "run_command", "stop_space", "write_file"],
   );
 }
 

@@ -1,4 +1,6 @@
 import { OPERATOR, Permission, type Principal } from "../../../src/model/accounts/mod.ts";
+import type { Value } from "../../../src/cluster/node/mod.ts";
+import { hangingSetup } from "../../fakes/echo_shell.ts";
 import { memberStatus } from "../in_process/ui_fixture.ts";
 import { serveUi, type UiServer } from "./ui_server.ts";
 
@@ -126,6 +128,34 @@ export async function spaceScene(): Promise<SpaceScene> {
   await templates.update(OPERATOR, nodeJs, { job: job("node:24") });
   await spaces.service.act(ana, ids["api-tests"], "start");
   return { ...server, ana, ids, pulls };
+}
+
+/** Gives web-shop a hanging setup, notebook a failed one, and playground a move that is copying its volumes. */
+export async function addOperations(
+  { node, engine, spaces, ana, ids }: SpaceScene,
+): Promise<void> {
+  const space = (name: string) => spaces.service.get(ana, ids[name])!;
+  const update = (name: string, fields: Record<string, Value>) =>
+    node.write([{ op: "update", kind: "space", id: ids[name], fields }]);
+  engine.interpret = hangingSetup;
+  await node.write([{
+    op: "update",
+    kind: "template",
+    id: space("web-shop").template_id,
+    fields: { on_start_script: "npm run dev" },
+  }]);
+  await update("web-shop", { setup_request: "again" });
+  const error = "Running the creation script failed with exit code 1";
+  await update("notebook", { setup: { ...space("notebook").setup, status: "failed", step: "create", error } });
+  const [, from, to] = node.status().members, move = { id: "1", from: from.id, to: to.id };
+  await update("playground", {
+    node_id: from.id,
+    move,
+    move_state: { ...move, sequence: 1, phase: "copying", reason: "" },
+  });
+  const report = spaces.moves.report.bind(spaces.moves),
+    progress = { step: "copying", done_bytes: 3, total_bytes: 5 } as const;
+  spaces.moves.report = async (one) => ({ ...(await report(one))!, progress });
 }
 
 function idOf(outcome: { readonly kind: string; readonly id?: string }): string {

@@ -10,6 +10,7 @@ import { page, PageTitle } from "../parts/layout.tsx";
 import { type Alert, clusterAlerts, clusterChecks, HealthCard } from "../parts/health_card.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import { type ClusterSummary, clusterSummary } from "../cluster_summary.ts";
+import { asSentence } from "../form_errors.ts";
 import { capitalised } from "../values.ts";
 import { snapshotAlerts } from "../parts/space_snapshots.tsx";
 
@@ -101,7 +102,9 @@ function spaceAlerts({ path, statuses }: SpaceStatuses): Alert[] {
     return {
       tone: severity === "error" ? "bad" : "warn",
       title: `${label}: ${same.length} ${same.length === 1 ? "space" : "spaces"}`,
-      detail: same.every((other) => other.reason === reason) ? reason : `For example: ${reason}`,
+      detail: same.every((other) => other.reason === reason)
+        ? asSentence(reason)
+        : `For example: ${asSentence(reason)}`,
       step: { label: "View spaces", path: `${path}${path.includes("?") ? "&" : "?"}status=${code}` },
     };
   });

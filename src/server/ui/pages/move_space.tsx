@@ -1,21 +1,25 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
-import { type MoveReport, NOT_PRESERVED } from "../../../runtime/moves/mod.ts";
+import { NOT_PRESERVED } from "../../../runtime/moves/mod.ts";
 import type { MoveInventory } from "../../../runtime/volumes/mod.ts";
-import { type Host, isInProgress, moveStatusOf, type Space } from "../../../model/spaces/mod.ts";
-import { setFlash } from "../flash.ts";
+import { type Host, isInProgress, isOngoing, moveStatusOf, type Space } from "../../../model/spaces/mod.ts";
 import { readForm } from "../form_body.ts";
 import { type Errors, ErrorSummary, SelectField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { isPartWanted, LiveNews } from "../parts/live.tsx";
-import { movePath } from "../parts/move_notice.tsx";
-import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
+import { OperationNotice } from "../parts/operation_notice.tsx";
+import { type FormErrors, formErrorsOf } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import type { SpaceView } from "../space_view.ts";
 import { notFoundPage } from "./not_found.tsx";
 
 const ACTIVE_REFRESH_MS = 1_000;
 const IDLE_REFRESH_MS = 60_000;
+
+/** Returns the path of a space's move form. */
+export function movePath({ space_id }: Space): string {
+  return `/spaces/${space_id}/move`;
+}
 
 /** Renders the form that requests a move. */
 export function movePage(c: Context<SignedIn>, site: Site, { space }: SpaceView): Promise<Response> {
@@ -30,16 +34,6 @@ export async function requestMove(c: Context<SignedIn>, site: Site, view: SpaceV
   const outcome = await site.spaces.moves.request(c.var.principal, space, { node_id: selected });
   if (outcome.kind === "requested") return c.redirect(`${movePath(space)}/status`, 303);
   return await formPage(c, site, space, { selected, formErrors: formErrorsOf(outcome, "space") });
-}
-
-/** Cancels the move in progress. */
-export async function cancelMove(c: Context<SignedIn>, site: Site, { space }: SpaceView): Promise<Response> {
-  const outcome = await site.spaces.moves.cancel(c.var.principal, space);
-  // If the move has already ended, the status page says how.
-  if (outcome.kind !== "updated" && outcome.kind !== "wrong_state") {
-    setFlash(c, rejectionText(outcome, "space"), { problem: true });
-  }
-  return c.redirect(`${movePath(space)}/status`, 303);
 }
 
 async function formPage(
@@ -132,11 +126,19 @@ const MoveForm: FC<
 );
 
 /** Renders the live status of the latest move. */
-export async function moveStatusPage(c: Context<SignedIn>, site: Site, { space, can }: SpaceView): Promise<Response> {
-  const report = await site.spaces.moves.report(space);
-  if (!report) return c.redirect(movePath(space), 303);
-  const canManage = can("manage");
-  const status = <Status {...{ space, report, canManage }} />;
+export async function moveStatusPage(c: Context<SignedIn>, site: Site, view: SpaceView): Promise<Response> {
+  const { space } = view, move = (await site.spaces.operations.report(space)).find(({ kind }) => kind === "move");
+  if (!move) return c.redirect(movePath(space), 303);
+  const status = (
+    <div id="move" class="stack tight" data-live={isOngoing(move) ? ACTIVE_REFRESH_MS : IDLE_REFRESH_MS}>
+      <OperationNotice view={view} operation={move} />
+      {isOngoing(move) && <p class="quiet">The move continues if you leave this page.</p>}
+      <div class="row">
+        <a class="button" href={`/spaces/${space.space_id}`}>Back to the space</a>
+        {view.can("manage") && move.phase === "failed" && <a class="button" href={movePath(space)}>Try again</a>}
+      </div>
+    </div>
+  );
   if (isPartWanted(c)) return await c.html(status);
   const title = `Move ${space.name}`;
   const content = (
@@ -148,30 +150,3 @@ export async function moveStatusPage(c: Context<SignedIn>, site: Site, { space, 
   );
   return await page(c, site, { title, active: "/spaces", scripts: ["live.js"] }, content);
 }
-
-const Status: FC<{ space: Space; report: MoveReport; canManage: boolean }> = ({ space, report, canManage }) => {
-  const { phase, from, to, progress, message } = report;
-  const isActive = isInProgress(report);
-  const canCancel = canManage && isActive && space.move_cancelled !== report.move_id;
-  return (
-    <div id="move" data-live={isActive ? ACTIVE_REFRESH_MS : IDLE_REFRESH_MS} data-said={`Move: ${phase}`}>
-      <form method="post" class="card" action={`${movePath(space)}/cancel`}>
-        <h2>{`From zone ${from.zone} to zone ${to.zone}`}</h2>
-        <p class={phase === "failed" ? "notice bad" : undefined}>{message}</p>
-        {progress?.total_bytes
-          ? (
-            <svg class="bar busy" aria-hidden="true">
-              <rect width={`${Math.floor(100 * progress.done_bytes / progress.total_bytes)}%`} />
-            </svg>
-          )
-          : null}
-        {isActive ? <p class="quiet">The move continues if you leave this page.</p> : null}
-        <div class="row">
-          <a class="button" href={`/spaces/${space.space_id}`}>Back to the space</a>
-          {canCancel ? <button class="button" id="cancel-move" type="submit">Cancel move</button> : null}
-          {canManage && phase === "failed" ? <a class="button" href={movePath(space)}>Try again</a> : null}
-        </div>
-      </form>
-    </div>
-  );
-};

@@ -2,11 +2,13 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { withheldGrants } from "../../../cluster/records/mod.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
+import type { OperationReport } from "../../../model/spaces/mod.ts";
 import { Card } from "../parts/card.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { page } from "../parts/layout.tsx";
 import { isPartWanted, liveMs, LiveNews } from "../parts/live.tsx";
-import { MoveNotice, movePath } from "../parts/move_notice.tsx";
+import { notableOperations, OperationNotices } from "../parts/operation_notice.tsx";
+import { movePath } from "./move_space.tsx";
 import { activityCard } from "../parts/space_activity.tsx";
 import { IdleNotice } from "../parts/idle_notice.tsx";
 import { ConnectCard } from "../parts/space_connect.tsx";
@@ -22,7 +24,7 @@ import { distanceText, ImageProgress, signalOf, SpaceState } from "../parts/spac
 import type { SignedIn, Site } from "../site.ts";
 import type { SpaceProps, SpaceView } from "../space_view.ts";
 import { SharingCard } from "./space_sharing.tsx";
-import { RestoreNotice, SnapshotsCard } from "../parts/space_snapshots.tsx";
+import { RecoveryNotice, SnapshotsCard } from "../parts/space_snapshots.tsx";
 import { VolumeLossNotice } from "../parts/volume_loss_notice.tsx";
 import { ServicesCard } from "../parts/space_services.tsx";
 import { WithheldNotice } from "../parts/withheld_grants.tsx";
@@ -35,7 +37,8 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
   const { principal } = c.var;
   const { space } = view;
   const props = { site, principal, view };
-  const [terminals, setup, ports, log, activity] = await Promise.all([
+  const [operations, terminals, setup, ports, log, activity] = await Promise.all([
+    notableOperations(site, space),
     terminalsCard(props),
     setupCard(props),
     portsCard(props),
@@ -44,7 +47,7 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
   ]);
   const content = (
     <>
-      <Head {...props} />
+      <Head {...props} operations={operations} />
       <div class="split">
         <div class="stack">
           <ConnectCard {...props} />
@@ -74,7 +77,7 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
   return await page(c, site, { title: space.name, active: "/spaces", scripts }, content);
 }
 
-const Head: FC<SpaceProps> = ({ site, view, principal }) => {
+const Head: FC<SpaceProps & { operations: readonly OperationReport[] }> = ({ site, view, principal, operations }) => {
   const { space, server, template, owner, status } = view;
   const nowMs = site.clock.wallMs();
   const refreshMs = liveMs([view], status === "running" ? RUNNING_REFRESH_MS : undefined);
@@ -99,8 +102,8 @@ const Head: FC<SpaceProps> = ({ site, view, principal }) => {
       </div>
       <ImageProgress view={view} />
       <VolumeLossNotice view={view} nowMs={nowMs} />
-      <MoveNotice space={space} />
-      <RestoreNotice view={view} />
+      <OperationNotices view={view} operations={operations} />
+      <RecoveryNotice view={view} />
       {view.can("manage") && <WithheldNotice grants={withheldGrants(site.node.get("space", space.space_id))} />}
       <SpaceNotice view={view} editsTemplates={principal.can(Permission.ManageTemplates)} nowMs={nowMs} />
       <FullDiskNotice view={view} />

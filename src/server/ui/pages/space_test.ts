@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../../../tools/local_cluster/deadline.ts";
+import { hangingSetup } from "../../../../tests/fakes/echo_shell.ts";
 import { formFields, memberStatus, uiFixture } from "../../../../tests/support/in_process/ui_fixture.ts";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
 
@@ -100,7 +101,25 @@ Deno.test("a space that is being moved links to the progress instead of offering
   }
   assert.deepEqual((await html(root, `${path}/terminal`)).match(/being moved|>Start\b/g), ["being moved"]);
   await root.post(`${path}/move/cancel`, {});
-  assert.deepEqual((await html(root, `${path}/move/status`)).match(/Cancel move|to cancel the move/g), [
-    "to cancel the move",
+  assert.deepEqual((await html(root, `${path}/move/status`)).match(/Cancel move|Cancelling the move/g), [
+    "Cancelling the move",
   ]);
+});
+
+Deno.test("a setup can be cancelled with a plain form, after which its space is not green on any page", async () => {
+  await using fixture = await setUp();
+  const { engine, resources: { templates }, root, ben, path, html } = fixture;
+  engine.interpret = hangingSetup;
+  await templates.update(OPERATOR, templates.idOf("box")!, { on_start_script: "sleep 1000" });
+  await root.post(`${path}/restart`, {});
+  const [, action] = await until("the setup runs", 30_000, async () => {
+    fixture.clock.advance(100);
+    return /action="([^"]+\/cancel)".*Running the start script.*Cancel setup/.exec(await html(root, "/spaces")) ??
+      undefined;
+  });
+  assert.equal((await ben.post(action, {})).status, 404);
+  assert.equal((await root.post(action, {})).status, 303);
+  await until("the setup ends", 30_000, async () => (await html()).includes('"state warn">Setup cancelled'));
+  assert.match(await html(root, "/spaces?status=problem"), /Setup cancelled<\/span>.*start script was cancelled/);
+  assert.match(await html(root, "/"), /Needs attention.*Setup cancelled: 1 space.*status=setup_cancelled/);
 });

@@ -6,6 +6,7 @@ import { canManageFor, type DeletedSpace, isUpdating, type Space, statusOf } fro
 import { PAGE_ROWS_MAX } from "../listing.ts";
 import { Icon } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
+import { notableOperations } from "../parts/operation_notice.tsx";
 import { QuotaWarning } from "../parts/space_notice.tsx";
 import {
   addressOf,
@@ -38,7 +39,7 @@ export async function spacesPage(c: Context<SignedIn>, site: Site): Promise<Resp
   const selection = selectSpaces(site, principal, filter), { spaces } = selection;
   const view = spaceViewer(site, principal);
   const templates = spaces.length === 0 ? await usableTemplates(site, principal) : [];
-  const list = <SpaceList {...{ site, principal, selection, templates, filter, view }} />;
+  const list = await spaceList({ site, principal, selection, templates, filter, view });
   if (isPartWanted(c)) return await c.html(String(list));
   const form = <FilterForm {...{ site, filter, selection }} />;
   const content = (
@@ -78,7 +79,7 @@ function quotaText(site: Site, { userId }: Principal): string {
   return limits.max_spaces === 0 ? "" : `${used.spaces} of ${limits.max_spaces} in use`;
 }
 
-const SpaceList: FC<{
+async function spaceList({ site, principal, selection: { spaces, matching, rejection }, templates, filter, view }: {
   site: Site;
   principal: Principal;
   selection: Selection;
@@ -86,10 +87,11 @@ const SpaceList: FC<{
   templates: readonly Template[];
   filter: ListFilter;
   view: Viewer;
-}> = ({ site, principal, selection: { spaces, matching, rejection }, templates, filter, view }) => {
+}): Promise<Child> {
   const pages = Math.max(1, Math.ceil(matching.length / PAGE_ROWS_MAX));
   const page = Math.min(filter.page, pages);
   const shown = matching.slice((page - 1) * PAGE_ROWS_MAX, page * PAGE_ROWS_MAX).map(view);
+  const operations = await Promise.all(shown.map(({ space }) => notableOperations(site, space)));
   const editsTemplates = principal.can(Permission.ManageTemplates);
   return (
     <div id="results" class="stack tight" data-live={liveMs(shown)}>
@@ -110,9 +112,10 @@ const SpaceList: FC<{
         )
         : (
           <ul class="sheet list" aria-label={filter.everybody ? "All spaces" : "Your spaces"}>
-            {shown.map((view) => (
+            {shown.map((view, index) => (
               <SpaceRow
                 view={view}
+                operations={operations[index]}
                 editsTemplates={editsTemplates}
                 showsLastUse={filter.everybody || "unused_for" in filter.conditions}
                 nowMs={site.clock.wallMs()}
@@ -131,7 +134,7 @@ const SpaceList: FC<{
       )}
     </div>
   );
-};
+}
 
 /** Spaces whose volumes are still on this server. */
 const Deleted: FC<{ spaces: readonly DeletedSpace[] }> = ({ spaces }) =>

@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { authorize, detailsOf, devContainerOf, isFrozenByMove } from "../../../model/spaces/mod.ts";
+import { authorize, detailsOf, devContainerOf } from "../../../model/spaces/mod.ts";
 import { asSentence } from "../form_errors.ts";
 import { isConnectable, type SpaceProps, type SpaceView } from "../space_view.ts";
 import { Card, CommandLine } from "./card.tsx";
@@ -19,9 +19,10 @@ export const ConnectCard: FC<SpaceProps> = (props) => (
   </Card>
 );
 
-function whyNotConnectable({ space, status, server }: SpaceView): string {
+function whyNotConnectable({ derived, status, server, conflictWith }: SpaceView): string {
   if (server.reach !== "reached") return `You can connect when ${server.name} is reachable again.`;
-  if (isFrozenByMove(space)) return "You can connect when the move has ended.";
+  if (derived.code === "moving") return "You can connect when the move has ended.";
+  if (conflictWith("shell")) return "You can connect when the restore has ended.";
   return status === "starting" ? "You can connect when the space has started." : "Start the space to connect to it.";
 }
 

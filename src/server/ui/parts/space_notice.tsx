@@ -4,6 +4,7 @@ import {
   hasNewTemplate,
   isProblem,
   mayHaveFiles,
+  pendingSeedOf,
   volumeLossOf,
 } from "../../../model/spaces/mod.ts";
 import { asSentence } from "../form_errors.ts";
@@ -64,6 +65,9 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
   }
   // Operations, lost volumes and a full disk have notices of their own.
   if (derived.severity === "busy" && !["starting", "stopping", "updating"].includes(derived.code)) return null;
+  if (status === "stopped" && pendingSeedOf(space)) {
+    return <p class="notice bad">The space has no files yet. Restore one of its snapshots, or delete it.</p>;
+  }
   const loss = volumeLossOf(space);
   const reason = [server.warning, loss && describeVolumeLoss(loss)].includes(derived.reason) ? "" : derived.reason;
   if (status === "failed") {

@@ -1,16 +1,24 @@
 import type { FC } from "hono/jsx";
-import { lastUseOf, rejectWhileMoving } from "../../../model/spaces/mod.ts";
+import { lastUseOf, type OperationReport } from "../../../model/spaces/mod.ts";
 import { isConnectable, type SpaceView } from "../space_view.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { VolumeLossNotice } from "./volume_loss_notice.tsx";
 import { Moment } from "./moment.tsx";
-import { MoveNotice } from "./move_notice.tsx";
+import { OperationNotices } from "./operation_notice.tsx";
 import { FullDiskNotice, SpaceNotice } from "./space_notice.tsx";
 import { distanceText, ImageProgress, signalOf, SpaceState } from "./space_state.tsx";
-import { LastSaved, RestoreNotice, snapshotsPath } from "./space_snapshots.tsx";
+import { LastSaved, RecoveryNotice, snapshotsPath } from "./space_snapshots.tsx";
 
 /** One space in a list: its status, location and actions. */
-export const SpaceRow: FC<{ view: SpaceView; editsTemplates: boolean; showsLastUse?: boolean; nowMs: number }> = (
+export const SpaceRow: FC<
+  {
+    view: SpaceView;
+    operations: readonly OperationReport[];
+    editsTemplates: boolean;
+    showsLastUse?: boolean;
+    nowMs: number;
+  }
+> = (
   props,
 ) => {
   const { space, path, template, owner, server } = props.view;
@@ -43,8 +51,8 @@ export const SpaceRow: FC<{ view: SpaceView; editsTemplates: boolean; showsLastU
       </div>
       <SpaceButtons view={props.view} />
       <VolumeLossNotice view={props.view} nowMs={props.nowMs} />
-      <MoveNotice space={space} />
-      <RestoreNotice view={props.view} />
+      <OperationNotices {...props} />
+      <RecoveryNotice view={props.view} />
       <SpaceNotice {...props} />
       <FullDiskNotice view={props.view} />
     </li>
@@ -82,7 +90,7 @@ export const SpaceButtons: FC<{ view: SpaceView; isPrimary?: boolean }> = ({ vie
         </summary>
         <div class="menu-list">
           {can("logs") ? <MenuLink path={`${path}#log`} icon="text-search" label="Log" /> : null}
-          {isOn && !rejectWhileMoving(view.space)
+          {isOn && !view.conflictWith("start")
             ? (
               <button type="submit" formaction={`/spaces/${id}/restart`}>
                 <Icon name="rotate-cw" />Restart
@@ -107,14 +115,16 @@ const MenuLink: FC<{ path: string; icon: IconName; label: string }> = ({ path, i
   </a>
 );
 
-const StartOrStop: FC<{ view: SpaceView; isPrimary: boolean }> = ({ view: { space, status }, isPrimary }) => {
+const StartOrStop: FC<{ view: SpaceView; isPrimary: boolean }> = (
+  { view: { space, status, conflictWith }, isPrimary },
+) => {
   const isStarting = space.wanted.run && (status === "starting" || status === "waiting");
   const [action, icon, label]: [string, IconName, string] = isStarting
     ? ["stop", "x", "Cancel"]
     : status === "running"
     ? ["stop", "stop", "Stop"]
     : ["start", "play", status === "failed" ? "Start again" : "Start"];
-  if (action === "start" && rejectWhileMoving(space)) return null;
+  if (action === "start" && conflictWith("start")) return null;
   return (
     <button
       type="submit"

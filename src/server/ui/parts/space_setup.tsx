@@ -2,7 +2,6 @@ import type { Child, FC } from "hono/jsx";
 import { withTimeout } from "../../../base/mod.ts";
 import { ConnectError } from "../../../runtime/connect/mod.ts";
 import {
-  conflictOf,
   describeSetupFailure,
   devContainerOf,
   isDevContainerSpace,
@@ -32,7 +31,7 @@ export async function setupCard(props: SpaceProps): Promise<Child> {
   const isInHeader = props.view.derived.reason === describeSetupFailure(setup);
   // A rebuild supersedes a running setup.
   const canRebuild = status === "running" && isDevContainerSpace(space) && can("manage") &&
-    conflictOf(props.site.node, space, "rebuild") === undefined;
+    !props.view.conflictWith("rebuild");
   return (
     <Card id="setup" title="Setup" more={<SetupStatus setup={setup} isCancelled={space.setup.cancelled} />} live>
       <div class="body stack tight" data-said={`Setup ${setup.status}`}>

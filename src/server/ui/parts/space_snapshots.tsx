@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { isRestoring, pendingSeedOf, type Space } from "../../../model/spaces/mod.ts";
+import type { Space } from "../../../model/spaces/mod.ts";
 import { asSentence } from "../form_errors.ts";
 import type { SpaceProps, SpaceView } from "../space_view.ts";
 import { Card } from "./card.tsx";
@@ -38,23 +38,13 @@ export const SnapshotsCard: FC<SpaceProps> = ({ site, view }) => (
   </Card>
 );
 
-/** A notice about a restore in progress, a fork without files, or a space that a recovery has replaced. */
-export const RestoreNotice: FC<{ view: SpaceView }> = ({ view: { space, backup, can } }) => {
-  const text = isRestoring(space)
-    ? "The files of this space are being restored"
-    : pendingSeedOf(space)
-    ? "The files of this space could not be restored"
-    : backup.recovery_notice;
-  if (text === "") return null;
-  return (
+/** A notice about a space that a recovery has replaced. */
+export const RecoveryNotice: FC<{ view: SpaceView }> = ({ view: { space, backup, can } }) =>
+  backup.recovery_notice === "" ? null : (
     <p class="notice warn">
-      <span>
-        {asSentence(text)}{" "}
-        {can("history") && <a href={snapshotsPath(space)}>{isRestoring(space) ? "Show progress" : "Show snapshots"}</a>}
-      </span>
+      {asSentence(backup.recovery_notice)} {can("history") && <a href={snapshotsPath(space)}>Show snapshots</a>}
     </p>
   );
-};
 
 /** Returns the alerts about snapshot repositories, for operators. */
 export function snapshotAlerts(node: Node): Alert[] {

@@ -1,23 +1,13 @@
 import type { Context } from "hono";
-import type { Child, FC } from "hono/jsx";
+import type { FC } from "hono/jsx";
 import { formatBytes } from "../../../../base/mod.ts";
-import {
-  hostStateOf,
-  isRestoring,
-  isSnapshotRequested,
-  pendingSeedOf,
-  volumeLossOf,
-} from "../../../../model/spaces/mod.ts";
-import {
-  isRecoverable,
-  type RestoreReport,
-  type SnapshotInfo,
-  type SnapshotReport,
-} from "../../../../runtime/snapshots/mod.ts";
+import { isOngoing, pendingSeedOf, volumeLossOf } from "../../../../model/spaces/mod.ts";
+import { isRecoverable, type SnapshotInfo } from "../../../../runtime/snapshots/mod.ts";
 import { asSentence } from "../../form_errors.ts";
 import { page, PageTitle } from "../../parts/layout.tsx";
 import { isPartWanted, LiveNews } from "../../parts/live.tsx";
 import { Moment } from "../../parts/moment.tsx";
+import { OperationNotice } from "../../parts/operation_notice.tsx";
 import { LastSaved, snapshotsPath } from "../../parts/space_snapshots.tsx";
 import { Table } from "../../parts/table.tsx";
 import type { SignedIn, Site } from "../../site.ts";
@@ -35,19 +25,23 @@ const TRIGGERS: Readonly<Record<string, string>> = {
 /** Renders a space's snapshots, with the progress of a snapshot or restore. */
 export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: SpaceView): Promise<Response> {
   const { browser, status } = site.spaces.snapshots, { space, backup } = view, base = `/spaces/${space.space_id}`;
-  const [{ snapshots, warnings }, saving, restoring] = await Promise.all([
+  const [{ snapshots, warnings }, operations] = await Promise.all([
     browser.list(c.var.principal, space),
-    status.snapshotReport(space),
-    status.restoreReport(space),
+    site.spaces.operations.report(space),
   ]);
-  const nowMs = site.clock.wallMs(), isBusy = isRestoring(space) || isSnapshotRequested(space);
-  const canRestore = hostStateOf(site.node, space) === "reachable" && !isRestoring(space);
+  const saving = operations.find(({ kind }) => kind === "snapshot");
+  const restoring = operations.find(({ kind }) => kind === "restore" || kind === "fork" || kind === "recovery");
+  const nowMs = site.clock.wallMs(), isBusy = operations.some(isOngoing);
+  const canRestore = view.server.reach === "reached" && !view.conflictWith("restore");
   const canSave = canRestore && status.isEnabled(space) && space.state?.has_started;
-  const news = [saving && `Snapshot: ${saving.phase}`, restoring && `Restore: ${restoring.phase}`].filter(Boolean).join(
-    ". ",
-  );
+  const canUndo = canRestore && (await status.restoreReport(space))?.can_undo;
   const live = (
-    <div id="snapshots" class="stack" data-live={isBusy ? ACTIVE_REFRESH_MS : IDLE_REFRESH_MS} data-said={news}>
+    <div
+      id="snapshots"
+      class="stack"
+      data-live={isBusy ? ACTIVE_REFRESH_MS : IDLE_REFRESH_MS}
+      data-said={saving && `Snapshot: ${saving.phase}`}
+    >
       <form method="post" class="row" action={snapshotsPath(space)}>
         <p class="grow">
           <LastSaved view={view} nowMs={nowMs} />
@@ -61,16 +55,19 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
       {[backup.recovery_notice, backup.snapshot_warning, ...warnings].filter(Boolean).map((text) => (
         <p class="notice warn">{asSentence(text)}</p>
       ))}
-      {saving?.phase === "pending" && <TaskStatus title="New snapshot" report={saving} />}
+      {saving && (isOngoing(saving) || (saving.phase === "cancelled" && saving.is_latest)) && (
+        <OperationNotice view={view} operation={saving} />
+      )}
       {restoring && (
-        <TaskStatus title={isRestoring(space) ? "Restore" : "Last restore"} report={restoring}>
-          <div class="row">
-            <a class="button" href={base}>Open the space</a>
-            {restoring.can_undo && canRestore && (
-              <a class="button" href={`${base}/restore/undo`}>{space.restore_state?.is_undone ? "Redo…" : "Undo…"}</a>
-            )}
-          </div>
-        </TaskStatus>
+        <OperationNotice view={view} operation={restoring}>
+          <a href={base}>Open the space</a>
+          {canUndo && (
+            <>
+              {" · "}
+              <a href={`${base}/restore/undo`}>{space.restore_state?.is_undone ? "Redo…" : "Undo…"}</a>
+            </>
+          )}
+        </OperationNotice>
       )}
       {snapshots.length > 0 ? <SnapshotTable {...{ view, snapshots, nowMs, canRestore }} /> : (
         <div class="card empty">
@@ -91,21 +88,6 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
   );
   return await page(c, site, { title, active: "/spaces", scripts: ["live.js", "moments.js"] }, content);
 }
-
-const TaskStatus: FC<{ title: string; report: SnapshotReport | RestoreReport; children?: Child }> = (
-  { title, report: { phase, message, progress }, children },
-) => (
-  <div class="card">
-    <h2>{title}</h2>
-    <p class={phase === "failed" ? "notice bad" : undefined}>{message}</p>
-    {progress !== null && progress.total_bytes > 0 && (
-      <svg class="bar busy" aria-hidden="true">
-        <rect width={`${Math.floor(100 * progress.done_bytes / progress.total_bytes)}%`} />
-      </svg>
-    )}
-    {children}
-  </div>
-);
 
 const SnapshotTable: FC<{ view: SpaceView; snapshots: readonly SnapshotInfo[]; nowMs: number; canRestore: boolean }> = (
   { view: { space, can }, snapshots, nowMs, canRestore },
