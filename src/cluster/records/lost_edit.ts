@@ -2,6 +2,7 @@ import { hash } from "node:crypto";
 import { compareBytes } from "./compare_bytes.ts";
 import { editTimestamp, hasTrail, isEditMetadata, trailTimestamps, wasReplacedUnseen } from "./edit_trail.ts";
 import type { RecordState, RecordView, Timestamp, Value } from "./record.ts";
+import { REVOCATION_FIELDS } from "./revocations.ts";
 import { LOWEST_TIMESTAMP } from "./timestamp.ts";
 import { encodeValue } from "./value.ts";
 import { viewRecord } from "./view.ts";
@@ -26,7 +27,9 @@ export interface LostEdit {
 /** Finds the edit in `version` that is lost in `merged`, the result of merging it with another replica. */
 export function findLostEdit(version: RecordState, merged: RecordState): LostEdit | undefined {
   const replaced = [...version.fields.keys()]
-    .filter((field) => !isEditMetadata(field) && wasReplacedUnseen(version, merged, field));
+    .filter((field) =>
+      !isEditMetadata(field) && !REVOCATION_FIELDS.includes(field) && wasReplacedUnseen(version, merged, field)
+    );
   if (replaced.length === 0) return undefined;
   const wanted = viewRecord(version, "").fields, result = viewRecord(merged, "").fields;
   const lost = replaced.filter((field) => {

@@ -114,13 +114,14 @@ export class History {
       version: timeline.versions.find((version) => version.lost?.id === lost.id)?.version ?? null,
     }));
     const awaitsReview = ({ version }: Version) => lost_edits.some((lost) => lost.version === version);
-    const events: HistoryEvent[] = [];
-    await forEachYielding(timeline.versions.filter((one, index) => index < limit || awaitsReview(one)), (version) => {
-      const deletion = timeline.deletionAfter(version), parent = timeline.parentOf(version);
-      const changes = parent ? this.#compare(principal, this.#contents(parent), this.#contents(version)) : [];
-      events.push(...deletion ? [deletion] : [], { ...timeline.eventOf(version, parent), changes });
+    const events: HistoryEvent[] = [], folded = new Set<Version>();
+    let shown = 0;
+    await forEachYielding(timeline.versions, (version) => {
+      if (folded.has(version) || (shown++ >= limit && !awaitsReview(version))) return;
+      const deletion = timeline.deletionAfter(version);
+      events.push(...deletion ? [deletion] : [], this.#event(principal, timeline, version, folded));
     });
-    const count = timeline.versions.length;
+    const count = timeline.versions.length - folded.size;
     return { kind: "done", value: { id, name, is_deleted: !record, count, events, lost_edits, missing_servers } };
   }
 
@@ -226,6 +227,24 @@ export class History {
     }
     const key = this.#collection.record(idOrName) ?? await resolveDeleted(this.#deps, principal, { kind, idOrName });
     return key === undefined ? { kind: "not_found" } : await loadTimeline(this.#deps, principal, key);
+  }
+
+  /**
+   * Describes the step that led to a version. A step that changed no field, such as a merge in which one side lost all of
+   * its changes, is described as the step before it. That earlier version is added to `folded`, and is not listed again.
+   */
+  #event(principal: Principal, timeline: Timeline, version: Version, folded: Set<Version>): HistoryEvent {
+    const parent = timeline.parentOf(version), event = timeline.eventOf(version, parent);
+    const changes = parent ? this.#compare(principal, this.#contents(parent), this.#contents(version)) : [];
+    if (changes.length > 0 || parent?.state.id !== version.state.id || parent.lost || version.lost) {
+      return { ...event, changes };
+    }
+    folded.add(parent);
+    return {
+      ...this.#event(principal, timeline, parent, folded),
+      version: event.version,
+      is_current: event.is_current,
+    };
   }
 
   #contents(version: Version): Contents {

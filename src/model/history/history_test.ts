@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type AccountsFixture, accountsFixture } from "../../../tests/support/in_process/accounts_fixture.ts";
 import { loseEdit } from "../../../tests/support/in_process/concurrent_edit.ts";
+import { applyWrite } from "../../cluster/records/mod.ts";
 import { OPERATOR, Permission, type Principal } from "../accounts/mod.ts";
 import { type Collection, hasHistory } from "../resources/mod.ts";
 import { dependentsOf, History, HistoryPruner, type Outcome, Undeleter } from "./mod.ts";
@@ -222,4 +223,25 @@ Deno.test("pruning keeps 50 versions and an unreviewed lost edit, until they are
   assert.equal(await kept(), 50);
   node.clockIsSure = true;
   assert.equal(await kept(), 0);
+});
+
+Deno.test("a merge is listed if it brought changes, and is folded into the winning edit otherwise", async () => {
+  await using fixture = await accountsFixture();
+  const { node, clock } = fixture, groups = on(fixture, fixture.resources.groups);
+  const steps = async (id: string) =>
+    (await groups.list(id)).events.map(({ event, author, changes }) =>
+      `${event} ${author} ${changes.map((c) => c.field)}`
+    );
+  for (const [field, expected] of [["compute_units", ["merged remote compute_units"]], ["max_spaces", []]] as const) {
+    const id = await groups.create({ name: field });
+    const write = { op: "update", kind: "group", id, fields: { [field]: 1 }, editor: "remote" } as const;
+    const earlier = applyWrite(node.state("group", id), write, { nodeId: "b".repeat(32), wallMs: clock.wallMs() + 1 });
+    assert.ok(earlier.kind === "applied");
+    clock.advance(1_000);
+    await node.write([{ op: "update", kind: "group", id, fields: { max_spaces: 2 } }]); // As through 0.4.
+    node.accept([earlier.state]);
+    assert.deepEqual(await steps(id), [...expected, "edited null max_spaces", "created operator "]);
+    const { count, events } = await groups.list(id);
+    assert.deepEqual([count, events[0].is_current], [events.length, true]);
+  }
 });
