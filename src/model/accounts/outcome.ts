@@ -50,8 +50,9 @@ const DEFAULT_CODES: Readonly<Record<Rejection["kind"], ErrorCode>> = {
 };
 
 /** Returns the code under which the API reports a rejection. */
-export function errorCodeOf({ kind, code }: Rejection): ErrorCode {
-  return code ?? DEFAULT_CODES[kind];
+export function errorCodeOf(rejection: Rejection): ErrorCode {
+  if (rejection.kind === "unavailable" && rejection.mayBeSaved) return "outcome_unknown";
+  return rejection.code ?? DEFAULT_CODES[rejection.kind];
 }
 
 /** Replication status of a write: `copies` of the `members` live servers have it, including this one. */

@@ -220,7 +220,7 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     if (builtIn === undefined) return record ?? { kind: "not_found" };
     const { one, nameField } = this.kind;
     const subject = `The ${String(builtIn[nameField]).toLowerCase()} ${one}`;
-    return { kind: "forbidden", reason: `${subject} is built in and cannot be changed or deleted` };
+    return { kind: "forbidden", code: "built_in", reason: `${subject} is built in and cannot be changed or deleted` };
   }
 
   #authorize(principal: Principal, task: Change["task"], record?: RecordView): Rejection | undefined {

@@ -70,7 +70,11 @@ export class GitCredentials {
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const { username, token, all_spaces } = checked.value, host = parseHost(checked.value.host)!;
     if (this.#registers(principal.userId).filter(([name]) => name !== fieldOf(host)).length >= HOSTS_MAX) {
-      return { kind: "over_limit", reason: `A user can store Git credentials for at most ${HOSTS_MAX} hosts` };
+      return {
+        kind: "over_limit",
+        code: "limit_reached",
+        reason: `A user can store Git credentials for at most ${HOSTS_MAX} hosts`,
+      };
     }
     const stored = this.#stored(principal.userId).find((credential) => credential.host === host);
     return await rejectOnSecretError(() =>

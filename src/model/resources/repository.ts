@@ -39,5 +39,5 @@ export function repositoryName(url: string): string {
 /** Rejects a repository or setup script while a server of the cluster would ignore it. */
 export function checkSetupSupport(node: Pick<Node, "status">, ...given: readonly unknown[]): Rejection | undefined {
   const reason = given.some(Boolean) ? mixedVersionError(node.status(), "repositories", "Repository setup") : undefined;
-  return reason === undefined ? undefined : { kind: "wrong_state", reason };
+  return reason === undefined ? undefined : { kind: "wrong_state", code: "upgrade_required", reason };
 }

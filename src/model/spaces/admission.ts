@@ -11,6 +11,7 @@ import { isStranded } from "./stranded.ts";
 import { findExcludedShare } from "./template_access.ts";
 import { checkStartAgainstTemplate } from "./updates.ts";
 import { conflictOf } from "./conflicts.ts";
+import type { ErrorCode } from "../../base/mod.ts";
 
 /** The remedy if a single space exceeds the limit. */
 const ASK_ADMIN = "ask an admin for more";
@@ -25,20 +26,26 @@ export function checkAction(deps: AdmissionDeps, space: Space, action: Lifecycle
   const status: SpaceStatus = statusOf(space);
   const isActive = status === "running" || status === "starting";
   if (action === "stop") {
-    return status === "stopped" ? { kind: "wrong_state", reason: "The space is not running" } : undefined;
+    return status === "stopped"
+      ? { kind: "wrong_state", code: "space_not_running", reason: "The space is not running" }
+      : undefined;
   }
   const conflict = conflictOf(node, space, action === "update" ? "update" : "start");
   if (conflict !== undefined) return conflict;
   if (action === "restart" && !isActive) {
-    return { kind: "wrong_state", reason: "The space is not running. Start it instead" };
+    return { kind: "wrong_state", code: "space_not_running", reason: "The space is not running. Start it instead" };
   }
   if (action === "start" && isActive && !isStranded(node, space)) {
-    return { kind: "wrong_state", reason: "The space is already running" };
+    return { kind: "wrong_state", code: "space_running", reason: "The space is already running" };
   }
   const { blocked, schedule } = policies.of(space);
   if (blocked !== undefined) return { kind: "wrong_state", reason: blocked };
   if (!schedule.isOpen && space.node_id === node.status().nodeId) { // Another host may be in another time zone.
-    return { kind: "unavailable", reason: "The template's schedule does not allow a start now" };
+    return {
+      kind: "unavailable",
+      code: "outside_schedule",
+      reason: "The template's schedule does not allow a start now",
+    };
   }
   const rejection = checkStartAgainstTemplate(deps, space, action);
   if (rejection !== undefined) return rejection;
@@ -63,7 +70,11 @@ export function checkCapacity(
 ): Rejection | undefined {
   const { limits, used } = quotaOf(deps, userId);
   if (limits.max_spaces > 0 && used.spaces >= limits.max_spaces) {
-    return invalid("user_id", `has reached the limit of ${limits.max_spaces} spaces: delete one first`);
+    return invalid(
+      "user_id",
+      `has reached the limit of ${limits.max_spaces} spaces: delete one first`,
+      "quota_exceeded",
+    );
   }
   return checkStorage({ limits, used }, template.storage_units);
 }
@@ -72,17 +83,29 @@ export function checkCapacity(
 export function checkTemplateChange(deps: AdmissionDeps, space: Space, template: Template): Rejection | undefined {
   const { node, resources } = deps;
   if (!canHost(node, space.node_id, template)) {
-    return invalid("template_id", "cannot run now on the server of this space: choose another server, too");
+    return invalid(
+      "template_id",
+      "cannot run now on the server of this space: choose another server, too",
+      "no_host_available",
+    );
   }
   const excluded = findExcludedShare(node, template.id, space.shares);
   if (excluded !== undefined) {
-    return invalid("template_id", `is restricted to groups that exclude ${excluded}: remove that share first`);
+    return invalid(
+      "template_id",
+      `is restricted to groups that exclude ${excluded}: remove that share first`,
+      "template_restricted",
+    );
   }
   const before = resources.templates.get(OPERATOR, space.template_id);
   const quota = quotaOf(deps, space.user_id);
   const more = template.compute_units - (before?.compute_units ?? 0);
   if (usesCompute(space) && more > 0 && !fitsComputeQuota(quota, more)) {
-    return invalid("template_id", `needs ${more} more compute units than its owner has: stop a space`);
+    return invalid(
+      "template_id",
+      `needs ${more} more compute units than its owner has: stop a space`,
+      "quota_exceeded",
+    );
   }
   return checkStorage(quota, template.storage_units - (before?.storage_units ?? 0));
 }
@@ -94,12 +117,13 @@ function checkStorage(quota: Quota, more: number): Rejection | undefined {
   return invalid(
     "template_id",
     `needs ${more} storage units, and ${used.storageUnits} of ${storage_units} are in use: ${remedy}`,
+    "quota_exceeded",
   );
 }
 
 /** Returns a validation error for one field. */
-export function invalid(field: string, reason: string): Rejection {
-  return { kind: "invalid", fields: { [field]: reason } };
+export function invalid(field: string, reason: string, code?: ErrorCode): Rejection {
+  return { kind: "invalid", ...code && { code }, fields: { [field]: reason } };
 }
 
 /** Returns the rejection if the owner may not use a template. */
@@ -112,7 +136,7 @@ export function checkTemplate(
   if (!template.active) return invalid("template_id", "is a template that is not active");
   const groups = groupsOf(node, owner);
   if (template.groups.length === 0 || template.groups.some((group) => groups.includes(group))) return undefined;
-  return invalid("template_id", "is restricted to groups that the owner is not in");
+  return invalid("template_id", "is restricted to groups that the owner is not in", "template_restricted");
 }
 
 /** Returns the rejection if a custom field is not declared by the template. */
@@ -135,15 +159,20 @@ export function placementError(
     return invalid(
       "template_id",
       `refers to "${template.name}", which no server can run now. ${placementAdvice(node, template)}`,
+      "no_host_available",
     );
   }
   const closed = describeClosedHosts(node, template, nodeId === undefined ? { zone } : { server: nodeId });
   const cause = closed && `: ${closed}`;
   if (nodeId !== undefined) {
-    return invalid("selected_node_id", `is not a server that can run this template now${cause}`);
+    return invalid("selected_node_id", `is not a server that can run this template now${cause}`, "no_host_available");
   }
   const zones = [...new Set(hosts.map(({ zone }) => zone))].join(", ");
-  return invalid("zone", `has no server that can run this template now${cause}. Choose one of these: ${zones}`);
+  return invalid(
+    "zone",
+    `has no server that can run this template now${cause}. Choose one of these: ${zones}`,
+    "no_host_available",
+  );
 }
 
 /** The runtime that each platform needs. */

@@ -11,6 +11,7 @@ import {
 import type { Node } from "../../cluster/node/mod.ts";
 import { isSharedWith, PORT_VISIBILITIES, type PortVisibility } from "./shares.ts";
 import type { Space } from "./space.ts";
+import type { ErrorCode } from "../../base/mod.ts";
 
 /** The connect actions that take no argument. */
 export const NAMED_CONNECT_ACTIONS = [
@@ -46,9 +47,9 @@ type Relation = "owner" | "shared" | "manager" | "visitor";
 export type Authorization =
   | { readonly kind: "allowed"; readonly as: Relation }
   | { readonly kind: "not_found" }
-  | { readonly kind: "forbidden"; readonly reason: string }
+  | { readonly kind: "forbidden"; readonly reason: string; readonly code?: ErrorCode }
   /** The decision depends on a record that this server failed to store. HTTP 503. */
-  | { readonly kind: "unavailable"; readonly reason: string };
+  | { readonly kind: "unavailable"; readonly reason: string; readonly code?: ErrorCode };
 
 type Records = Pick<Node, "get" | "isStale">;
 type TemplateFields = Readonly<Record<string, unknown>>;
@@ -127,13 +128,17 @@ export function authorize(
 ): Authorization {
   const isStale = records.isStale("space", space.space_id) || records.isStale("template", space.template_id) ||
     (principal !== undefined && isPrincipalStale(records, principal));
-  if (isStale) return { kind: "unavailable", reason: STALE_ACCESS_MESSAGE };
+  if (isStale) return { kind: "unavailable", code: "stale_access", reason: STALE_ACCESS_MESSAGE };
   if (typeof action !== "string") return authorizeWebPort(records, principal, space, action.webPort);
   const relations = principal === undefined ? [] : relationsOf(principal, space);
   if (principal === undefined || relations.length === 0) return { kind: "not_found" };
   const rule = RULES[action];
-  const forbidden = (reason: string): Authorization => ({ kind: "forbidden", reason: `${rule.title} ${reason}` });
-  if (!isInScope(principal, rule)) return forbidden('requires a token with the "spaces" scope');
+  const forbidden = (reason: string, code?: ErrorCode): Authorization => ({
+    kind: "forbidden",
+    ...code && { code },
+    reason: `${rule.title} ${reason}`,
+  });
+  if (!isInScope(principal, rule)) return forbidden('requires a token with the "spaces" scope', "scope_missing");
   if (rule.permission !== undefined && !principal.can(rule.permission)) {
     return forbidden(`requires the ${permissionName(rule.permission)} permission`);
   }
@@ -143,7 +148,7 @@ export function authorize(
   }
   const { templateSwitch } = rule;
   if (templateSwitch !== undefined && !isEnabled(records.get("template", space.template_id)?.fields, templateSwitch)) {
-    return forbidden(`is not enabled by the template of space "${space.name}" (${templateSwitch})`);
+    return forbidden(`is not enabled by the template of space "${space.name}" (${templateSwitch})`, "feature_disabled");
   }
   return { kind: "allowed", as: relation };
 }

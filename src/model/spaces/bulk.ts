@@ -1,6 +1,6 @@
 /** Stops or updates many spaces, each with the checks and the audit entry of a single request. */
 import { z } from "zod";
-import { OPERATOR, type Principal, type Rejection, type UpdateOutcome } from "../accounts/mod.ts";
+import { errorCodeOf, OPERATOR, type Principal, type Rejection, type UpdateOutcome } from "../accounts/mod.ts";
 import { check, forEachYielding } from "../../base/mod.ts";
 import type { WriteOptions } from "../../cluster/node/mod.ts";
 import { checkAction, invalid } from "./admission.ts";
@@ -42,6 +42,7 @@ export const BulkResult = z.object({
   state: z.enum([...SPACE_STATUSES, ""]).describe("The state before the action"),
   result: z.enum(["planned", "requested", "skipped", "failed"]),
   reason: z.string().describe("Why the space was skipped or the request failed"),
+  code: z.string().optional().describe("The error code, if the request failed"),
 });
 
 /** The result of a bulk action for one space. */
@@ -51,7 +52,7 @@ export type BulkResult = z.output<typeof BulkResult>;
 export type BulkOutcome = { readonly kind: "done"; readonly results: BulkResult[] } | Rejection;
 
 type Request = z.output<typeof BulkRequest>;
-type Verdict = Pick<BulkResult, "result" | "reason">;
+type Verdict = Pick<BulkResult, "result" | "reason" | "code">;
 
 /** The methods of `SpaceService` that a bulk action is made of. */
 interface SingleActions {
@@ -132,7 +133,7 @@ export class BulkAction {
   #plan(id: string, request: Request): BulkResult {
     const { node, resources } = this.#deps, space = this.#service.get(this.#principal, id);
     if (space === undefined) {
-      return { space_id: id, name: id, username: "", state: "", result: "failed", reason: NOT_FOUND };
+      return { space_id: id, name: id, username: "", state: "", ...failed({ kind: "not_found" }) };
     }
     return {
       space_id: space.space_id,
@@ -154,7 +155,7 @@ export class BulkAction {
     if (force ? !space.state?.container_id : !isOutdated(deps, space)) return skipped("Up to date");
     if (!force && this.#isUncompared(space)) {
       const reason = "The space's server has not compared it with the changed template yet. Try again later";
-      return { result: "failed", reason };
+      return failed({ kind: "unavailable", reason });
     }
     const isActive = status === "running" || status === "starting";
     const rejection = isActive ? checkAction(deps, space, "update") : checkStoppedUpdate(deps, space);
@@ -173,5 +174,9 @@ export class BulkAction {
 
 function failed(rejection: Rejection): Verdict {
   const fallback = rejection.kind === "not_found" ? NOT_FOUND : "The request was not saved. Try again";
-  return { result: "failed", reason: "reason" in rejection ? rejection.reason : fallback };
+  return {
+    result: "failed",
+    code: errorCodeOf(rejection),
+    reason: "reason" in rejection ? rejection.reason : fallback,
+  };
 }

@@ -18,7 +18,7 @@ export async function cancelOperation(
   operationId: string,
 ): Promise<UpdateOutcome> {
   const operation = recordedOperations(node, space).find(({ id }) => id === operationId);
-  if (operation === undefined) return { kind: "not_found" };
+  if (operation === undefined) return { kind: "not_found", code: "operation_not_found" };
   const { kind } = operation, { space_id: id, name } = space;
   const access = authorize(node, principal, space, actionToCancel(kind));
   if (access.kind !== "allowed") return access;

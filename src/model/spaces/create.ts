@@ -63,7 +63,7 @@ async function admit(
   if (host === undefined) return placementError(node, template!, { nodeId: selected_node_id, zone });
   const outdated = schedulerFor(node, host.node_id, template!.platform) &&
     mixedVersionError(node.status(), "schedulers", "Running spaces on a scheduler");
-  if (outdated) return { kind: "wrong_state", reason: outdated };
+  if (outdated) return { kind: "wrong_state", code: "upgrade_required", reason: outdated };
   if (node.findByName("space", "name", given.name, user.id) !== undefined) {
     return { kind: "name_taken", fields: { name: "is taken by another of the owner's spaces" } };
   }

@@ -50,7 +50,11 @@ export async function editSpace(
       return invalid("selected_node_id", `is not a server that can run this template now${closed && `: ${closed}`}`);
     }
     if (statusOf(space) === "running") {
-      return { kind: "wrong_state", reason: "The space is running. Stop it before changing its server" };
+      return {
+        kind: "wrong_state",
+        code: "space_running",
+        reason: "The space is running. Stop it before changing its server",
+      };
     }
     const denied = checkTemplateAccess(node, { ...space, template_id: template!.id }, "cannot change its server");
     if (denied !== undefined) return denied;

@@ -61,7 +61,11 @@ export async function extendSpace(
   const idle = idleStatusOf(node, space);
   if (idle === undefined) {
     const cause = statusOf(space) === "running" ? "has no idle timeout" : "is not running";
-    return { kind: "wrong_state", reason: `Space "${name}" ${cause}` };
+    return {
+      kind: "wrong_state",
+      code: statusOf(space) === "running" ? "feature_disabled" : "space_not_running",
+      reason: `Space "${name}" ${cause}`,
+    };
   }
   const { minutes } = request.value;
   const fields = { keep_until_ms: Math.max(idle.keepUntilMs, Math.round(node.agreedWallMs()) + minutes * 60_000) };

@@ -40,6 +40,7 @@ export function checkCancellation(
   const { kind, phase, isCommitted } = operation;
   const tooLate = (cause: string): Rejection => ({
     kind: "wrong_state",
+    code: "not_cancellable",
     reason: `The ${kind} of space "${name}" has ${cause}`,
   });
   if (phase === "cancelled") return tooLate("already been cancelled");

@@ -72,6 +72,7 @@ export class SpaceSharing {
       const template = this.#node.get("template", space.template_id)?.fields.name;
       return {
         kind: "forbidden",
+        code: "template_restricted",
         reason: `Template "${template}" is restricted to groups that exclude ${excluded}. ` +
           "Share the space with one of the template's groups, or with their members",
       };
@@ -135,7 +136,7 @@ export class SpaceSharing {
     const allowed = this.allowedVisibilities(space);
     if (visibility !== undefined && !allowed.includes(visibility)) {
       const reason = `The template of space "${space.name}" limits ports to "${allowed.at(-1)}" (max_port_visibility)`;
-      return { kind: "forbidden", reason };
+      return { kind: "forbidden", code: "feature_disabled", reason };
     }
     const { [port]: _before, ...open } = space.port_visibility;
     const fields = {

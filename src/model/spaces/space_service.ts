@@ -256,7 +256,7 @@ export class SpaceService {
     const space = this.#authorized(principal, idOrName, "manage");
     if ("kind" in space) return space;
     if (!force && ["running", "starting"].includes(statusOf(space))) {
-      return { kind: "wrong_state", reason: "The space is running. Stop it first" };
+      return { kind: "wrong_state", code: "space_running", reason: "The space is running. Stop it first" };
     }
     const outcome = deleted(await this.#deps.node.write([{ op: "delete", kind: "space", id: space.space_id }], write));
     if (outcome.kind === "deleted") auditSpace(this.#deps, principal, "Delete", space);

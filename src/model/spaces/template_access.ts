@@ -29,7 +29,7 @@ export function describeLostAccess(node: Records, { template_id }: OwnedSpace, c
 /** Returns the rejection of an operation that would give new template values to an owner who may not have them. */
 export function checkTemplateAccess(node: Records, space: OwnedSpace, consequence: string): Rejection | undefined {
   if (receivesTemplateValues(node, space)) return undefined;
-  return { kind: "forbidden", reason: describeLostAccess(node, space, consequence) };
+  return { kind: "forbidden", code: "template_restricted", reason: describeLostAccess(node, space, consequence) };
 }
 
 /** Names a user or group among `shares` that a template does not admit, such as `user "ben"`. Ignores deleted ones. */

@@ -84,8 +84,10 @@ async function changeOwner(
 
 function checkSpace({ node, resources }: ChangeDeps, space: Space): Rejection | undefined {
   const mixedVersions = mixedVersionError(node.status(), "transfers", "Transferring a space");
-  if (mixedVersions !== undefined) return { kind: "wrong_state", reason: mixedVersions };
-  if (usesCompute(space)) return { kind: "wrong_state", reason: `Stop space "${space.name}" before transferring it` };
+  if (mixedVersions !== undefined) return { kind: "wrong_state", code: "upgrade_required", reason: mixedVersions };
+  if (usesCompute(space)) {
+    return { kind: "wrong_state", code: "space_running", reason: `Stop space "${space.name}" before transferring it` };
+  }
   const volumes = resources.templates.get(OPERATOR, space.template_id)?.volumes ?? "";
   // A stopped space has no instance on a scheduler, so its last one counts.
   if (detailsOf(space)?.has_user_volumes ?? (space.details?.has_user_volumes || declaresUserVolume(volumes))) {
@@ -104,7 +106,11 @@ function checkRecipient(deps: ChangeDeps, space: Space, recipient: RecordView): 
   if (template === undefined) return invalid("template_id", "was deleted: choose another template first");
   const user = `User "${recipient.fields.username}"`;
   if (checkTemplate(deps.node, { ...template, active: true }, recipient) !== undefined) {
-    return { kind: "forbidden", reason: `${user} is not in a group that may use template "${template.name}"` };
+    return {
+      kind: "forbidden",
+      code: "template_restricted",
+      reason: `${user} is not in a group that may use template "${template.name}"`,
+    };
   }
   if (checkCapacity(deps, recipient.id, template) !== undefined) {
     return { kind: "over_limit", reason: `${user} would exceed their quota of spaces or storage units` };

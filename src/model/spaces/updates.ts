@@ -40,6 +40,7 @@ export function checkStartAgainstTemplate(
   if (isUpdateRequired(deps, space)) {
     return {
       kind: "wrong_state",
+      code: "update_required",
       reason: `The template requires an update of space "${space.name}" before its next start, which discards files ` +
         `outside volumes. Its owner can confirm that in the web UI, or run: knot spaces update ${space.name}`,
     };
@@ -54,12 +55,16 @@ export function checkStartAgainstTemplate(
 export function checkStoppedUpdate({ node }: UpdateDeps, space: Space): Rejection | undefined {
   const status = statusOf(space);
   if (status !== "stopped" && status !== "failed") {
-    return { kind: "wrong_state", reason: `The space is ${status}. Try again when it has stopped` };
+    return {
+      kind: "wrong_state",
+      code: "space_running",
+      reason: `The space is ${status}. Try again when it has stopped`,
+    };
   }
   if (!space.state?.container_id) return { kind: "wrong_state", reason: "The space has no container to update" };
   const members = node.status().members.filter(({ id }) => id === space.node_id);
   const reason = mixedVersionError({ members }, "rollouts", "Updating a space without starting it");
-  if (reason !== undefined) return { kind: "wrong_state", reason };
+  if (reason !== undefined) return { kind: "wrong_state", code: "upgrade_required", reason };
   return conflictOf(node, space, "update") ??
     checkTemplateAccess(node, space, "cannot be updated");
 }

@@ -103,7 +103,7 @@ export class AccessGuard {
   /** @throws {ConnectError} `rejected` if an access conflicts with an operation in progress */
   rejectConflict(space: Space, access: Access | undefined): void {
     const conflict = access && conflictOf(this.#deps.node, space, access);
-    if (conflict) throw new ConnectError("rejected", conflict.reason, { cause: conflict });
+    if (conflict) throw new ConnectError("rejected", conflict.reason, { apiCode: conflict.code });
   }
 
   /**
@@ -131,7 +131,10 @@ export class AccessGuard {
   /** Revokes all connections, because the server is shutting down. */
   close(): void {
     for (const watch of this.#watches) {
-      this.#revoke(watch, new ConnectError("unavailable", "The server is shutting down"));
+      this.#revoke(
+        watch,
+        new ConnectError("unavailable", "The server is shutting down", { apiCode: "server_stopping" }),
+      );
     }
     this.#schedule();
   }
@@ -139,12 +142,14 @@ export class AccessGuard {
   #require(principal: Principal | undefined, space: Space, action: ConnectAction): void {
     const authorization = authorize(this.#deps.node, principal, space, action);
     if (authorization.kind === "not_found") throw notFound();
-    if (authorization.kind !== "allowed") throw new ConnectError(authorization.kind, authorization.reason);
+    if (authorization.kind !== "allowed") {
+      throw new ConnectError(authorization.kind, authorization.reason, { apiCode: authorization.code });
+    }
   }
 
   #requireRecentSignIn(userId: string | undefined): void {
     const expired = this.#expiryOf(userId);
-    if (expired !== undefined) throw new ConnectError("forbidden", expired);
+    if (expired !== undefined) throw new ConnectError("forbidden", expired, { apiCode: "sso_expired" });
   }
 
   #expiryOf(userId: string | undefined): string | undefined {

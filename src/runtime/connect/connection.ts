@@ -12,6 +12,7 @@ import {
   type Usage,
 } from "../drivers/mod.ts";
 import type { ConnectAction, Space } from "../../model/spaces/mod.ts";
+import type { ErrorCode } from "../../base/mod.ts";
 
 export type { SocketAddress, SpaceListener, TerminalAttachment, TerminalInfo, TerminalRequest };
 
@@ -180,9 +181,13 @@ export class ConnectError extends Error {
     | "misdirected"
     | "closed";
 
-  constructor(code: ConnectError["code"], message: string, options?: ErrorOptions) {
+  /** The API's code for the failure, if it is more specific than `code`. It does not cross a link. */
+  readonly apiCode: ErrorCode | undefined;
+
+  constructor(code: ConnectError["code"], message: string, options?: ErrorOptions & { readonly apiCode?: ErrorCode }) {
     super(message, options);
     this.code = code;
+    this.apiCode = options?.apiCode;
   }
 
   /** Converts any failure. Only a driver's rejection counts as permanent. */

@@ -13,7 +13,9 @@ export function requireService(space: Space, name: string): ServiceStatus {
   const remedy = detailsOf(space)?.update_available
     ? `. The space is outdated: to get services that its template has gained, run knot spaces update ${space.name}`
     : "";
-  throw new ConnectError("rejected", `Space "${space.name}" has no service "${name}"${doubt}${hint}${remedy}`);
+  throw new ConnectError("rejected", `Space "${space.name}" has no service "${name}"${doubt}${hint}${remedy}`, {
+    apiCode: "service_not_found",
+  });
 }
 
 /** Returns the address of a service's container, or of the space's own if `service` is undefined. */

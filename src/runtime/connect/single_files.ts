@@ -90,7 +90,10 @@ async function run(
   } catch (cause) {
     if (!(cause instanceof NoAnswerError)) throw cause;
     // The operation may have been applied in part, so clients must not repeat it automatically.
-    const tooLarge = `"${path}" is larger than ${MAX_FILE_MIB} MiB. Use scp or sftp`;
-    throw new ConnectError("rejected", cause.ending === "too_much_output" ? tooLarge : cause.message, { cause });
+    if (cause.ending !== "too_much_output") {
+      throw new ConnectError("rejected", cause.message, { cause, apiCode: "outcome_unknown" });
+    }
+    const message = `"${path}" is larger than ${MAX_FILE_MIB} MiB. Use scp or sftp`;
+    throw new ConnectError("rejected", message, { cause, apiCode: "file_too_large" });
   }
 }

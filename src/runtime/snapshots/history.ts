@@ -163,7 +163,7 @@ export function locate(snapshot: Snapshot, path: string): SavedPath {
     .sort((a, b) => b.volume.directory.length - a.volume.directory.length);
   if (found) return { ...found, path: posix.join(found.volume.path, posix.relative(found.volume.directory, path)) };
   throw new StreamError(
-    "not_found",
+    "file_not_found",
     `"${path}" is in none of the snapshot's volumes: ${directoriesOf(snapshot).join(", ")}`,
   );
 }

@@ -62,9 +62,15 @@ export class VolumeLosses {
     const { node, audit } = this.#deps, { space_id: id, name, volume_loss: loss } = space;
     const access = authorize(node, principal, space, "manage");
     if (access.kind !== "allowed") return access;
-    if (loss === undefined) return { kind: "wrong_state", reason: `Space "${name}" has lost no volume` };
+    if (loss === undefined) {
+      return { kind: "wrong_state", code: "no_volume_loss", reason: `Space "${name}" has lost no volume` };
+    }
     if ((lossId || loss.id) !== loss.id) {
-      return { kind: "wrong_state", reason: `Space "${name}" has lost a volume since. Review that report first` };
+      return {
+        kind: "wrong_state",
+        code: "edit_conflict",
+        reason: `Space "${name}" has lost a volume since. Review that report first`,
+      };
     }
     const fields = { volume_loss_dismissed: loss.id };
     const outcome = updated(await node.write([{ op: "update", kind: "space", id, fields }]));

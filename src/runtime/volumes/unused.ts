@@ -154,7 +154,7 @@ export class UnusedVolumes {
     const { node } = this.#deps, { name, holders } = volume;
     const forbidden = (why: string): Rejection => ({ kind: "forbidden", reason: `Downloading a volume ${why}` });
     if (isPrincipalStale(node, principal) || node.isStale("space")) {
-      return { kind: "unavailable", reason: STALE_ACCESS_MESSAGE };
+      return { kind: "unavailable", code: "stale_access", reason: STALE_ACCESS_MESSAGE };
     }
     if (!principal.can(Permission.CopyFiles)) return forbidden("requires the Copy Files permission");
     // An outdated copy has files that the previous owner may have deleted before the transfer.

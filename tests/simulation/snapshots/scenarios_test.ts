@@ -129,7 +129,11 @@ scenario("a recovery takes over name, shares and quota, where a fork exceeds the
   await cluster.save("saved");
   await cluster.edit("user", "ana", { max_spaces: 1 });
   await assert.rejects(cluster.during(requests.fork(OPERATOR, cluster.space(), { name: "copy" })), {
-    rejection: { kind: "invalid", fields: { user_id: "has reached the limit of 1 spaces: delete one first" } },
+    rejection: {
+      kind: "invalid",
+      code: "quota_exceeded",
+      fields: { user_id: "has reached the limit of 1 spaces: delete one first" },
+    },
   });
   await assert.rejects(recoveries.recover(OPERATOR, cluster.space(), {}), /host of space "shop" is reachable/);
   cluster.setAlive(0, false);

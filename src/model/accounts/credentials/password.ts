@@ -24,6 +24,7 @@ const QUEUES = {
 /** The rejection returned when the hashing queue is full. */
 export const BUSY = {
   kind: "unavailable",
+  code: "overloaded",
   reason: "Too many password checks are in progress; try again",
 } as const;
 

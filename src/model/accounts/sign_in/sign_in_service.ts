@@ -107,6 +107,7 @@ export class SignIn {
     if (node.status().readiness.kind !== "ready") {
       return {
         kind: "unavailable",
+        code: node.status().readiness.kind === "joining" ? "server_joining" : "setup_required",
         reason: "This server is not ready: it is joining its cluster or waiting for initial setup",
       };
     }
@@ -201,7 +202,9 @@ export class SignIn {
 
   async #openSession(user: RecordView, caller: Caller, verified: Verified): Promise<SignInOutcome> {
     const { node, clock, sessions, totp, audit } = this.#deps;
-    if (node.isStale("user", user.id)) return { kind: "unavailable", reason: STALE_ACCESS_MESSAGE };
+    if (node.isStale("user", user.id)) {
+      return { kind: "unavailable", code: "stale_access", reason: STALE_ACCESS_MESSAGE };
+    }
     const prepared = sessions.prepare(user, caller);
     const outcome = await node.write([...prepared.writes, {
       op: "update",

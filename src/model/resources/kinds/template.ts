@@ -187,7 +187,7 @@ export const template = defineKind({
             checkRolloutSupport(node, record, given);
         }
         const spaces = node.list("space").filter(({ fields }) => fields.template_id === id).length;
-        return spaces === 0 ? undefined : { kind: "wrong_state", reason: deletionBlocker(spaces) };
+        return spaces === 0 ? undefined : { kind: "wrong_state", code: "in_use", reason: deletionBlocker(spaces) };
       },
       computed(record, fields) {
         const hash: string = templateHash(fields);
@@ -227,7 +227,7 @@ async function checkSpecification(
   );
   if (changed.length === 0) return undefined;
   const { errors, unavailable } = await validateSpecification(specification, deps);
-  if (unavailable !== undefined) return { kind: "unavailable", reason: unavailable };
+  if (unavailable !== undefined) return { kind: "unavailable", code: "overloaded", reason: unavailable };
   const relevant = errors.filter(({ field }) => changed.includes(field));
   return relevant.length === 0 ? undefined : { kind: "invalid", fields: issuesByField(relevant) };
 }
@@ -259,7 +259,7 @@ function checkRolloutSupport(
 ): Rejection | undefined {
   if (!given.require_update || record?.fields.require_update === true) return undefined;
   const reason = mixedVersionError(node.status(), "rollouts", "Requiring an update");
-  return reason === undefined ? undefined : { kind: "wrong_state", reason };
+  return reason === undefined ? undefined : { kind: "wrong_state", code: "upgrade_required", reason };
 }
 
 /** Explains why a template that spaces use cannot be deleted. */

@@ -66,7 +66,9 @@ export function userRules(
     if (!removesAdmin(change)) return undefined;
     const admins = activeAdmins(node, members);
     if (admins.length !== 1 || admins[0] !== change.id) return undefined;
-    if (change.task === "delete") return { kind: "forbidden", reason: "The last active admin cannot be deleted" };
+    if (change.task === "delete") {
+      return { kind: "forbidden", code: "last_admin", reason: "The last active admin cannot be deleted" };
+    }
     const reason = "cannot be removed from the last active admin";
     return { kind: "invalid", fields: change.given.active === false ? { active: reason } : { roles: reason } };
   };

@@ -143,7 +143,7 @@ export async function listPath({ client }: OperationDeps, snapshot: Snapshot, pa
     return { ...listing, entry: { ...listing.entry, name: posix.basename(path) } };
   } catch (error) {
     if (StreamError.from(error).code !== "not_found") throw error;
-    throw new StreamError("not_found", `Snapshot ${saved.part.id} does not contain "${path}"`);
+    throw new StreamError("file_not_found", `Snapshot ${saved.part.id} does not contain "${path}"`);
   }
 }
 

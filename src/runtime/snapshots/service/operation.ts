@@ -20,7 +20,11 @@ export interface OperationDeps extends CoverageDeps {
 }
 
 /** An operation's rejection. `missing`: the space has no such snapshot or file. */
-export type SnapshotRejection = Rejection | { readonly kind: "missing"; readonly reason: string };
+export type SnapshotRejection = Rejection | {
+  readonly kind: "missing";
+  readonly code: ErrorCode;
+  readonly reason: string;
+};
 
 /** Thrown by the user operations, most of which pass through many checks and remote calls. */
 export class SnapshotError extends Error {
@@ -34,7 +38,10 @@ export class SnapshotError extends Error {
   static rejectionOf(error: unknown): SnapshotRejection {
     if (error instanceof SnapshotError) return error.rejection;
     if (!(error instanceof StreamError)) throw error;
-    return { kind: error.code === "not_found" ? "missing" : "unavailable", reason: error.message };
+    const { code, message: reason } = error;
+    if (code === "not_found") return { kind: "missing", code: "snapshot_not_found", reason };
+    if (code === "file_not_found") return { kind: "missing", code, reason };
+    return { kind: "unavailable", ...code === "unreachable" && { code: "server_unreachable" }, reason };
   }
 }
 

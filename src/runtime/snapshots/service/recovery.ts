@@ -148,9 +148,11 @@ export class Recoveries {
     rejectIf(
       hostStateOf(node, space) === "reachable" &&
         `The host of space "${space.name}" is reachable. Move, restore or fork the space instead`,
+      "host_reachable",
     );
     rejectIf(
       isRecovered(node, space) && `Space "${space.name}" has already been recovered. Fork one of its snapshots instead`,
+      "already_recovered",
     );
     rejectMixedVersions(this.#deps, "Recovering a space");
     return space;

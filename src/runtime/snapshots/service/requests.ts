@@ -72,7 +72,7 @@ export class SnapshotRequests {
       const action = { kind: "snapshot", snapshot_id, ...force && { force } } as const;
       return await this.#requestRestore(principal, space, { action }, `snapshot ${snapshot_id}`);
     }
-    rejectIf(isSeed && `Space "${space.name}" has no files yet. Restore a whole snapshot first`);
+    rejectIf(isSeed && `Space "${space.name}" has no files yet. Restore a whole snapshot first`, "no_files");
     await listPath(this.#deps, snapshot, path);
     const action = { kind: "path", snapshot_id, path, mode: "merge" } as const;
     const request = { action, is_shared: !locate(snapshot, path).part.isOwn };
@@ -110,7 +110,10 @@ export class SnapshotRequests {
       details: `Forked space ${source.name} as ${name}`,
     });
     const started = start ? await service.act(principal, outcome.id, "start") : undefined;
-    rejectIf(started && "reason" in started && `Space "${name}" was created, but cannot start. ${started.reason}`);
+    rejectIf(
+      started && "reason" in started && `Space "${name}" was created, but cannot start. ${started.reason}`,
+      "created_not_started",
+    );
     return outcome.id;
   }
 
@@ -121,8 +124,11 @@ export class SnapshotRequests {
     rejectIf(coverageOf(this.#deps, space).disabled, "feature_disabled");
     rejectIf(mixedVersionError({ members }, "snapshots", "Taking a snapshot"), "upgrade_required");
     this.#rejectBusy(space, "snapshot");
-    rejectIf(!space.state?.has_started && `Space "${space.name}" has never been started, so it has no files`);
-    rejectIf(space.details?.directories.length === 0 && NO_VOLUMES);
+    rejectIf(
+      !space.state?.has_started && `Space "${space.name}" has never been started, so it has no files`,
+      "no_files",
+    );
+    rejectIf(space.details?.directories.length === 0 && NO_VOLUMES, "no_files");
     // From the clock, so that it exceeds the requests that this server has not received yet.
     const last = Math.max(space.snapshot_request ?? 0, space.snapshot_state?.handled?.request ?? 0);
     return Math.max(Math.round(node.agreedWallMs()), last + 1);

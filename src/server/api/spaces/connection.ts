@@ -1,10 +1,11 @@
 import type { Context } from "hono";
 import { ConnectError, type SpaceConnection } from "../../../runtime/connect/mod.ts";
 import { DriverError } from "../../../runtime/drivers/mod.ts";
-import type { Conflict, ConnectAction } from "../../../model/spaces/mod.ts";
+import type { ConnectAction } from "../../../model/spaces/mod.ts";
 import { ApiError } from "../response/api_error.ts";
 import type { ApiDeps, SignedIn } from "../deps.ts";
 import { spaceIn } from "./spaces.ts";
+import type { ErrorCode } from "../../../base/mod.ts";
 
 /** The media type of newline-delimited JSON. */
 export const JSON_LINES = "application/x-ndjson";
@@ -23,6 +24,17 @@ const FAILURES = {
   unavailable: [503, "space_unreachable"],
   closed: [503, "space_unreachable"],
 } as const;
+
+/**
+ * The rejections that only their text identifies. Container engines, the programs in a space and hosts of any release
+ * send no finer code than `rejected`, so the text is matched here once instead of in every client.
+ */
+const REJECTIONS: ReadonlyArray<readonly [RegExp, ErrorCode]> = [
+  [/no such file or directory|could not find the file/i, "file_not_found"],
+  [/\. Wait for the \w+ to finish/, "operation_conflict"],
+  [/Upgrade that server$/, "upgrade_required"],
+  [/^The space has no volumes/, "no_files"],
+];
 
 /** What a route does in a space. `files` only reads, and `write_files` is the same action for routes that change files. */
 export type RouteAction = ConnectAction | "write_files";
@@ -81,8 +93,8 @@ export function throwAsApiError(error: unknown): never {
 /** Converts any failure of a connection to a space. Its `body` also reports failures after a response has begun. */
 export function connectionError(error: unknown): ApiError {
   const failure = ConnectError.from(error), [status, code] = FAILURES[failure.code];
-  const isConflict = (failure.cause as Partial<Conflict> | undefined)?.code === "operation_conflict";
-  return new ApiError(status, isConflict ? "operation_conflict" : code, failure.message);
+  const [, recognized] = failure.code === "rejected" && REJECTIONS.find(([text]) => text.test(failure.message)) || [];
+  return new ApiError(status, failure.apiCode ?? recognized ?? code, failure.message);
 }
 
 /** Streams a response body, and closes the connection when the body ends, fails or is cancelled. */

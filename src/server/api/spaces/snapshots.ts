@@ -162,7 +162,7 @@ export function snapshotRoutes(deps: ApiDeps, auth: AuthMiddleware) {
 
 function throwRejection(error: unknown): never {
   const rejection = SnapshotError.rejectionOf(error);
-  if (rejection.kind === "missing") throw new ApiError(404, "snapshot_not_found", rejection.reason);
+  if (rejection.kind === "missing") throw new ApiError(404, rejection.code, rejection.reason);
   throw rejectionError(rejection, rejection.kind === "invalid" ? "request" : "space");
 }
 
