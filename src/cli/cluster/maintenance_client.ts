@@ -65,12 +65,11 @@ function localClient(admin: Admin, { server, errorPrefix }: Subject): Operations
 }
 
 function remoteClient(remote: Remote, { server, errorPrefix }: Subject): Operations {
-  const path = `/api/servers/${encodeURIComponent(server)}`;
+  const call = { id: server, errorPrefix };
   return {
-    describe: () => remote.read({ path, errorPrefix }),
-    setCordon: ({ isCordoned }) =>
-      remote.read({ method: "POST", path: `${path}/${isCordoned ? "cordon" : "uncordon"}`, errorPrefix }),
-    drain: (json) => remote.read({ method: "POST", path: `${path}/drain`, json, errorPrefix }),
-    drainStatus: ({ cancel }) => remote.read({ method: cancel ? "DELETE" : "GET", path: `${path}/drain`, errorPrefix }),
+    describe: () => remote.request("GET /api/servers/:id", call),
+    setCordon: ({ isCordoned }) => remote.request(`POST /api/servers/:id/${isCordoned ? "cordon" : "uncordon"}`, call),
+    drain: (json) => remote.request("POST /api/servers/:id/drain", { ...call, json }),
+    drainStatus: ({ cancel }) => remote.request(`${cancel ? "DELETE" : "GET"} /api/servers/:id/drain`, call),
   };
 }

@@ -1,9 +1,9 @@
 import { z } from "zod";
 import { Mutex } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
-import { addressOf } from "../spaces/space.ts";
 import { MAX_OUTPUT_LENGTH } from "./bounded_text.ts";
 import { defineTool, space, type Tool, type ToolContext } from "./tool.ts";
+import { type ResponseOf } from "../client/remote.ts";
 
 /** Leaves room for the line that says how to continue. */
 const MAX_PAGE_LENGTH = MAX_OUTPUT_LENGTH - 200;
@@ -21,12 +21,7 @@ interface FileRequest {
   readonly limit?: number;
 }
 
-interface FileResponse {
-  readonly success: boolean;
-  readonly error?: string;
-  readonly content: string;
-  readonly total_lines: number;
-}
+type FileResponse = Required<Pick<ResponseOf<"POST /api/spaces/:id/files/read">, "content" | "total_lines">>;
 
 /** The tools that read and change text files. */
 export const FILE_TOOLS: readonly Tool[] = [
@@ -99,8 +94,14 @@ async function callFiles(
   { space, ...json }: FileRequest,
   { remote, signal }: ToolContext,
 ): Promise<FileResponse> {
-  const path = `${addressOf(space)}/files/${operation}`, errorPrefix = `Cannot ${operation} "${json.path}"`;
-  const response = await remote.read<FileResponse>({ method: "POST", path, json, errorPrefix, isStream: true, signal });
+  const errorPrefix = `Cannot ${operation} "${json.path}"`;
+  const response = await remote.request(`POST /api/spaces/:id/files/${operation}`, {
+    id: space,
+    json,
+    errorPrefix,
+    isStream: true,
+    signal,
+  });
   if (!response.success) throw new CommandFailure(`${errorPrefix}: ${response.error}`);
-  return response;
+  return { content: "", total_lines: 0, ...response };
 }

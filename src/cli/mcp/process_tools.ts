@@ -70,7 +70,7 @@ export const PROCESS_TOOLS: readonly Tool[] = [
     async run({ space }, { remote, output, signal }) {
       const errorPrefix = `Cannot list the ports of space "${space}"`;
       const { ports, discovery_error } = await remote
-        .read({ path: `${addressOf(space)}/ports`, errorPrefix, isStream: true, signal });
+        .request("GET /api/spaces/:id/ports", { id: space, errorPrefix, isStream: true, signal });
       output.append(JSON.stringify(ports));
       if (discovery_error) throw new CommandFailure(`Cannot detect listening ports: ${discovery_error}`);
     },

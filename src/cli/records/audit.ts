@@ -20,12 +20,6 @@ interface AuditOptions {
   readonly json?: true;
 }
 
-interface AuditPage {
-  readonly items: readonly Fields[];
-  /** Absent on knot 0.2. */
-  readonly missing_servers?: readonly { server: string; reason: string }[];
-}
-
 /** Creates `knot audit`. */
 export function auditCommand(io: Io): Command {
   return new Command("audit")
@@ -50,11 +44,10 @@ export function auditCommand(io: Io): Command {
             "usage",
           );
         }
-        const query = new URLSearchParams({ q: text, actor, event, from, to, "max-items": limit });
-        if (allServers) query.set("scope", "cluster");
+        const query = { q: text, actor, event, from, to, "max-items": limit, scope: allServers && "cluster" };
         const remote = allServers ? remoteOf(io) : await remoteAt(io);
         const { items, missing_servers } = await remote
-          .read<AuditPage>({ path: `/api/audit-logs?${query}`, errorPrefix: "Cannot show the audit log" });
+          .request("GET /api/audit-logs", { query, errorPrefix: "Cannot show the audit log" });
         if (allServers && !missing_servers) {
           io.stderr("Warning: the server is older than knot 0.3 and returns only its own entries\n");
         }

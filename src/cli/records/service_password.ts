@@ -13,12 +13,13 @@ export function servicePasswordCommand(io: Io): Command {
     .option("--json", "print as JSON")
     .addHelpText("after", "\nExamples:\n  knot users service-password\n  knot users service-password --generate")
     .action(async ({ generate, json }: { generate?: true; json?: true }) => {
-      const { service_password } = await remoteOf(io).read<{ service_password: string }>({
-        method: generate ? "POST" : "GET",
-        path: "/api/users/whoami/service-password",
-        errorPrefix: `Cannot ${generate ? "generate" : "get"} your service password`,
-        notFoundHint: "The server needs knot 0.4 or later",
-      });
+      const { service_password } = await remoteOf(io).request(
+        `${generate ? "POST" : "GET"} /api/users/whoami/service-password`,
+        {
+          errorPrefix: `Cannot ${generate ? "generate" : "get"} your service password`,
+          notFoundHint: "The server needs knot 0.4 or later",
+        },
+      );
       if (json) return printJson(io, { service_password });
       if (service_password === "") {
         throw new CommandFailure(

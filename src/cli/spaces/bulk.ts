@@ -1,14 +1,14 @@
 /** `knot spaces stop` and `knot spaces update` for many spaces: preview, confirmation, requests and results. */
 import type { Command } from "commander";
 import { printable } from "../../base/mod.ts";
-import { ApiFailure, type Fields, type Remote, remoteOf, rowsOf } from "../client/remote.ts";
+import { type Fields, isUnknownRoute, type Remote, remoteOf, type ResponseOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
 import { confirm } from "../io/confirm.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
 import { addFilterOptions, filterOf, type FilterOptions } from "./filters.ts";
-import { qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
+import { type ListedSpace, qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
 import { poll } from "./progress.ts";
 
 /** Small enough for a response within the request timeout, even on a slow disk. */
@@ -40,14 +40,7 @@ export interface BulkOptions extends FilterOptions {
 }
 
 /** One space's entry in the API's response. Waiting turns `requested` into `stopped`, `updated` or `failed`. */
-interface Result {
-  readonly space_id: string;
-  readonly name: string;
-  readonly username: string;
-  readonly state: string;
-  readonly result: string;
-  readonly reason: string;
-}
+type Result = Omit<ResponseOf<"POST /api/spaces/bulk">["results"][number], "result"> & { readonly result: string };
 
 /** Adds the options with which a command acts on many spaces. */
 export function addBulkOptions(command: Command, action: BulkAction): Command {
@@ -114,10 +107,10 @@ function selectionOf(action: BulkAction, names: readonly string[], options: Bulk
 async function send(remote: Remote, json: { readonly action: BulkAction } & Fields): Promise<Result[]> {
   const errorPrefix = `Cannot ${json.action} spaces`;
   try {
-    return (await remote.read<{ results: Result[] }>({ method: "POST", path: "/api/spaces/bulk", json, errorPrefix }))
+    return (await remote.request("POST /api/spaces/bulk", { json, errorPrefix }))
       .results;
   } catch (error) {
-    if (!(error instanceof ApiFailure) || ![404, 405].includes(error.status)) throw error;
+    if (!isUnknownRoute(error)) throw error;
     throw new CommandFailure(`${errorPrefix}: the server needs knot 0.4 or later to ${json.action} several spaces`);
   }
 }
@@ -139,11 +132,16 @@ async function askToProceed(io: Io, action: BulkAction, planned: readonly Result
 async function awaitResults(io: Io, remote: Remote, action: BulkAction, sent: readonly Result[]): Promise<Result[]> {
   const results = [...sent], pending = new Set([...results.keys()].filter((at) => results[at].result === "requested"));
   const total = pending.size;
-  const call = { path: "/api/spaces?all_zones=true", errorPrefix: "Cannot follow the requests, which continue" };
+  const call = { query: { all_zones: "true" }, errorPrefix: "Cannot follow the requests, which continue" };
   let reportedMs = io.nowMs();
   if (total === 0) return results;
-  for await (const list of poll(io, () => remote.read(call), { intervalMs: POLL_MS, timeoutMs: WAIT_MS_MAX })) {
-    const spaces = new Map(rowsOf(list).map((space) => [space.space_id, space])), before = pending.size;
+  for await (
+    const list of poll(io, () => remote.request("GET /api/spaces", call), {
+      intervalMs: POLL_MS,
+      timeoutMs: WAIT_MS_MAX,
+    })
+  ) {
+    const spaces = new Map(list.spaces.map((space) => [space.space_id, space])), before = pending.size;
     for (const at of pending) {
       const outcome = outcomeOf(action, results[at], spaces.get(results[at].space_id));
       if (outcome === undefined) continue;
@@ -165,9 +163,9 @@ async function awaitResults(io: Io, remote: Remote, action: BulkAction, sent: re
 function outcomeOf(
   action: BulkAction,
   { state: before }: Result,
-  space: Fields | undefined,
+  space: ListedSpace | undefined,
 ): Pick<Result, "result" | "reason"> | undefined {
-  const failed = (reason: unknown) => ({ result: "failed", reason: String(reason) });
+  const failed = (reason: string) => ({ result: "failed", reason });
   if (space === undefined) return failed("The space was deleted");
   if (space.state === "waiting") return { result: "requested", reason: "Continues when the space's server is back" };
   if (action === "stop") {

@@ -59,7 +59,7 @@ export async function act(
   if (!wait) return;
   const space = await settled(remote, io, { name, errorPrefix, state: action === "stop" ? "stopped" : "running" });
   warnOfVolumeLoss(io, space);
-  if (action !== "stop" && space.devcontainer && ["pending", "running"].includes(Object(space.setup).status)) {
+  if (action !== "stop" && space.devcontainer && ["pending", "running"].includes(space.setup.status)) {
     io.stderr(`knot: the dev container is still starting. Wait for it with knot spaces setup ${shown}\n`);
   }
   if (action !== "update" || !space.update_failed) return;

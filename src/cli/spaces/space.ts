@@ -1,13 +1,20 @@
 import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { type Fields, type Remote, remoteOf } from "../client/remote.ts";
+import { type Fields, type Remote, remoteOf, type ResponseOf } from "../client/remote.ts";
 import { poll } from "./progress.ts";
 
 /** Allows pulling a multi-gigabyte image over a slow connection. */
 export const WAIT_MS_MAX = 60 * 60_000;
 /** After this long, the cause of a delay is also printed without a terminal. */
 const QUIET_MS = 30_000;
+
+/** A space as `knot spaces show` receives it. */
+export type SpaceDetails = ResponseOf<"GET /api/spaces/:id">;
+/** A space in a list, which lacks some details. */
+export type ListedSpace = ResponseOf<"GET /api/spaces">["spaces"][number];
+/** A space in either form. */
+export type AnySpace = SpaceDetails | ListedSpace;
 
 /** Returns a space's API path. */
 export function addressOf(name: string): string {
@@ -16,7 +23,7 @@ export function addressOf(name: string): string {
 
 /** Checks whether a space is known not to be running, in order to explain a result. Never rejects. */
 export function isNotRunning(io: Io, name: string): Promise<boolean> {
-  return remoteOf(io).read({ path: addressOf(name), errorPrefix: "" })
+  return remoteOf(io).request("GET /api/spaces/:id", { id: name, errorPrefix: "" })
     .then(({ state }) => state !== undefined && state !== "waiting" && state !== "running", () => false);
 }
 
@@ -30,12 +37,13 @@ export async function settled(
   remote: Remote,
   io: Io,
   { name, errorPrefix, state }: { name: string; errorPrefix: string; state: string },
-): Promise<Fields> {
-  const quietUntilMs = io.nowMs() + QUIET_MS, read = () => remote.read({ path: addressOf(name), errorPrefix });
+): Promise<SpaceDetails> {
+  const quietUntilMs = io.nowMs() + QUIET_MS,
+    read = () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
   let printed = "";
   for await (const space of poll(io, read, { timeoutMs: WAIT_MS_MAX })) {
     if (space.state === state) return space;
-    const reason = typeof space.reason === "string" ? space.reason : "";
+    const { reason = "" } = space;
     if (space.state === "failed" || space.state === "stopped") { // A schedule, for example, can stop a starting space.
       throw new CommandFailure(printable(`${errorPrefix}: ${reason || "the space was stopped by another request"}`));
     }
@@ -49,7 +57,7 @@ export async function settled(
   throw new CommandFailure(`${errorPrefix}: timed out after an hour. Check its status with knot spaces show ${name}`);
 }
 
-function describeWait({ node_hostname }: Fields): string {
+function describeWait({ node_hostname }: SpaceDetails): string {
   return node_hostname
     ? `waiting for ${node_hostname}, which is unreachable`
     : "waiting for the space's server to join the cluster";

@@ -11,7 +11,7 @@ async function outputOfStart(pending: Fields, delayMs: number): Promise<string> 
     pause: (ms) => Promise.resolve(void (nowMs += ms)),
     stderr: (text) => void (output += text),
   };
-  const remote = { read: () => Promise.resolve(nowMs < delayMs ? pending : { state: "running" }) };
+  const remote = { request: () => Promise.resolve(nowMs < delayMs ? pending : { state: "running" }) };
   await settled(remote as unknown as Remote, io as Io, { name: "web", errorPrefix: "Cannot start", state: "running" });
   return output;
 }
