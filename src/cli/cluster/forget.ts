@@ -25,14 +25,14 @@ export function clusterForgetCommand(io: Io, atServer: WithServer): Command {
       "\n" +
         "A removed server that reconnects shuts down, and joins as a new member when restarted.\n\n" +
         "--stolen also rotates the cluster key, which locks out the server and any copy of its disk.\n" +
-        "API tokens and sessions are stored as hashes. Add --end-sessions if the server was compromised while " +
-        "running.\n\n" +
+        "API tokens and sign-in sessions are stored as hashes. Add --end-sessions if the server was compromised " +
+        "while running.\n\n" +
         "Examples:\n" +
         "  knot cluster forget knot3.internal:3100\n" +
         "  knot cluster forget 7f03c2 --stolen",
     )
     .option("--stolen", "the server or its disk is compromised")
-    .option("--end-sessions", "with --stolen: revoke all sessions and API tokens")
+    .option("--end-sessions", "with --stolen: revoke all sign-in sessions and API tokens")
     .option("-y, --yes", "skip the confirmation, which only a terminal gets");
   return command.action((node: string, { stolen, endSessions = false, yes }: ForgetOptions) => {
     if (endSessions && !stolen) throw new CommandFailure("--end-sessions requires --stolen");

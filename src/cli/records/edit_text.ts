@@ -5,7 +5,7 @@ import type { Io } from "../io/io.ts";
 import { configDirectory } from "../client/connection.ts";
 import type { Fields } from "../client/remote.ts";
 
-/** An editor session's content and callbacks. */
+/** The content and callbacks of one edit in a text editor. */
 export interface TextEdit {
   /** The kind's singular name, such as `template`. */
   readonly one: string;

@@ -12,8 +12,8 @@ import {
   BulkFlow,
   NonceExhaustedError,
   type Peer,
+  type StreamEncryption,
   type StreamFailure,
-  type StreamSession,
 } from "../wire/mod.ts";
 import { SilenceTimer } from "./silence_timer.ts";
 
@@ -58,7 +58,7 @@ export interface ConnectionEvents {
 export class Connection {
   /** Identifies the connection within this process. */
   readonly number: number;
-  readonly #session: StreamSession;
+  readonly #encryption: StreamEncryption;
   readonly #events: ConnectionEvents;
   readonly #clock: Clock;
   #stream: Stream | undefined;
@@ -95,15 +95,15 @@ export class Connection {
   constructor(
     /** The initiator is the side that dialed. */
     readonly role: "initiator" | "responder",
-    { number, session, clock, events }: {
+    { number, encryption, clock, events }: {
       number: number;
-      session: StreamSession;
+      encryption: StreamEncryption;
       clock: Clock;
       events: ConnectionEvents;
     },
   ) {
     this.number = number;
-    this.#session = session;
+    this.#encryption = encryption;
     this.#events = events;
     this.#clock = clock;
     this.lastUsedMs = clock.monotonicMs();
@@ -145,7 +145,7 @@ export class Connection {
     this.#stream = stream;
     if (this.#closed) return stream.close();
     this.#cancelHandshake = this.#clock.after(HANDSHAKE_TIMEOUT_MS, () => stream.close());
-    const first = this.#session.start();
+    const first = this.#encryption.start();
     if (first !== undefined) stream.write(first);
   }
 
@@ -185,7 +185,7 @@ export class Connection {
     if (this.#stream!.bufferedBytes + message.length + FRAMING_BYTES_MAX > WRITE_QUEUE_BYTES_MAX) return false;
     this.#unconfirmedSinceMs = undefined;
     try {
-      this.#stream!.write(this.#session.seal(message));
+      this.#stream!.write(this.#encryption.seal(message));
     } catch (error) {
       if (!(error instanceof NonceExhaustedError)) throw error;
       this.#stream!.close(); // The next message opens a new connection.
@@ -211,7 +211,7 @@ export class Connection {
     if (this.#closed || this.#rejection !== undefined) return;
     const isFirst = !this.#hasReceived;
     this.#hasReceived = true;
-    const { write, messages, established, failure } = this.#session.receive(chunk);
+    const { write, messages, established, failure } = this.#encryption.receive(chunk);
     for (const bytes of write) this.#stream!.write(bytes);
     if (established && !this.#established) this.#establish();
     this.#receive(messages);
@@ -235,7 +235,7 @@ export class Connection {
     this.establishedMs = this.#clock.monotonicMs();
     this.#cancelHandshake();
     this.#established = true;
-    this.#peer = this.#session.peer;
+    this.#peer = this.#encryption.peer;
     this.#stream!.markAuthenticated();
     const queue = this.#queue;
     this.#queue = [];

@@ -14,11 +14,11 @@ import {
   type BulkClass,
   messageBytes,
   PACKET_PAYLOAD_BYTES_MAX,
-  PacketSessions,
+  PacketEncryption,
   type Peer,
   readMessage,
   type ServerKeys,
-  StreamSession,
+  StreamEncryption,
 } from "../wire/mod.ts";
 import { Connection, type ConnectionEvents, type Rejection } from "./connection.ts";
 import type { Messenger, MessengerEvents } from "./messenger.ts";
@@ -77,7 +77,7 @@ export interface EncryptedMessengerOptions {
 export class EncryptedMessenger implements Messenger {
   readonly #options: EncryptedMessengerOptions;
   readonly #events: MessengerEvents;
-  readonly #packets: PacketSessions;
+  readonly #packets: PacketEncryption;
   readonly #warnings: RateLimitedLogger;
   readonly #all = new Map<number, Connection>();
   #lastNumber = 0;
@@ -90,7 +90,7 @@ export class EncryptedMessenger implements Messenger {
     this.#options = options;
     this.#events = events;
     const { clock, log } = options;
-    this.#packets = new PacketSessions({ ...this.#handshakeOptions, now: () => clock.monotonicMs() });
+    this.#packets = new PacketEncryption({ ...this.#handshakeOptions, now: () => clock.monotonicMs() });
     this.#warnings = rateLimited(log, { perKeyMs: WARNING_INTERVAL_MS, clock, keysMax: WARNING_KEYS_MAX });
   }
 
@@ -182,9 +182,9 @@ export class EncryptedMessenger implements Messenger {
   #newConnection(role: "initiator" | "responder", theirKey?: Uint8Array): Connection {
     const { compression, clock } = this.#options;
     const now = () => clock.monotonicMs();
-    const session = new StreamSession({ ...this.#handshakeOptions, role, theirKey, compression, now });
+    const encryption = new StreamEncryption({ ...this.#handshakeOptions, role, theirKey, compression, now });
     const number = ++this.#lastNumber;
-    const connection = new Connection(role, { number, session, clock, events: this.#connectionEvents });
+    const connection = new Connection(role, { number, encryption, clock, events: this.#connectionEvents });
     this.#all.set(number, connection);
     return connection;
   }

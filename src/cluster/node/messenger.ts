@@ -33,13 +33,13 @@ export interface Messenger {
   /** Sends a message on a best-effort basis. */
   send(to: Destination, channel: Channel, message: Message): void;
   /**
-   * Closes all connections and sessions with a member. The next message starts a new handshake. `mayBeAlive` marks a
-   * verdict of the failure detector, which links outlast.
+   * Closes all connections and associations with a member. The next message starts a new handshake. `mayBeAlive` marks
+   * a verdict of the failure detector, which links outlast.
    */
   disconnect(id: NodeId, options?: { readonly mayBeAlive: boolean }): void;
   /** Closes the streams to a member that have delivered nothing for `silentMs`. The next message dials again. */
   closeStreams(id: NodeId, silentMs: number): void;
-  /** Closes all connections, sessions and handshakes except those with `members`. */
+  /** Closes all connections, associations and handshakes except those with `members`. */
   disconnectOthers(members: ReadonlySet<NodeId>): void;
   close(): Promise<void>;
 }

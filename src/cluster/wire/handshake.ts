@@ -21,7 +21,7 @@ export interface Peer {
 
 /** The identity that a server sends in its encrypted handshake payload. */
 interface Introduction extends Peer {
-  /** The session number that datagrams to the sender must carry. 0 on streams. */
+  /** The association number that datagrams to the sender must carry. 0 on streams. */
   readonly number: number;
   /** ID of the sender's cluster key. */
   readonly keyId: Uint8Array;
@@ -59,7 +59,7 @@ const NUMBER_BYTES = 4;
 const INTRODUCTION_BYTES = NODE_ID_BYTES + BOOT_ID_BYTES + NUMBER_BYTES + KEY_ID_BYTES;
 /** Bytes of a first message: header, Noise message, MAC. */
 export const HELLO_BYTES = HEADER_BYTES + HELLO_OVERHEAD_BYTES + INTRODUCTION_BYTES + MAC_BYTES;
-/** A response starts with the header and the session number, which are repeated in its encrypted payload. */
+/** A response starts with the header and the association number, which are repeated in its encrypted payload. */
 const RESPONSE_PREFIX_BYTES = HEADER_BYTES + NUMBER_BYTES;
 /** Size of a handshake response. It is smaller than the hello, which prevents amplification attacks. */
 export const HELLO_RESPONSE_BYTES = 2 * RESPONSE_PREFIX_BYTES + RESPONSE_OVERHEAD_BYTES + INTRODUCTION_BYTES;
@@ -80,7 +80,7 @@ export interface HandshakeOptions extends Peer {
  * | Message | Contents |
  * |---|---|
  * | hello | header, Noise message with the initiator's identity, MAC under the responder's public key |
- * | response | header, session number, Noise message with both again and the responder's identity |
+ * | response | header, association number, Noise message with both again and the responder's identity |
  *
  * The MAC rejects unknown peers before any elliptic curve operation. Unless both sides know each other's ID and key
  * pair, the response also mixes in the cluster key.
@@ -103,7 +103,7 @@ export class Handshakes {
     this.#carrier = carrier;
   }
 
-  /** Starts a handshake with the holder of `theirKey`. `number` is the local session number, or 0 on streams. */
+  /** Starts a handshake with the holder of `theirKey`. `number` is the local association number, or 0 on streams. */
   initiate(theirKey: Uint8Array, number = 0): PendingHandshake {
     const { keys, entropy } = this.#options;
     const prologue = headerOf(this.#carrier, "hello");
@@ -146,7 +146,7 @@ export class Handshakes {
     if (needsKey && !equalBytes(keyId, keys.cluster.id)) return { kind: "refused", reason: "other_key", keyId };
     const start = concatBytes(
       headerOf(this.#carrier, needsKey ? "response_to_new" : "response"),
-      encodeSessionNumber(theirNumber),
+      encodeAssociationNumber(theirNumber),
     );
     const payload = concatBytes(start, this.#introduction(number));
     const reply = noise.respond(payload, needsKey ? keys.cluster.handshake : NO_KEY);
@@ -186,7 +186,7 @@ export class Handshakes {
     return concatBytes(
       id.encode(nodeId) as Uint8Array,
       hexToBytes(bootId),
-      encodeSessionNumber(number),
+      encodeAssociationNumber(number),
       keys.cluster.id,
     );
   }
@@ -198,17 +198,17 @@ function readIntroduction(bytes: Uint8Array): Introduction {
   return {
     nodeId: id.decode(bytes.subarray(0, bootAt)),
     bootId: bytesToHex(bytes.subarray(bootAt, numberAt)),
-    number: readSessionNumber(bytes, numberAt),
+    number: readAssociationNumber(bytes, numberAt),
     keyId: bytes.slice(keyAt),
   };
 }
 
-/** Reads the session number that follows the header of a response, a `sealed` datagram or a `lost` datagram. */
-export function readSessionNumber(bytes: Uint8Array, at = HEADER_BYTES): number {
+/** Reads the association number that follows the header of a response, a `sealed` datagram or a `lost` datagram. */
+export function readAssociationNumber(bytes: Uint8Array, at = HEADER_BYTES): number {
   return (bytes[at] << 24 | bytes[at + 1] << 16 | bytes[at + 2] << 8 | bytes[at + 3]) >>> 0;
 }
 
-/** Encodes a session number as four big-endian bytes. */
-export function encodeSessionNumber(number: number): Uint8Array {
+/** Encodes an association number as four big-endian bytes. */
+export function encodeAssociationNumber(number: number): Uint8Array {
   return Uint8Array.of(number >>> 24, number >>> 16, number >>> 8, number);
 }

@@ -12,7 +12,7 @@ export type MessageType =
   /** Completes a handshake with a new server, mixing in the cluster key. */
   | "response_to_new"
   | "sealed"
-  /** Reports that a datagram's session is unknown. */
+  /** Reports that a datagram's association is unknown. */
   | "lost"
   /** Requests the receiver's public key, with proof of the cluster key. */
   | "key_request"

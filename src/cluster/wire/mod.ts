@@ -15,9 +15,9 @@ export {
   PACKET_BYTES_MAX,
   PACKET_OVERHEAD_BYTES,
   PACKET_PAYLOAD_BYTES_MAX,
+  PacketEncryption,
   type PacketRejection,
-  PacketSessions,
 } from "./packets.ts";
 export { PROTOCOL_MAX, PROTOCOL_MIN } from "./protocol.ts";
 export type { StreamFailure, StreamFailureReason } from "./stream_handshake.ts";
-export { type ReceivedChunk, type StreamLimits, StreamSession } from "./streams.ts";
+export { type ReceivedChunk, StreamEncryption, type StreamLimits } from "./streams.ts";

@@ -4,7 +4,7 @@ import type { NodeId } from "../core/mod.ts";
 import { TAG_BYTES } from "./cipher.ts";
 import { COUNTER_BYTES, readCounter, writeCounter } from "./counter.ts";
 import {
-  encodeSessionNumber,
+  encodeAssociationNumber,
   type HandshakeOptions,
   type HandshakeOutcome,
   type HandshakeRejection,
@@ -13,7 +13,7 @@ import {
   HELLO_RESPONSE_BYTES,
   type Peer,
   type PendingHandshake,
-  readSessionNumber,
+  readAssociationNumber,
 } from "./handshake.ts";
 import { HEADER_BYTES, headerOf, readHeader } from "./header.ts";
 import { describeOtherKey, MAC_BYTES } from "./keys.ts";
@@ -35,12 +35,12 @@ export const PACKET_OVERHEAD_BYTES = BOX_AT + TAG_BYTES;
 /** Largest payload of a packet. */
 export const PACKET_PAYLOAD_BYTES_MAX = PACKET_BYTES_MAX - PACKET_OVERHEAD_BYTES;
 
-/** The age or packet count at which a session is rekeyed. */
+/** The age or packet count at which an association is rekeyed. */
 const RENEW_MS = 5 * 60_000;
 const RENEW_PACKETS = 2 ** 20;
 /** Extra delay for the previous responder, so that only one side starts the rekey. */
 const RENEW_GRACE_MS = 30_000;
-/** The ages at which a session stops encrypting, and at which it is dropped. */
+/** The ages at which an association stops encrypting, and at which it is dropped. */
 const SEAL_MS_MAX = 10 * 60_000;
 const OPEN_MS_MAX = 11 * 60_000;
 /** The ages at which a hello is retransmitted with the next packet, and at which it is replaced. */
@@ -48,12 +48,12 @@ const HELLO_RETRY_MS = 100;
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** Maximum payloads queued per peer during a handshake: a ping and the messages sent with it. */
 const WAITING_MAX = 8;
-/** Limits of sessions (1,000 servers and their recent restarts), unconfirmed sessions and cached responses. */
-const SESSIONS_MAX = 8192;
+/** Limits of associations (1,000 servers and their recent restarts), unconfirmed associations and cached responses. */
+const ASSOCIATIONS_MAX = 8192;
 const UNCONFIRMED_MAX = 1024;
 const CACHED_RESPONSES_MAX = 4096;
 
-/** Why a packet was rejected. `lost` means an unknown session, and `busy` too many handshakes. */
+/** Why a packet was rejected. `lost` means an unknown association, and `busy` too many handshakes. */
 export type PacketRejection = HandshakeRejection | "garbage" | "other_protocol" | "replayed" | "lost" | "busy";
 
 /** Result of opening a datagram. Any `datagrams` must be sent back to its source. */
@@ -74,10 +74,13 @@ export type OpenedPacket =
     readonly datagrams: readonly Uint8Array[];
   };
 
-/** The keys and state that result from one handshake. */
-interface Session {
+/**
+ * The keys and state that one handshake with a peer establishes, like a security association in IPsec. Each side gives
+ * it a number, which the other side puts in its datagrams so that the receiver finds the keys.
+ */
+interface Association {
   readonly peer: Peer;
-  /** The session's number on the peer and on this server. */
+  /** The association's number on the peer and on this server. */
   readonly theirNumber: number;
   readonly ourNumber: number;
   readonly transport: NoiseTransport;
@@ -98,18 +101,18 @@ const EMPTY = new Uint8Array();
 
 /**
  * Datagram encryption for one process. The first packet to a member waits for a handshake, and keys are rotated every
- * few minutes. Sessions do not depend on the source address. Incoming data never causes an exception.
+ * few minutes. Associations do not depend on the source address. Incoming data never causes an exception.
  */
-export class PacketSessions {
+export class PacketEncryption {
   readonly #options: HandshakeOptions & { readonly now: () => number };
   readonly #handshakes: Handshakes;
   readonly #limits: ReplyLimits;
-  /** Keyed by local session number. */
-  readonly #sessions = new BoundedMap<number, Session>(SESSIONS_MAX);
-  /** Sessions whose hello may have been a replay. They are not used for sending. */
-  readonly #unconfirmed = new BoundedMap<number, Session>(UNCONFIRMED_MAX);
-  /** Each peer's newest session, which is used for sending. */
-  readonly #latest = new Map<NodeId, Session>();
+  /** Keyed by local association number. */
+  readonly #associations = new BoundedMap<number, Association>(ASSOCIATIONS_MAX);
+  /** Associations whose hello may have been a replay. They are not used for sending. */
+  readonly #unconfirmed = new BoundedMap<number, Association>(UNCONFIRMED_MAX);
+  /** Each peer's newest association, which is used for sending. */
+  readonly #latest = new Map<NodeId, Association>();
   readonly #waiting = new Map<NodeId, OutgoingHandshake>();
   /** Responses cached by the hello's MAC, which makes replays cheap. */
   readonly #responses = new BoundedMap<string, Uint8Array>(CACHED_RESPONSES_MAX);
@@ -132,11 +135,11 @@ export class PacketSessions {
       payload.length > 0 && payload.length <= PACKET_PAYLOAD_BYTES_MAX,
       `Cannot seal packet: ${payload.length} bytes, 1 to ${PACKET_PAYLOAD_BYTES_MAX} fit`,
     );
-    const session = this.#latest.get(to);
-    const ageMs = session === undefined ? Infinity : this.#options.now() - session.sinceMs;
-    if (session !== undefined && ageMs < SEAL_MS_MAX) {
-      const isOld = ageMs >= session.renewMs || session.transport.send.counter >= RENEW_PACKETS;
-      return [sealPacket(session, payload), ...(isOld ? this.#initiate(to)?.datagrams ?? [] : [])];
+    const association = this.#latest.get(to);
+    const ageMs = association === undefined ? Infinity : this.#options.now() - association.sinceMs;
+    if (association !== undefined && ageMs < SEAL_MS_MAX) {
+      const isOld = ageMs >= association.renewMs || association.transport.send.counter >= RENEW_PACKETS;
+      return [sealPacket(association, payload), ...(isOld ? this.#initiate(to)?.datagrams ?? [] : [])];
     }
     const initiated = this.#initiate(to);
     if (initiated !== undefined && initiated.waiting.payloads.length < WAITING_MAX) {
@@ -167,25 +170,27 @@ export class PacketSessions {
     }
   }
 
-  /** Lists the peers that have a session, confirmed or not. */
+  /** Lists the peers that have an association, confirmed or not. */
   peerIds(): Set<NodeId> {
-    return new Set([...this.#sessions.values(), ...this.#unconfirmed.values()].map(({ peer }) => peer.nodeId));
+    return new Set([...this.#associations.values(), ...this.#unconfirmed.values()].map(({ peer }) => peer.nodeId));
   }
 
-  /** Drops a member's sessions. */
+  /** Drops a member's associations. */
   forget(id: NodeId): void {
     this.#latest.delete(id);
     this.#waiting.delete(id);
-    for (const sessions of [this.#sessions, this.#unconfirmed]) {
-      for (const { peer, ourNumber } of sessions.values()) if (peer.nodeId === id) sessions.delete(ourNumber);
+    for (const associations of [this.#associations, this.#unconfirmed]) {
+      for (const { peer, ourNumber } of associations.values()) if (peer.nodeId === id) associations.delete(ourNumber);
     }
   }
 
-  /** Drops expired sessions. Must be called periodically. */
+  /** Drops expired associations. Must be called periodically. */
   prune(): void {
     const cutoffMs = this.#options.now() - OPEN_MS_MAX;
-    for (const sessions of [this.#sessions, this.#unconfirmed]) {
-      for (const { sinceMs, ourNumber } of sessions.values()) if (sinceMs < cutoffMs) sessions.delete(ourNumber);
+    for (const associations of [this.#associations, this.#unconfirmed]) {
+      for (const { sinceMs, ourNumber } of associations.values()) {
+        if (sinceMs < cutoffMs) associations.delete(ourNumber);
+      }
     }
     for (const [id, { sinceMs }] of this.#latest) if (sinceMs < cutoffMs) this.#latest.delete(id);
     for (const [id, { sinceMs }] of this.#waiting) if (sinceMs < cutoffMs) this.#waiting.delete(id);
@@ -217,54 +222,54 @@ export class PacketSessions {
     const ourNumber = this.#freeNumber();
     const outcome = this.#handshakes.respond(hello, { number: ourNumber });
     if (outcome.kind === "refused") return this.#reject(outcome);
-    this.#unconfirmed.set(ourNumber, this.#session(outcome, { ourNumber, graceMs: RENEW_GRACE_MS }));
+    this.#unconfirmed.set(ourNumber, this.#association(outcome, { ourNumber, graceMs: RENEW_GRACE_MS }));
     this.#responses.set(mac, outcome.response!);
     return { kind: "reply", datagrams: [outcome.response!] };
   }
 
   #openResponse(response: Uint8Array): OpenedPacket {
-    const ourNumber = readSessionNumber(response);
+    const ourNumber = readAssociationNumber(response);
     for (const [id, waiting] of this.#waiting) {
       if (waiting.ourNumber !== ourNumber) continue;
       const outcome = waiting.read(response);
       if (outcome.kind === "refused") return this.#reject(outcome);
       if (outcome.peer.nodeId !== id) return rejected("forged");
-      const session = this.#session(outcome, { ourNumber, graceMs: 0 });
+      const association = this.#association(outcome, { ourNumber, graceMs: 0 });
       // Always send a packet, to prove to the peer that the hello was not a replay.
-      const datagrams = this.#establish(session);
-      return { kind: "reply", datagrams: datagrams.length > 0 ? datagrams : [sealPacket(session, EMPTY)] };
+      const datagrams = this.#establish(association);
+      return { kind: "reply", datagrams: datagrams.length > 0 ? datagrams : [sealPacket(association, EMPTY)] };
     }
     return rejected("replayed");
   }
 
   #openSealed(from: string, datagram: Uint8Array): OpenedPacket {
-    const ourNumber = readSessionNumber(datagram);
+    const ourNumber = readAssociationNumber(datagram);
     const unconfirmed = this.#unconfirmed.peek(ourNumber);
-    const session = unconfirmed ?? this.#sessions.get(ourNumber);
-    if (session === undefined) return this.#replyLost(from, datagram);
+    const association = unconfirmed ?? this.#associations.get(ourNumber);
+    if (association === undefined) return this.#replyLost(from, datagram);
     const counter = readCounter(datagram, COUNTER_AT);
-    if (session.window.seen(counter)) return rejected("replayed");
-    const payload = session.transport.receive.openAt(
+    if (association.window.seen(counter)) return rejected("replayed");
+    const payload = association.transport.receive.openAt(
       counter,
       datagram.subarray(BOX_AT),
       datagram.subarray(0, BOX_AT),
     );
     if (payload === undefined) return rejected("forged");
-    session.window.mark(counter);
-    const datagrams = unconfirmed === undefined ? [] : this.#establish(session);
+    association.window.mark(counter);
+    const datagrams = unconfirmed === undefined ? [] : this.#establish(association);
     if (payload.length === 0) return { kind: "reply", datagrams };
-    return { kind: "payload", peer: session.peer, payload, datagrams };
+    return { kind: "payload", peer: association.peer, payload, datagrams };
   }
 
-  /** Confirms a session, and returns the datagrams of the queued payloads. */
-  #establish(session: Session): Uint8Array[] {
-    const { peer: { nodeId }, ourNumber } = session;
+  /** Confirms an association, and returns the datagrams of the queued payloads. */
+  #establish(association: Association): Uint8Array[] {
+    const { peer: { nodeId }, ourNumber } = association;
     this.#unconfirmed.delete(ourNumber);
-    this.#sessions.set(ourNumber, session);
-    this.#latest.set(nodeId, session);
+    this.#associations.set(ourNumber, association);
+    this.#latest.set(nodeId, association);
     const payloads = this.#waiting.get(nodeId)?.payloads ?? [];
     this.#waiting.delete(nodeId);
-    return payloads.map((payload) => sealPacket(session, payload));
+    return payloads.map((payload) => sealPacket(association, payload));
   }
 
   /** Requests a new handshake, for example after a restart. The reply is shorter than the packet that caused it. */
@@ -277,9 +282,9 @@ export class PacketSessions {
   /** Handles a `lost` reply. An eavesdropper can forge one, but that only causes an extra handshake. */
   #handleLost(from: string, datagram: Uint8Array): OpenedPacket {
     if (!this.#limits.take("lost", from, this.#options.now())) return rejected("busy");
-    const theirNumber = readSessionNumber(datagram);
-    for (const [id, session] of this.#latest) {
-      if (session.theirNumber !== theirNumber) continue;
+    const theirNumber = readAssociationNumber(datagram);
+    for (const [id, association] of this.#latest) {
+      if (association.theirNumber !== theirNumber) continue;
       this.#latest.delete(id);
       return { kind: "reply", datagrams: this.#initiate(id)?.datagrams ?? [] };
     }
@@ -290,28 +295,28 @@ export class PacketSessions {
     return rejected(reason, { nodeId, detail: keyId && describeOtherKey(this.#options.keys.cluster, keyId) });
   }
 
-  #session(
+  #association(
     { peer, number, transport }: HandshakeOutcome & { kind: "established" },
     { ourNumber, graceMs }: { ourNumber: number; graceMs: number },
-  ): Session {
+  ): Association {
     const sinceMs = this.#options.now();
     const renewMs = RENEW_MS + graceMs;
     return { peer, theirNumber: number, ourNumber, transport, window: new ReplayWindow(), sinceMs, renewMs };
   }
 
-  /** Allocates a random session number, which an off-path attacker cannot guess. */
+  /** Allocates a random association number, which an off-path attacker cannot guess. */
   #freeNumber(): number {
     for (;;) {
-      const number = readSessionNumber(this.#options.entropy(NUMBER_BYTES), 0);
-      if (this.#sessions.peek(number) === undefined && this.#unconfirmed.peek(number) === undefined) return number;
+      const number = readAssociationNumber(this.#options.entropy(NUMBER_BYTES), 0);
+      if (this.#associations.peek(number) === undefined && this.#unconfirmed.peek(number) === undefined) return number;
     }
   }
 }
 
-function sealPacket({ theirNumber, transport: { send } }: Session, payload: Uint8Array): Uint8Array {
+function sealPacket({ theirNumber, transport: { send } }: Association, payload: Uint8Array): Uint8Array {
   const packet = allocPooled(payload.length + PACKET_OVERHEAD_BYTES);
   packet.set(SEALED_HEADER);
-  packet.set(encodeSessionNumber(theirNumber), HEADER_BYTES);
+  packet.set(encodeAssociationNumber(theirNumber), HEADER_BYTES);
   writeCounter(packet, COUNTER_AT, send.counter);
   send.seal(payload, packet.subarray(BOX_AT), packet.subarray(0, BOX_AT));
   return packet;

@@ -2,7 +2,7 @@ import { BoundedMap, TokenBucket, type TokenBucketRate } from "../../base/mod.ts
 
 /** The type of a reply. Each has its own token bucket, so that a flood of one does not starve the other. */
 export type ReplyKind =
-  /** Reply to a packet with an unknown session, which any sender can trigger. */
+  /** Reply to a packet with an unknown association, which any sender can trigger. */
   | "lost"
   /** Reply to a hello. It costs 0.5 ms, and a removed server can still trigger it. */
   | "response";

@@ -16,7 +16,7 @@ export interface StreamLimits {
   readonly messageBytesMax: number;
 }
 
-/** Result of {@link StreamSession.receive}. */
+/** Result of {@link StreamEncryption.receive}. */
 export interface ReceivedChunk {
   /** To be written to the stream, in this order, before anything that is sealed later. Also after a failure. */
   readonly write: readonly Uint8Array[];
@@ -48,7 +48,7 @@ type Phase = "handshake" | "proof" | "open" | "failed";
  * and its packed bytes; it starts a new frame and may span several. An empty frame between messages signals a rekey.
  * Until the peer is authenticated all lengths are fixed, which bounds its memory use.
  */
-export class StreamSession {
+export class StreamEncryption {
   readonly #role: "initiator" | "responder";
   readonly #compression: boolean;
   readonly #limits: StreamLimits;

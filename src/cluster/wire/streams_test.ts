@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { type Random, seededRandom } from "../../base/mod.ts";
 import { HEADER_BYTES } from "./header.ts";
 import { deriveKeys, ServerKeys } from "./keys.ts";
-import { type ReceivedChunk, type StreamLimits, StreamSession } from "./streams.ts";
+import { type ReceivedChunk, StreamEncryption, type StreamLimits } from "./streams.ts";
 import { recordTiming } from "../../../tests/support/timings.ts";
 
 const KEYS = deriveKeys("NDJuIFxrRbWLp6tKhVzyqNs5H5fCK1Cl");
@@ -34,10 +34,10 @@ interface SessionOptions {
   readonly knownKey?: Uint8Array;
 }
 
-function session(role: Role, { knownKey, seed, ...options }: SessionOptions = {}): StreamSession {
+function session(role: Role, { knownKey, seed, ...options }: SessionOptions = {}): StreamEncryption {
   const random = seededRandom(seed ?? (role === "initiator" ? 1 : 2));
   const other = role === "initiator" ? "responder" : "initiator";
-  return new StreamSession({
+  return new StreamEncryption({
     role,
     keys: OWN[role],
     ...PEERS[role],
@@ -51,7 +51,12 @@ function session(role: Role, { knownKey, seed, ...options }: SessionOptions = {}
 }
 
 /** Delivers `bytes` in random chunks and combines the results. */
-function receiveInChunks(to: StreamSession, bytes: Uint8Array, random: Random, chunkBytesMax: number): ReceivedChunk {
+function receiveInChunks(
+  to: StreamEncryption,
+  bytes: Uint8Array,
+  random: Random,
+  chunkBytesMax: number,
+): ReceivedChunk {
   const all = { write: [] as Uint8Array[], messages: [] as Uint8Array[] };
   let last: ReceivedChunk = { ...all, established: false };
   for (let at = 0; at < bytes.length;) {
@@ -73,7 +78,7 @@ function members(options: { initiator?: SessionOptions; responder?: SessionOptio
 }
 
 /** Exchanges bytes until neither end writes any more. */
-function exchange(initiator: StreamSession, responder: StreamSession) {
+function exchange(initiator: StreamEncryption, responder: StreamEncryption) {
   const written = [initiator.start()!];
   let last: Record<Role, ReceivedChunk | undefined> = { initiator: undefined, responder: undefined };
   for (
@@ -304,7 +309,7 @@ Deno.test("any bit flip in either direction fails the handshake", () => {
 });
 
 Deno.test("a modified, duplicated or dropped frame fails the stream", () => {
-  const frames = (sender: StreamSession) => [sender.seal(bytes("one")), sender.seal(bytes("two"))];
+  const frames = (sender: StreamEncryption) => [sender.seal(bytes("one")), sender.seal(bytes("two"))];
   const { initiator, responder } = established();
   const [one, two] = frames(initiator);
   assert.equal(responder.receive(flipped(one, 8 * 5)).failure?.reason, "forged");

@@ -11,8 +11,8 @@ import { PasswordHasher, type Passwords } from "./credentials/password.ts";
 import { ClusterSealer } from "./secrets/cluster_sealer.ts";
 import { Resealer } from "./secrets/resealer.ts";
 import { type EncryptionSettings, Keyring } from "./secrets/sealer.ts";
-import { createSessionService } from "./sign_in/session_service.ts";
-import { SessionStore } from "./sign_in/session_store.ts";
+import { createSignInSessionService } from "./sign_in/session_service.ts";
+import { SignInSessionStore } from "./sign_in/session_store.ts";
 import { Setup } from "./sign_in/setup_service.ts";
 import { setupTokenFile } from "./sign_in/setup_token_file.ts";
 import { ADDRESS_LIMITS, SignIn } from "./sign_in/sign_in_service.ts";
@@ -24,7 +24,7 @@ import { SignInLinks } from "./sign_in/sign_in_links.ts";
 
 /** Authentication and account services. */
 export interface Accounts {
-  readonly sessions: ReturnType<typeof createSessionService>;
+  readonly sessions: ReturnType<typeof createSignInSessionService>;
   readonly signIn: SignIn;
   readonly authenticator: Authenticator;
   readonly signInAge: SignInAge;
@@ -97,7 +97,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
   const { timezone, url } = config;
   const hasher = passwords ?? new PasswordHasher(entropy);
   const sealer = new ClusterSealer({ node, keyring: new Keyring(config, entropy), isOffline: config.isOffline });
-  const store = new SessionStore({ node, clock, entropy });
+  const store = new SignInSessionStore({ node, clock, entropy });
   const tokens = new TokenStore({ node, clock, entropy });
   const signInAge = new SignInAge({ node, log, url, maxAgeMs: config.oidc?.maxSignInAgeMs ?? 0 });
   const sshKeys = new SshKeys(node, signInAge);
@@ -146,7 +146,7 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     signInAge,
   });
   return {
-    sessions: createSessionService({ node, store, access, audit }),
+    sessions: createSignInSessionService({ node, store, access, audit }),
     signIn,
     authenticator,
     signInAge,

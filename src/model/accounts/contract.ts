@@ -1,7 +1,7 @@
 import type { ErrorCode, FieldErrors } from "../../base/mod.ts";
 
 /** A sign-in session as listed to users. */
-export interface Session {
+export interface SignInSession {
   readonly session_id: string;
   readonly ip: string;
   readonly user_agent: string;

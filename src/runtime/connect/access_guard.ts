@@ -45,8 +45,9 @@ interface Watch {
 }
 
 /**
- * Authorizes and audits connections, and revokes them when their session, token, key, user, permission or share ends.
- * It also rejects and revokes the connections that conflict with an operation, such as a terminal during a restore.
+ * Authorizes and audits connections, and revokes them when their sign-in session, token, key, user, permission or
+ * share ends. It also rejects and revokes the connections that conflict with an operation, such as a terminal during a
+ * restore.
  */
 export class AccessGuard {
   readonly #deps: AccessGuardDeps;

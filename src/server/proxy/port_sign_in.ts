@@ -6,7 +6,7 @@ import { SESSION_COOKIE } from "../http/mod.ts";
 import { INVALID_TICKET } from "./errors.ts";
 import type { PortHosts } from "./hosts.ts";
 import { type Initiator, initiatorOf } from "./initiator.ts";
-import { PortSessions } from "./port_sessions.ts";
+import { PortCookies } from "./port_cookies.ts";
 import type { StatusPage } from "./status_page.tsx";
 import { resolveTarget, type Target } from "./target.ts";
 
@@ -39,14 +39,14 @@ export interface Visitor {
 /** Result of {@link PortSignIn.grant}. */
 export type Grant = { readonly kind: "granted"; readonly url: string } | Exclude<Authorization, { kind: "allowed" }>;
 
-/** Authenticates requests to port hosts, and runs the redirects that {@link PortSessions} describes. */
+/** Authenticates requests to port hosts, and runs the redirects that {@link PortCookies} describes. */
 export class PortSignIn {
   readonly #deps: PortSignInDeps;
-  readonly #sessions: PortSessions;
+  readonly #cookies: PortCookies;
 
   constructor(deps: PortSignInDeps) {
     this.#deps = deps;
-    this.#sessions = new PortSessions({
+    this.#cookies = new PortCookies({
       secret: new ClusterSecret(deps),
       entropy: deps.entropy,
       wallMs: () => deps.node.agreedWallMs(),
@@ -75,7 +75,7 @@ export class PortSignIn {
 
   /** Redirects from a port's host to knot. `next` is the path to return to. */
   begin(request: Request, { hostname }: Target, next: string): Response {
-    const { challenge, setCookie } = this.#sessions.begin(request.headers);
+    const { challenge, setCookie } = this.#cookies.begin(request.headers);
     const query = new URLSearchParams({ host: hostname, challenge, next });
     return redirect(`${this.#deps.url}${AUTHORIZE_PATH}?${query}`, [setCookie]);
   }
@@ -88,7 +88,7 @@ export class PortSignIn {
     if (target === undefined) return { kind: "not_found" };
     const access = authorize(node, principal, target.space, target.action);
     if (access.kind !== "allowed") return access;
-    const ticket = await this.#sessions.issueTicket(target, { sessionId: principal.credential.id, challenge });
+    const ticket = await this.#cookies.issueTicket(target, { sessionId: principal.credential.id, challenge });
     if (ticket === undefined) return { kind: "unavailable", reason: "The server cannot store its signing key" };
     return { kind: "granted", url: `${hosts.originOf(host)}${CALLBACK_PATH}?${new URLSearchParams({ ticket, next })}` };
   }
@@ -96,15 +96,15 @@ export class PortSignIn {
   /** Responds to {@link CALLBACK_PATH}. */
   complete(request: Request, target: Target, url: URL): Response | StatusPage {
     const next = nextPathIn(url);
-    const cookies = this.#sessions.redeem(target, request.headers, url.searchParams.get("ticket") ?? "");
+    const cookies = this.#cookies.redeem(target, request.headers, url.searchParams.get("ticket") ?? "");
     // Another tab may have completed the sign-in and used up the nonce.
     if (cookies !== undefined || this.#byCookie(request.headers, target) !== undefined) return redirect(next, cookies);
     return { ...INVALID_TICKET, link: { label: "Try again", url: next } };
   }
 
   #byCookie(headers: Headers, target: Target): Principal | undefined {
-    for (const cookie of this.#sessions.cookiesFor(target, headers)) {
-      const id = this.#sessions.sessionIdOf(target, cookie);
+    for (const cookie of this.#cookies.cookiesFor(target, headers)) {
+      const id = this.#cookies.sessionIdOf(target, cookie);
       const principal = id && this.#deps.accounts.authenticator.resume({ kind: "session", id });
       if (principal) return principal;
     }

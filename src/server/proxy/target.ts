@@ -1,7 +1,7 @@
 import type { Node } from "../../cluster/node/mod.ts";
 import { type ConnectAction, type Space, spaceOf } from "../../model/spaces/mod.ts";
 import type { PortHost, SpaceNames } from "./hosts.ts";
-import type { Audience } from "./port_sessions.ts";
+import type { Audience } from "./port_cookies.ts";
 
 /** A host name, resolved against the current records. */
 export interface Target extends Audience {

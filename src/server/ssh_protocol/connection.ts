@@ -1,18 +1,18 @@
 import { CHANNEL_LIMIT_REASON, Forwarding, MAX_CHANNELS, type SshContext } from "./forwarding.ts";
-import { SshSession } from "./session.ts";
+import { SessionChannel } from "./session_channel.ts";
 
 /** The channels of an authenticated connection (RFC 4254). */
 export class SshConnection {
-  readonly #sessions = new Set<SshSession>();
+  readonly #channels = new Set<SessionChannel>();
 
   constructor(context: SshContext) {
     const { transport } = context, forwarding = new Forwarding(context);
     transport.allowLargePackets();
     transport.client.on("session", (accept, reject) => {
       if (transport.channelCount > MAX_CHANNELS) return transport.rejectChannel(reject, CHANNEL_LIMIT_REASON);
-      const channel = accept(), session = new SshSession(channel, context, forwarding);
-      this.#sessions.add(session);
-      channel.once("close", () => this.#sessions.delete(session));
+      const request = accept(), channel = new SessionChannel(request, context, forwarding);
+      this.#channels.add(channel);
+      request.once("close", () => this.#channels.delete(channel));
     });
   }
 
@@ -21,8 +21,8 @@ export class SshConnection {
     this.notify(`\r\nknot: Reconnected to space "${space}"\r\n`);
   }
 
-  /** Shows text in the interactive sessions. */
+  /** Shows text in the interactive session channels. */
   notify(text: string): void {
-    for (const session of this.#sessions) session.notify(text);
+    for (const channel of this.#channels) channel.notify(text);
   }
 }

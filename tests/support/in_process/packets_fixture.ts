@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Entropy, type Random, seededRandom } from "../../../src/base/mod.ts";
 import { deriveKeys, ServerKeys } from "../../../src/cluster/wire/keys.ts";
-import { type OpenedPacket, PACKET_BYTES_MAX, PacketSessions } from "../../../src/cluster/wire/packets.ts";
+import { type OpenedPacket, PACKET_BYTES_MAX, PacketEncryption } from "../../../src/cluster/wire/packets.ts";
 
 /** The default cluster keys. */
 export const KEYS = deriveKeys("NDJuIFxrRbWLp6tKhVzyqNs5H5fCK1Cl");
@@ -31,7 +31,7 @@ export class Server {
   readonly keys: ServerKeys;
   /** Members that only this server does not know. */
   readonly unknownMembers = new Set<string>();
-  sessions!: PacketSessions;
+  sessions!: PacketEncryption;
   bootId!: string;
 
   constructor(readonly address: string, readonly net: Net, cluster = KEYS) {
@@ -44,7 +44,7 @@ export class Server {
   start(): void {
     const entropy = entropyFrom(this.net.random);
     this.bootId = Array.from(entropy(8), (byte) => byte.toString(16).padStart(2, "0")).join("");
-    this.sessions = new PacketSessions({
+    this.sessions = new PacketEncryption({
       nodeId: this.nodeId,
       bootId: this.bootId,
       keys: this.keys,

@@ -20,7 +20,7 @@ import { newSecret } from "../credentials/secret.ts";
 import { servicePasswordField } from "../credentials/service_password.ts";
 import type { Sealer } from "../secrets/sealer.ts";
 import { rejectOnSecretError, SecretError } from "../secrets/secret_error.ts";
-import type { SessionStore } from "../sign_in/session_store.ts";
+import type { SignInSessionStore } from "../sign_in/session_store.ts";
 import type { TokenStore } from "../credentials/token_store.ts";
 import { passwordHashOf } from "../credentials/imported_password.ts";
 
@@ -47,7 +47,7 @@ export interface UserAccessDeps {
   readonly entropy: Entropy;
   readonly hasher: Passwords;
   readonly sealer: Sealer;
-  readonly sessions: SessionStore;
+  readonly sessions: SignInSessionStore;
   readonly tokens: TokenStore;
   readonly ownPassword: CurrentPasswordCheck;
   readonly audit: AuditService;

@@ -6,13 +6,13 @@ import { isPrincipalStale } from "../access/stale_access.ts";
 import type { Caller } from "../contract.ts";
 import { secretHash } from "../credentials/secret.ts";
 import type { TokenStore } from "../credentials/token_store.ts";
-import type { SessionStore, StoredSession } from "./session_store.ts";
+import type { SignInSessionStore, StoredSignInSession } from "./session_store.ts";
 import type { SignInAge } from "./sign_in_age.ts";
 
 /** Dependencies of {@link Authenticator}. */
 export interface AuthenticatorDeps {
   readonly node: Node;
-  readonly sessions: SessionStore;
+  readonly sessions: SignInSessionStore;
   readonly tokens: TokenStore;
   readonly signInAge: SignInAge;
 }
@@ -95,7 +95,7 @@ export class Authenticator {
 }
 
 /** Checks that the session matches the user's current password and credential epoch. */
-function isSessionValid(session: StoredSession, user: RecordView): boolean {
+function isSessionValid(session: StoredSignInSession, user: RecordView): boolean {
   const { passwordTimestamp } = session;
   return passwordTimestamp !== "" && user.timestampOf("password_hash").startsWith(passwordTimestamp) &&
     session.epoch === accessEpochOf(user);

@@ -1,19 +1,19 @@
 import { formatRfc3339 } from "../../../base/mod.ts";
 import type { Node } from "../../../cluster/node/mod.ts";
 import { auditEventOf, type AuditService } from "../audit/audit_log.ts";
-import type { Session } from "../contract.ts";
+import type { SignInSession } from "../contract.ts";
 import type { DeleteOutcome } from "../outcome.ts";
 import type { Principal } from "../access/principal.ts";
-import type { SessionStore } from "./session_store.ts";
+import type { SignInSessionStore } from "./session_store.ts";
 import type { UserAccess } from "../access/user_access.ts";
 
 /** Creates the service that lists and revokes sessions, for their owner and for anyone who may manage that user. */
-export function createSessionService(
-  { node, store, access, audit }: { node: Node; store: SessionStore; access: UserAccess; audit: AuditService },
+export function createSignInSessionService(
+  { node, store, access, audit }: { node: Node; store: SignInSessionStore; access: UserAccess; audit: AuditService },
 ) {
   return {
     /** Lists a user's sessions, newest first. */
-    list(principal: Principal, userId = principal.userId): Session[] {
+    list(principal: Principal, userId = principal.userId): SignInSession[] {
       if (!access.mayChange(principal, userId)) return [];
       return store.of(userId).map((session) => ({
         session_id: session.id,

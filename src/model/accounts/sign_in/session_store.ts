@@ -22,7 +22,7 @@ const LOCAL_SESSIONS_MAX = 1_000;
 const USER_AGENT_CHARACTERS_MAX = 256;
 
 /** A parsed session record. */
-export interface StoredSession {
+export interface StoredSignInSession {
   readonly id: string;
   readonly userId: string;
   readonly ip: string;
@@ -41,12 +41,12 @@ export interface StoredSession {
  * Each session is bound to its password's timestamp. A password change therefore also invalidates sessions opened on a
  * server that had not yet received it.
  */
-export class SessionStore {
+export class SignInSessionStore {
   readonly #node: Node;
   readonly #clock: Clock;
   readonly #entropy: Entropy;
   readonly #owned: OwnerIndex;
-  readonly #local = new BoundedMap<string, StoredSession>(LOCAL_SESSIONS_MAX);
+  readonly #local = new BoundedMap<string, StoredSignInSession>(LOCAL_SESSIONS_MAX);
   readonly #ended = new BoundedMap<string, true>(LOCAL_SESSIONS_MAX);
   readonly #renewing = new Set<string>();
 
@@ -60,7 +60,7 @@ export class SessionStore {
   /** Builds an unsaved session. Commit its `writes` or pass it to {@link keepLocal}. */
   prepare(user: RecordView, caller: Caller): PreparedSession {
     const token = newSecret(this.#entropy);
-    const session: StoredSession = {
+    const session: StoredSignInSession = {
       id: recordId(this.#clock.wallMs(), this.#entropy(16)),
       userId: user.id,
       ip: caller.ip,
@@ -93,7 +93,7 @@ export class SessionStore {
   }
 
   /** Finds an unexpired session by token hash. */
-  findHashed(hash: string): StoredSession | undefined {
+  findHashed(hash: string): StoredSignInSession | undefined {
     const record = this.#node.findByName("session", "token_hash", hash);
     const session = record ? readSession(record) : this.#local.peek(hash);
     return session && this.#isOpen(session) ? session : undefined;
@@ -106,14 +106,14 @@ export class SessionStore {
   }
 
   /** Finds an unexpired session by ID. */
-  get(id: string): StoredSession | undefined {
+  get(id: string): StoredSignInSession | undefined {
     const record = this.#node.get("session", id);
     const session = record ? readSession(record) : [...this.#local.values()].find((local) => local.id === id);
     return session && this.#isOpen(session) ? session : undefined;
   }
 
   /** Lists a user's unexpired sessions, newest first. */
-  of(userId: string): StoredSession[] {
+  of(userId: string): StoredSignInSession[] {
     const stored = this.#owned.of(userId).map((id) => this.#node.get("session", id)).filter((record) =>
       record !== undefined
     );
@@ -122,7 +122,7 @@ export class SessionStore {
   }
 
   /** Extends the session's expiry in the background. On failure, the next request retries. */
-  renew(session: StoredSession): void {
+  renew(session: StoredSignInSession): void {
     const now = this.#clock.wallMs();
     if (session.expiresAtMs - now > SESSION_MS - RENEW_AFTER_MS || this.#renewing.has(session.id)) return;
     this.#renewing.add(session.id);
@@ -164,12 +164,12 @@ export class SessionStore {
     this.#owned.close();
   }
 
-  #isOpen({ id, expiresAtMs }: StoredSession): boolean {
+  #isOpen({ id, expiresAtMs }: StoredSignInSession): boolean {
     const nowMs = this.#clock.wallMs();
     return isWithinLifetime(id, nowMs) && expiresAtMs > nowMs && !this.#ended.peek(id);
   }
 
-  #endLocal(ends: (session: StoredSession) => boolean): boolean {
+  #endLocal(ends: (session: StoredSignInSession) => boolean): boolean {
     const hashes = [...this.#local].filter(([, session]) => ends(session)).map(([hash]) => hash);
     for (const hash of hashes) this.#local.delete(hash);
     return hashes.length > 0;
@@ -186,11 +186,11 @@ export function isWithinLifetime(id: string, wallMs: number): boolean {
 export interface PreparedSession {
   readonly token: string;
   readonly tokenHash: string;
-  readonly session: StoredSession;
+  readonly session: StoredSignInSession;
   readonly writes: readonly Write[];
 }
 
-function readSession(record: RecordView): StoredSession {
+function readSession(record: RecordView): StoredSignInSession {
   const fields = readFields(record, { user_id: "", ip: "", user_agent: "", expires_at: 0, epoch: "" });
   const password = record.fields.password_stamp;
   return {

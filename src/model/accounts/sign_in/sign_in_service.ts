@@ -18,7 +18,7 @@ import type { Authenticator } from "./authenticator.ts";
 import { SecondFactor, type Verified } from "./second_factor.ts";
 import type { SignInAge } from "./sign_in_age.ts";
 import { SignInDeduplicator } from "./sign_in_deduplicator.ts";
-import { SESSION_MS, type SessionStore } from "./session_store.ts";
+import { SESSION_MS, type SignInSessionStore } from "./session_store.ts";
 import { isBcryptHash, passwordHashOf } from "../credentials/imported_password.ts";
 
 /** How long sign-in waits for replication, so a load balancer can route the next request to any server. */
@@ -41,7 +41,7 @@ export interface SignInDeps {
   readonly failedAttempts: FailedAttempts;
   readonly hasher: Passwords;
   readonly sealer: Sealer;
-  readonly sessions: SessionStore;
+  readonly sessions: SignInSessionStore;
   readonly authenticator: Authenticator;
   /** Undefined if per-address rate limiting is disabled. */
   readonly addresses: AttemptLimiter | undefined;

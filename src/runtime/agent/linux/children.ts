@@ -14,7 +14,7 @@ export interface ExitStatus {
   readonly signal: number;
 }
 
-/** A process that leads its own session and process group. */
+/** A process that leads its own process session and group. */
 export interface Child {
   readonly id: number;
   readonly exited: Promise<ExitStatus>;
@@ -22,7 +22,7 @@ export interface Child {
 
 const waiters = new Map<number, (status: ExitStatus) => void>();
 
-/** Leaves the starter's session, and adopts orphaned descendants so that their CPU time stays visible. */
+/** Leaves the starter's process session, and adopts orphaned descendants so that their CPU time stays visible. */
 export function becomeDaemon(): void {
   libc().setsid();
   libc().prctl(PR_SET_CHILD_SUBREAPER, 1n);

@@ -42,7 +42,10 @@ export function descendantCpuMs(): number {
   return ticks * MS_PER_TICK;
 }
 
-/** Names a program in a shell's session, preferring the foreground job. One that has replaced the shell counts too. */
+/**
+ * Names a program in a shell's process session (setsid(2)), preferring the foreground job. A program that has replaced
+ * the shell counts too.
+ */
 export function jobOf(shellId: number, shellNames: readonly string[]): string | undefined {
   const jobs = listProcesses().filter(({ id, name, sessionId, isZombie }) =>
     sessionId === shellId && !isZombie && !(id === shellId && shellNames.includes(name))

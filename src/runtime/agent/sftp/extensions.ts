@@ -11,7 +11,7 @@ import {
   Status,
 } from "./packet.ts";
 import { type Handler, nameReply, realPath, writeFully } from "./requests.ts";
-import { accountName, MAX_HANDLES, type SftpSession } from "./session.ts";
+import { accountName, MAX_HANDLES, type SftpContext } from "./context.ts";
 
 const MAX_NAME_BYTES = 255;
 
@@ -19,20 +19,20 @@ const MAX_NAME_BYTES = 255;
 export const EXTENSIONS: ReadonlyMap<string, { readonly version: string; readonly handle: Handler }> = new Map([
   extension(
     "posix-rename@openssh.com",
-    (request, session) => session.rename(session.path(request), session.path(request)),
+    (request, context) => context.rename(context.path(request), context.path(request)),
   ),
-  extension("statvfs@openssh.com", (request, session) => statFileSystem(session.path(request)), "2"),
-  extension("fstatvfs@openssh.com", (request, session) => statFileSystem(session.handle(request.string()).path), "2"),
+  extension("statvfs@openssh.com", (request, context) => statFileSystem(context.path(request)), "2"),
+  extension("fstatvfs@openssh.com", (request, context) => statFileSystem(context.handle(request.string()).path), "2"),
   extension(
     "hardlink@openssh.com",
-    (request, session) => files.addName("link", session.path(request), session.path(request)),
+    (request, context) => files.addName("link", context.path(request), context.path(request)),
   ),
-  extension("fsync@openssh.com", (request, session) => session.file(request).sync()),
+  extension("fsync@openssh.com", (request, context) => context.file(request).sync()),
   extension("lsetstat@openssh.com", setLinkAttributes),
   extension("limits@openssh.com", () => numbersReply([MAX_PACKET_BYTES, MAX_DATA_BYTES, MAX_DATA_BYTES, MAX_HANDLES])),
   extension("expand-path@openssh.com", expandPath),
   extension("copy-data", copyData),
-  extension("home-directory", (request, session) => nameReply(homeOf(request.string(), session))),
+  extension("home-directory", (request, context) => nameReply(homeOf(request.string(), context))),
   extension("users-groups-by-id@openssh.com", lookUpNames),
 ]);
 
@@ -51,8 +51,8 @@ async function statFileSystem(path: string): Promise<Reply> {
   return numbersReply([bsize, bsize, blocks, bfree, bavail, inodes, ffree, ffree, id, flags, MAX_NAME_BYTES]);
 }
 
-async function setLinkAttributes(request: PacketReader, session: SftpSession): Promise<void> {
-  const path = session.path(request);
+async function setLinkAttributes(request: PacketReader, context: SftpContext): Promise<void> {
+  const path = context.path(request);
   const attributes = readAttributes(request);
   if (!(await files.lstat(path)).isSymlink) return await applyAttributes(path, attributes);
   const { size, mode, owner, times } = attributes;
@@ -65,20 +65,20 @@ async function setLinkAttributes(request: PacketReader, session: SftpSession): P
   if (times) await lutimes(path, times.atime, times.mtime);
 }
 
-async function expandPath(request: PacketReader, session: SftpSession): Promise<Reply> {
-  const path = request.string().replace(/^~([^/]*)/, (_, user) => homeOf(user, session));
-  return nameReply(await realPath(session.resolve(path)));
+async function expandPath(request: PacketReader, context: SftpContext): Promise<Reply> {
+  const path = request.string().replace(/^~([^/]*)/, (_, user) => homeOf(user, context));
+  return nameReply(await realPath(context.resolve(path)));
 }
 
-function homeOf(user: string, session: SftpSession): string {
-  const home = user === "" ? session.home : session.users.find(({ name }) => name === user)?.home;
+function homeOf(user: string, context: SftpContext): string {
+  const home = user === "" ? context.home : context.users.find(({ name }) => name === user)?.home;
   if (home === undefined) throw new SftpError(Status.NoSuchFile, `No such user: ${user}`);
   return home;
 }
 
-async function copyData(request: PacketReader, session: SftpSession): Promise<void> {
-  const [source, sourceOffset, length] = [session.file(request), request.uint64(), request.uint64()];
-  const [target, targetOffset] = [session.file(request), request.uint64()];
+async function copyData(request: PacketReader, context: SftpContext): Promise<void> {
+  const [source, sourceOffset, length] = [context.file(request), request.uint64(), request.uint64()];
+  const [target, targetOffset] = [context.file(request), request.uint64()];
   const [from, to] = [await source.stat(), await target.stat()];
   if (from.dev === to.dev && from.ino === to.ino) throw new SftpError(Status.Failure, "Cannot copy a file onto itself");
   source.seekSync(sourceOffset, Deno.SeekMode.Start);
@@ -92,8 +92,8 @@ async function copyData(request: PacketReader, session: SftpSession): Promise<vo
   }
 }
 
-function lookUpNames(request: PacketReader, session: SftpSession): Reply {
-  const fields = [session.users, session.groups].map((accounts) => {
+function lookUpNames(request: PacketReader, context: SftpContext): Reply {
+  const fields = [context.users, context.groups].map((accounts) => {
     const ids = new PacketReader(request.bytes());
     const names: string[] = [];
     while (!ids.isAtEnd) names.push(accountName(accounts, ids.uint32()) ?? "");

@@ -1,7 +1,7 @@
 import { EXTENSIONS } from "./extensions.ts";
 import { encodePacket, type PacketReader, PacketType, readPackets, type Reply, SftpError, Status } from "./packet.ts";
 import { REQUESTS } from "./requests.ts";
-import { SftpSession } from "./session.ts";
+import { SftpContext } from "./context.ts";
 
 const SFTP_VERSION = 3;
 
@@ -11,7 +11,7 @@ const SFTP_VERSION = 3;
  * @throws {SftpError} if the input cannot be split into requests.
  */
 export async function* serveSftp(input: AsyncIterable<Uint8Array>, home: string): AsyncGenerator<Uint8Array> {
-  const session = new SftpSession(home);
+  const context = new SftpContext(home);
   try {
     for await (const request of readPackets(input)) {
       const type = request.uint8();
@@ -21,19 +21,19 @@ export async function* serveSftp(input: AsyncIterable<Uint8Array>, home: string)
         continue;
       }
       const id = request.uint32();
-      const reply = await execute(type, request, session);
+      const reply = await execute(type, request, context);
       yield encodePacket(reply.type, [id, ...reply.fields]);
     }
   } finally {
-    await session.closeAll();
+    await context.closeAll();
   }
 }
 
-async function execute(type: number, request: PacketReader, session: SftpSession): Promise<Reply> {
+async function execute(type: number, request: PacketReader, context: SftpContext): Promise<Reply> {
   try {
     const handle = type === PacketType.Extended ? EXTENSIONS.get(request.string())?.handle : REQUESTS[type];
     if (!handle) return statusReply(Status.Unsupported, "Operation unsupported");
-    return await handle(request, session) ?? statusReply(Status.Ok, "Success");
+    return await handle(request, context) ?? statusReply(Status.Ok, "Success");
   } catch (error) {
     return statusReply(statusOf(error), error instanceof Error ? error.message : String(error));
   }

@@ -19,10 +19,10 @@ import {
 } from "../connection.ts";
 import {
   type ArgumentOf,
+  CONNECT_SERVICE,
   fromLinkError,
   OPERATION_SERVICE,
   type OperationName,
-  SESSION_SERVICE,
   throwLinkError,
 } from "./protocol.ts";
 
@@ -31,17 +31,19 @@ type OpenOperation = <Name extends OperationName>(name: Name, argument?: Argumen
 /** Creates the function that connects to spaces on other servers. */
 export function connectOverLinks(links: Pick<Links, "open">): RemoteConnect {
   return async (nodeId, request): Promise<SpaceConnection> => {
-    const { stream: session, response: sessionId } = await links.open(nodeId, SESSION_SERVICE, request).catch(
+    const { stream: control, response: connectionId } = await links.open(nodeId, CONNECT_SERVICE, request).catch(
       throwLinkError,
     );
     const closing = new AbortController();
     const { signal } = closing;
-    const streams = new Set([session]);
+    const streams = new Set([control]);
     signal.addEventListener("abort", () => streams.forEach((stream) => stream.reset(signal.reason)));
-    void session.closed.then((reason) => closing.abort(fromLinkError(reason)));
+    void control.closed.then((reason) => closing.abort(fromLinkError(reason)));
 
     const open: OpenOperation = async (name, argument) => {
-      const opened = await links.open(nodeId, OPERATION_SERVICE, { sessionId, name, argument }, { signal }).catch(
+      const opened = await links.open(nodeId, OPERATION_SERVICE, { sessionId: connectionId, name, argument }, {
+        signal,
+      }).catch(
         throwLinkError,
       );
       if (signal.aborted) opened.stream.reset(signal.reason);

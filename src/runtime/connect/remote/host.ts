@@ -17,15 +17,15 @@ import { ConnectError, type Connector, type ConnectRequest, type SpaceConnection
 import {
   ARGUMENT_SCHEMAS,
   type ArgumentOf,
+  CONNECT_SERVICE,
+  connectRequest,
   OPERATION_SERVICE,
   type OperationName,
   type OperationRequest,
   operationRequest,
-  SESSION_SERVICE,
-  sessionRequest,
 } from "./protocol.ts";
 
-/** A request can overtake the replication of the session, share or space that it relies on. */
+/** A request can overtake the replication of the sign-in session, share or space that it relies on. */
 const REPLICATION_RETRY_DELAYS_MS = [20, 50, 100, 250, 500, 1000];
 const RETRIED_CODES: readonly ConnectError["code"][] = ["not_found", "forbidden", "misdirected"];
 /** Bounds the buffers of one user, and leaves most of a link's channels to the others. */
@@ -77,7 +77,8 @@ function runOperation<Name extends OperationName>(
   return HANDLERS[name](space, parseLinkRequest<ArgumentOf<Name>>(name, ARGUMENT_SCHEMAS[name], argument), accept);
 }
 
-interface Session {
+/** A connection that this host has opened for an entry server. */
+interface ServedConnection {
   readonly connection: SpaceConnection;
   readonly entryServerId: string;
   /** The user, or the space for anonymous visitors. */
@@ -95,46 +96,46 @@ export interface ConnectionHostDeps {
 /** Lets other servers connect to this server's spaces. Every request is authorized again here. */
 export function serveSpaceConnections(deps: ConnectionHostDeps): void {
   const host = new ConnectionHost(deps);
-  deps.links.serve(SESSION_SERVICE, sessionRequest, (incoming, from) => host.serveSession(incoming, from));
+  deps.links.serve(CONNECT_SERVICE, connectRequest, (incoming, from) => host.serveConnection(incoming, from));
   deps.links.serve(OPERATION_SERVICE, operationRequest, (incoming, from) => host.serveOperation(incoming, from));
 }
 
 class ConnectionHost {
   readonly #deps: ConnectionHostDeps;
-  readonly #sessions = new Map<string, Session>();
+  readonly #connections = new Map<string, ServedConnection>();
   readonly #channelsByCaller = new Map<string, number>();
 
   constructor(deps: ConnectionHostDeps) {
     this.#deps = deps;
   }
 
-  async serveSession(incoming: LinkChannel<ConnectRequest>, entryServerId: string): Promise<void> {
+  async serveConnection(incoming: LinkChannel<ConnectRequest>, entryServerId: string): Promise<void> {
     const { request } = incoming;
     const callerId = request.caller?.userId ?? request.spaceId;
     this.#countChannel(callerId, incoming);
     using connection = await this.#authorize(request);
     const { closed } = connection;
     closed.throwIfAborted();
-    const sessionId = crypto.randomUUID();
-    const streams = new Set([incoming.accept(sessionId)]);
+    const connectionId = crypto.randomUUID();
+    const streams = new Set([incoming.accept(connectionId)]);
     closed.addEventListener("abort", () => streams.forEach((stream) => stream.reset(closed.reason)));
-    this.#sessions.set(sessionId, { connection, entryServerId, callerId, streams });
+    this.#connections.set(connectionId, { connection, entryServerId, callerId, streams });
     await incoming.closed;
-    this.#sessions.delete(sessionId);
+    this.#connections.delete(connectionId);
     // The entry server resets the operations too, but their last data may still be on another lane of the link.
     await Promise.all([...streams].map((stream) => stream.closed));
   }
 
   async serveOperation(incoming: LinkChannel<OperationRequest>, entryServerId: string): Promise<void> {
-    const { sessionId, name, argument } = incoming.request;
-    const session = this.#sessions.get(sessionId);
-    if (session?.entryServerId !== entryServerId) {
+    const { sessionId: connectionId, name, argument } = incoming.request;
+    const served = this.#connections.get(connectionId);
+    if (served?.entryServerId !== entryServerId) {
       throw new ConnectError("closed", "The connection to the space is closed");
     }
     if (!isOperation(name)) {
       throw new ConnectError("rejected", `The space's host does not support "${name}". Upgrade that server`);
     }
-    const { connection, callerId, streams } = session;
+    const { connection, callerId, streams } = served;
     this.#countChannel(callerId, incoming);
     await runOperation(name, connection, argument, (response) => {
       const stream = incoming.accept(response);

@@ -1,8 +1,9 @@
 /**
  * How a space connection travels over a link.
  *
- * The entry server opens a session channel with a `ConnectRequest`. The host authorizes it and responds with a session
- * ID. The channel carries no data: resetting it closes the connection. Each operation then opens a channel of its own.
+ * The entry server opens a control channel with a `ConnectRequest`. The host authorizes it and responds with the ID
+ * of the connection. The channel carries no data: resetting it closes the connection. Each operation then opens a
+ * channel of its own.
  */
 
 import { z } from "zod";
@@ -10,8 +11,8 @@ import { StreamError } from "../../../channels/mod.ts";
 import { NAMED_CONNECT_ACTIONS } from "../../../model/spaces/mod.ts";
 import { ConnectError, type ConnectRequest, type SpaceOperations } from "../connection.ts";
 
-/** The link service for session channels. */
-export const SESSION_SERVICE = "space.session";
+/** The link service for control channels. Its name, like `sessionId` in requests, is fixed by earlier releases. */
+export const CONNECT_SERVICE = "space.session";
 /** The link service for operation channels. */
 export const OPERATION_SERVICE = "space.operation";
 
@@ -20,8 +21,8 @@ export type OperationName = keyof SpaceOperations;
 /** The JSON argument of an operation. */
 export type ArgumentOf<Name extends OperationName> = Parameters<SpaceOperations[Name]>[0];
 
-/** The schema of {@link SESSION_SERVICE}. */
-export const sessionRequest: z.ZodType<ConnectRequest> = z.object({
+/** The schema of {@link CONNECT_SERVICE}. */
+export const connectRequest: z.ZodType<ConnectRequest> = z.object({
   spaceId: z.string(),
   action: z.union([z.enum(NAMED_CONNECT_ACTIONS), z.object({ webPort: z.int() })]),
   sshKey: z.string().optional(),

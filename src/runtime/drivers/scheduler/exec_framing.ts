@@ -19,7 +19,7 @@ export function wrapCommand(command: Command, nonce: string): { argv: string[]; 
   const script = [
     ...workdir ? [`cd ${quote(workdir)} || exit 126`] : [],
     ...environment.map((entry) => `export ${quote(entry)}`),
-    // Like a plain exec, the command leads a process group. In a terminal it has to stay in the wrapper's session.
+    // Like a plain exec, the command leads a process group. In a terminal it stays in the wrapper's process session.
     `exec ${terminal ? "" : "$(command -v setsid) "}${command.command.map(quote).join(" ")}`,
   ].join("; ");
   // Arguments travel in the URL, which is short and gets logged. But a terminal would edit a script sent as input.

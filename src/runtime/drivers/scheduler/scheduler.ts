@@ -40,7 +40,7 @@ export interface ExecRequest {
   readonly tty: boolean;
 }
 
-/** A raw exec session. Its output may be truncated and its exit code wrong, so only `exec.ts` uses it. */
+/** A raw exec connection. Its output may be truncated and its exit code wrong, so only `exec.ts` uses it. */
 export interface ExecChannel extends Omit<Process, "exitCode"> {
   /** The error that the scheduler reported, once `output` has ended. Empty if there was none. */
   failure(): string;

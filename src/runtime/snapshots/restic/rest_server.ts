@@ -30,7 +30,7 @@ export interface RestListener extends AsyncDisposable {
   readonly path: string;
 }
 
-/** Serves a grant. restic retries a failed request for 15 minutes, so `onError` should end its session. */
+/** Serves a grant. restic retries a failed request for 15 minutes, so `onError` should end its connection. */
 export async function listenRest(grant: RestGrant, onError: (error: unknown) => void): Promise<RestListener> {
   await using stack = new AsyncDisposableStack();
   const directory = await Deno.makeTempDir({ prefix: "knot-restic-" }), path = `${directory}/socket`;

@@ -1,6 +1,6 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
-import type { Session } from "../../../model/accounts/mod.ts";
+import type { SignInSession } from "../../../model/accounts/mod.ts";
 import { browserName } from "../browser_name.ts";
 import { setFlash } from "../flash.ts";
 import { Moment } from "../parts/moment.tsx";
@@ -17,7 +17,7 @@ export async function endSession(c: Context<SignedIn>, site: Site, back: string)
 }
 
 /** A user's sessions, with buttons to revoke all but the current one. `path` is the form action prefix. */
-export const SessionsCard: FC<{ sessions: readonly Session[]; nowMs: number; path: string }> = (
+export const SessionsCard: FC<{ sessions: readonly SignInSession[]; nowMs: number; path: string }> = (
   { sessions, nowMs, path },
 ) => (
   <section class="card" aria-labelledby="sessions">
@@ -40,7 +40,7 @@ export const SessionsCard: FC<{ sessions: readonly Session[]; nowMs: number; pat
   </section>
 );
 
-const EndForm: FC<{ session: Session; path: string }> = ({ session, path }) => (
+const EndForm: FC<{ session: SignInSession; path: string }> = ({ session, path }) => (
   <form method="post" action={`${path}/${encodeURIComponent(session.session_id)}/delete`}>
     <button
       class="button"

@@ -19,7 +19,7 @@ export const SignInNotice: FC<{ site: Site; principal: Principal; path?: string 
           <p>
             Your single sign-on expires <Moment atMs={dueAtMs} nowMs={site.node.agreedWallMs()} />.{" "}
             <a href={`/auth/oidc/login?next=${encodeURIComponent(path ?? "/")}`}>Sign in again</a>{" "}
-            to keep using your sessions, API tokens and SSH keys.
+            to keep using your sign-in sessions, API tokens and SSH keys.
           </p>
         </div>
       )}

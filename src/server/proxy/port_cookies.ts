@@ -23,8 +23,8 @@ export interface Audience {
   readonly endpoint: Endpoint;
 }
 
-/** Dependencies of {@link PortSessions}. */
-export interface PortSessionsDeps {
+/** Dependencies of {@link PortCookies}. */
+export interface PortCookiesDeps {
   readonly secret: Pick<ClusterSecret, "keyFor" | "ensure">;
   readonly entropy: Entropy;
   readonly wallMs: () => number;
@@ -32,7 +32,7 @@ export interface PortSessionsDeps {
 }
 
 /**
- * Carries a knot session over to a port's host without exposing the session token there.
+ * Carries a sign-in session over to a port's host without exposing the session token there.
  *
  * 1. The port's host sets a nonce cookie and redirects to knot with the nonce's hash, the challenge.
  * 2. knot redirects back with a ticket that is bound to the host and the challenge.
@@ -40,13 +40,13 @@ export interface PortSessionsDeps {
  *
  * No step stores anything, so each can run on a different server.
  */
-export class PortSessions {
-  readonly #deps: PortSessionsDeps;
+export class PortCookies {
+  readonly #deps: PortCookiesDeps;
   readonly #nonceName: string;
   /** Session IDs of cookies whose signature has been checked, which saves two HMACs per request. */
   readonly #verified = new BoundedMap<string, string>(VERIFIED_MAX);
 
-  constructor(deps: PortSessionsDeps) {
+  constructor(deps: PortCookiesDeps) {
     this.#deps = deps;
     this.#nonceName = `${deps.isSecure ? "__Host-" : ""}__KNOT_NONCE`;
   }

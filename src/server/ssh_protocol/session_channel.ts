@@ -23,7 +23,7 @@ const MAX_TERMINAL_SIDE = 1000;
 const VARIABLE = /^[A-Za-z_]\w*=[^\0]*$/;
 
 /** A session channel. It collects settings until the client starts a shell, a command or SFTP. */
-export class SshSession {
+export class SessionChannel {
   readonly #context: SshContext;
   readonly #forwarding: Forwarding;
   /** Signals that arrived while the command was starting. */
@@ -74,7 +74,7 @@ export class SshSession {
     session.on("close", () => this.#channel?.stream.reset());
   }
 
-  /** Shows text if the session is interactive. */
+  /** Shows text if the channel is interactive. */
   notify(text: string): void {
     if (this.#terminal) this.#channel?.write("stderr", new TextEncoder().encode(text)).catch(() => {}); // Already closed.
   }
@@ -93,13 +93,13 @@ export class SshSession {
     else this.#process.signal?.(name);
   }
 
-  /** Runs the session and reports its exit code, or the error. Never rejects. */
+  /** Runs the channel's program and reports its exit code, or the error. Never rejects. */
   async #start(
     type: string,
     accepted: ServerChannel | undefined,
     run: (channel: SshChannel) => Promise<number | string>,
   ): Promise<void> {
-    if (!accepted) return; // The session has already started.
+    if (!accepted) return; // A program has already started.
     const { transport, metrics } = this.#context;
     const channel = this.#channel = new SshChannel(accepted, transport);
     metrics?.channels.inc({ type });
@@ -116,7 +116,7 @@ export class SshSession {
     if (this.#environmentLength > MAX_ENVIRONMENT_LENGTH) {
       throw new Error(`The client's variables exceed the limit of ${MAX_ENVIRONMENT_LENGTH} bytes`);
     }
-    // The session is still useful if agent forwarding fails.
+    // The channel is still useful if agent forwarding fails.
     const socket = this.#forwardsAgent &&
       await this.#forwarding.agentSocket().catch((error) => this.#report(channel, "agent_forward", error));
     await this.#forwarding.settled();

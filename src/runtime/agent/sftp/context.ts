@@ -28,7 +28,7 @@ interface Account {
 }
 
 /** The state of one SFTP client. */
-export class SftpSession {
+export class SftpContext {
   /** The directory where relative paths start. */
   readonly home: string;
   readonly users: readonly Account[] = readAccounts("/etc/passwd");
