@@ -55,22 +55,22 @@ import { portEnvironment } from "../server/proxy/mod.ts";
 import { SshServer } from "../server/ssh/mod.ts";
 import { createSnapshots, type SnapshotBackend } from "../runtime/snapshots/mod.ts";
 
-/** Dependencies of {@link createSpaces}. */
+/** Dependencies of {@link createSpaces}. All are required, so that omitting one cannot silently disable a feature. */
 export interface SpacesDeps
-  extends Pick<ConnectorDeps, "remote" | "agent" | "editor">, Pick<HostedSessionsDeps, "agents" | "requiresServerSsh"> {
+  extends Pick<ConnectorDeps, "remote" | "editor">, Pick<HostedSessionsDeps, "agents" | "requiresServerSsh"> {
   readonly node: Node;
   readonly nodeId: string;
   readonly resources: Resources;
   readonly accounts: Accounts;
   /** Container engines in order of preference. They need not be running. */
   readonly engines: readonly Engine[];
-  /** Enables a private network per user in the engines. */
-  readonly network?: NetworkSettings;
+  /** The address ranges for the private network of each user in the engines. */
+  readonly network: NetworkSettings;
   /** Further drivers, ranked after the engines. */
-  readonly schedulers?: readonly Driver[];
-  readonly defaultLimits?: DefaultLimits;
-  readonly links?: MoveLinks;
-  readonly snapshotBackend?: SnapshotBackend;
+  readonly schedulers: readonly Driver[];
+  readonly defaultLimits: DefaultLimits;
+  readonly links: MoveLinks;
+  readonly snapshotBackend: SnapshotBackend;
   readonly clock: Clock;
   readonly entropy: Entropy;
   readonly log: Logger;
@@ -112,7 +112,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
   const drivers: DriverRegistry = new DriverRegistry({
     drivers: [
       ...dockerDrivers(deps.engines, { serverId: nodeId, isMember, network: deps.network }),
-      ...deps.schedulers ?? [],
+      ...deps.schedulers,
     ],
     clock,
     log,
@@ -171,7 +171,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     clock,
     idle: userTraffic,
     remote: deps.remote,
-    agent: deps.agent,
+    agent: (local) => agents.of(local),
     editor: deps.editor,
     setupLogs: (spaceId, options) => provisioner.logs(spaceId, options),
     pullProgress: (spaceId) => reconciler.pullProgress(spaceId),
@@ -210,7 +210,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     clock,
     log,
   });
-  const takeovers = (deps.schedulers ?? []).filter(isShared).map((driver) =>
+  const takeovers = deps.schedulers.filter(isShared).map((driver) =>
     new Takeover(driver, { node, nodeId, zone, drivers, ledger, claims, clock, log, enqueue })
   );
 

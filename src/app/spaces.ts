@@ -60,7 +60,6 @@ export function startSpaces(
     remote: connectOverLinks(links),
     agents,
     requiresServerSsh: !server.ssh.resumable,
-    agent: (local) => agents.of(local),
     editor: (local) => Promise.resolve(editors.ensureStarted(local)),
     announce(drivers) {
       node.announce({ runtimes: drivers.filter((name) => name === "docker" || name === "podman") });

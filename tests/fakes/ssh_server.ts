@@ -50,6 +50,7 @@ export async function sshServerFixture(options?: Parameters<typeof accountsFixtu
   };
   const service = { act: () => Promise.resolve({ kind: "forbidden", reason: "The quota is exceeded" } as const) };
   const server = new SshServer({
+    requiresServerSsh: false,
     ...fixture,
     shareIndex: new ShareIndex(fixture.node),
     nodeId: "entry",

@@ -37,11 +37,10 @@ export interface ConnectorDeps {
   readonly pullProgress: (spaceId: string) => PullProgress | undefined;
   /** Returns undefined unless a space's volumes can be read without a container. */
   readonly storedVolumes: (space: Space, signal: AbortSignal) => Promise<readonly ExportedVolume[] | undefined>;
-  /** Absent on a server without a cluster. */
-  readonly remote?: RemoteConnect;
-  readonly agent?: (local: LocalSpace) => AgentOperations;
-  readonly setupLogs?: (spaceId: string, options: LogOptions) => AsyncIterable<LogLine>;
-  readonly editor?: (local: LocalSpace) => Promise<EditorStatus>;
+  readonly remote: RemoteConnect;
+  readonly agent: (local: LocalSpace) => AgentOperations;
+  readonly setupLogs: (spaceId: string, options: LogOptions) => AsyncIterable<LogLine>;
+  readonly editor: (local: LocalSpace) => Promise<EditorStatus>;
 }
 
 /** Connects to spaces on this server directly, and to others through their host. */
@@ -64,7 +63,6 @@ export class SpaceConnector implements Connector {
     const caller = principal && { userId: principal.userId, credential: principal.credential };
     const request = { ...options, spaceId: space.space_id, action, caller };
     if (space.node_id === nodeId) return this.#connectLocally(request);
-    if (remote === undefined) throw runsElsewhere(space);
     const connection = await remote(space.node_id, request);
     connection.closed.throwIfAborted();
     const lifetime = this.#watch(request);
@@ -106,8 +104,7 @@ export class SpaceConnector implements Connector {
 
   /** Each operation looks the instance up again, so a connection outlives a restart of its space. */
   #localOperations(request: ConnectRequest, signal: AbortSignal): SpaceOperations {
-    const { localSpaces, sessions, pullProgress, agent = unsupported, editor = unsupported, setupLogs = unsupported } =
-      this.#deps;
+    const { localSpaces, sessions, pullProgress, agent, editor, setupLogs } = this.#deps;
     const { spaceId } = request;
     const inside = <T>(use: (local: LocalSpace) => T) => use(localSpaces.get(spaceId));
     const running = () => localSpaces.running(spaceId);
@@ -160,8 +157,4 @@ export class SpaceConnector implements Connector {
 
 function runsElsewhere({ name }: Space): ConnectError {
   return new ConnectError("misdirected", `Space "${name}" runs on another server`);
-}
-
-function unsupported(): never {
-  throw new ConnectError("unavailable", "The host server does not support this kind of access");
 }

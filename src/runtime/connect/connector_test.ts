@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { NO_AGENTS } from "../../../tests/fakes/idle_spaces.ts";
 import { type ConnectFixture, connectFixture } from "../../../tests/support/in_process/connect_fixture.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import { streamPair } from "../../channels/mod.ts";
@@ -23,7 +24,7 @@ const REVOCATIONS: Readonly<Record<string, (fixture: ConnectFixture) => Write>> 
 
 for (const [cause, revoke] of Object.entries(REVOCATIONS)) {
   Deno.test(`${cause} closes open commands and streams within a second`, async () => {
-    await using fixture = await connectFixture({ agent });
+    await using fixture = await connectFixture({ agents: { ...NO_AGENTS, of: agent } });
     const { ben, clock, connect, node } = fixture;
     const forward = await connect(ben, "forward");
     const stream = await forward.dial({ port: 80 });
@@ -39,7 +40,7 @@ for (const [cause, revoke] of Object.entries(REVOCATIONS)) {
 }
 
 Deno.test("a connection only performs the operations of its action", async () => {
-  await using fixture = await connectFixture({ agent });
+  await using fixture = await connectFixture({ agents: { ...NO_AGENTS, of: agent } });
   using port = await fixture.connect(fixture.ann, { webPort: 80 });
   using forward = await fixture.connect(fixture.ann, "forward");
   await port.dial({ port: 80 });

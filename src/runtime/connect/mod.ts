@@ -2,7 +2,7 @@
 export * from "./connection.ts";
 export { connectOverLinks } from "./remote/client.ts";
 export { serveSpaceConnections } from "./remote/host.ts";
-export { Agents } from "./agent/agents.ts";
+export { Agents, AgentStartError } from "./agent/agents.ts";
 export type { AgentRuntimeConfig } from "./agent/package.ts";
 export { LOADER, readInterpreter } from "./agent/elf.ts";
 export { architectureOf, createTool, directoryTool, ensureTool, hostFile, type Tool } from "./agent/tools.ts";

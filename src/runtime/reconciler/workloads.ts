@@ -41,7 +41,7 @@ export interface WorkloadsDeps {
   readonly values: TemplateValues;
   /** `KEY=value` defaults for every container. Changing them offers no update. */
   readonly environment: (space: Space) => readonly string[];
-  readonly defaultLimits?: DefaultLimits;
+  readonly defaultLimits: DefaultLimits;
 }
 
 /** Turns spaces into workloads, whose volumes it records in the ledger, and describes their instances. */

@@ -1,7 +1,6 @@
 /** Assembles the parts of the module. */
 
 import { z } from "zod";
-import { Links } from "../../cluster/links/mod.ts";
 import type { SnapshotConfig } from "../../config/mod.ts";
 import { OwnerIndex, type Sealer } from "../../model/accounts/mod.ts";
 import type { RepositoryStore, SnapshotWorkers } from "./backend.ts";
@@ -28,12 +27,11 @@ export interface SnapshotBackend {
   readonly announceStorage: (storageId: string) => void;
 }
 
-/** The dependencies of {@link createSnapshots}. Without `links`, no other server is reachable. */
+/** The dependencies of {@link createSnapshots}. */
 export interface SnapshotsDeps
   extends Omit<SnapshotControllerDeps & OperationDeps, "client" | "histories" | "workers" | "config" | "replacements"> {
-  /** Without it, the server only passes on the requests of users. */
-  readonly snapshotBackend?: SnapshotBackend;
-  readonly links?: SnapshotLinks;
+  readonly snapshotBackend: SnapshotBackend;
+  readonly links: SnapshotLinks;
   readonly sealer: Sealer;
   readonly collector: ReplacementDeps["collector"];
 }
@@ -50,14 +48,13 @@ export interface Snapshots {
 
 /** Creates the subsystem without starting it. */
 export function createSnapshots(deps: SnapshotsDeps): Snapshots {
-  const { snapshotBackend: backend, links = new Links(deps) } = deps;
-  const server = backend?.store && new SnapshotServer({ ...deps, ...backend, store: backend.store });
-  const client = new StoreClient({ ...deps, links, local: server });
+  const { snapshotBackend: backend, links } = deps;
+  const server = backend.store && new SnapshotServer({ ...deps, ...backend, store: backend.store });
+  const client = new StoreClient({ ...deps, local: server });
   const repositoryIndex = new OwnerIndex(deps.node, REPOSITORY_KIND);
-  const shared = { ...deps, links, client, histories: new Histories({ ...deps, client, repositoryIndex }) };
-  const controller = backend &&
-    new SnapshotController({ ...shared, ...backend, replacements: new VolumeReplacements(deps) });
-  const localProgress = (spaceId: string) => controller?.progress(spaceId);
+  const shared = { ...deps, client, histories: new Histories({ ...deps, client, repositoryIndex }) };
+  const controller = new SnapshotController({ ...shared, ...backend, replacements: new VolumeReplacements(deps) });
+  const localProgress = (spaceId: string) => controller.progress(spaceId);
   links.serveCall(PROGRESS_SERVICE, z.string(), localProgress);
   if (server) links.serve(STORE_SERVICE, StoreRequest, (incoming) => server.handle(incoming));
   return {
@@ -67,10 +64,10 @@ export function createSnapshots(deps: SnapshotsDeps): Snapshots {
     status: new SnapshotStatus({ ...shared, localProgress }),
     start() {
       server?.start();
-      controller?.start();
+      controller.start();
     },
     async close() {
-      await Promise.all([controller?.close(), server?.close()]);
+      await Promise.all([controller.close(), server?.close()]);
       repositoryIndex.close();
     },
   };

@@ -23,7 +23,7 @@ const QUERY_TIMEOUT_MS = 30_000;
 const Lineage = z.record(z.string(), z.array(z.string()));
 type Lineage = z.output<typeof Lineage>;
 
-/** Dependencies of {@link HostConfirmations}. Without `links`, no other server is reachable. */
+/** Dependencies of {@link HostConfirmations}. */
 export interface HostConfirmationsDeps {
   readonly node: Node;
   readonly nodeId: string;
@@ -31,7 +31,7 @@ export interface HostConfirmationsDeps {
   readonly drivers: DriverRegistry;
   readonly copies: VolumeCopies;
   readonly losses: VolumeLosses;
-  readonly links?: Pick<Links, "call" | "serveCall">;
+  readonly links: Pick<Links, "call" | "serveCall">;
   readonly clock: Clock;
 }
 
@@ -46,7 +46,7 @@ export class HostConfirmations {
 
   constructor(deps: HostConfirmationsDeps) {
     this.#deps = deps;
-    deps.links?.serveCall(LINEAGE_SERVICE, z.string(), (spaceId) => this.#lineageInUse(spaceId));
+    deps.links.serveCall(LINEAGE_SERVICE, z.string(), (spaceId) => this.#lineageInUse(spaceId));
   }
 
   /**
@@ -63,8 +63,8 @@ export class HostConfirmations {
       return hostState === "unreachable" ? "failed" : "done";
     }
     const { space_id, node_id: hostId } = space;
-    const response = hostId === nodeId ? this.#lineageInUse(space_id) : links?.call(hostId, LINEAGE_SERVICE, space_id);
-    const lineage = Lineage.safeParse(response && await withTimeout(clock, QUERY_TIMEOUT_MS, response.catch(() => {})));
+    const response = hostId === nodeId ? this.#lineageInUse(space_id) : links.call(hostId, LINEAGE_SERVICE, space_id);
+    const lineage = Lineage.safeParse(await withTimeout(clock, QUERY_TIMEOUT_MS, response.catch(() => {})));
     const names = Object.entries(copy.volumes).filter(([binding]) => lineage.data?.[binding]?.includes(attempt));
     this.#responses.set(copy.id, { hostId, names: names.map(([, name]) => name) });
     return lineage.success ? "done" : "failed";

@@ -38,7 +38,7 @@ export interface RelayClient extends Login {
 /** Dependencies of {@link SessionRelay}. */
 export interface RelayDeps extends ConnectionDeps {
   /** Makes clients fall back to the server's SSH, which verifies their key itself. */
-  readonly requiresServerSsh?: boolean;
+  readonly requiresServerSsh: boolean;
 }
 
 /** One WebSocket that carries a CLI's session. */

@@ -1,9 +1,10 @@
 import { type Accounts, createAccounts } from "../../../src/model/accounts/mod.ts";
 import { type Clock, type Random } from "../../../src/base/mod.ts";
 import { type Driver, DriverError, type EngineName } from "../../../src/runtime/drivers/mod.ts";
-import { createSpaces, type HostedSpaces, type SpacesDeps } from "../../../src/app/hosting.ts";
+import type { HostedSpaces, SpacesDeps } from "../../../src/app/hosting.ts";
 import type { Node, Write, WriteOutcome } from "../../../src/cluster/node/mod.ts";
 import { createResources, type Resources } from "../../../src/model/resources/mod.ts";
+import { idleSpaces } from "../../fakes/idle_spaces.ts";
 import { MemoryNode } from "../../fakes/memory_node.ts";
 import { type Fault, type SimulatedCall, SimulatedEngine } from "../../fakes/simulated_engine.ts";
 import type { VirtualClock } from "../virtual_clock.ts";
@@ -111,7 +112,7 @@ export class Host {
     const entropy = (length: number) => Uint8Array.from({ length }, () => random.below(256));
     const accounts = createAccounts({ node, clock, entropy, log, config: ACCOUNTS });
     const resources = createResources({ node, clock, entropy, accounts, zone: "", timezone: "UTC", log });
-    const spaces = createSpaces({
+    const spaces = idleSpaces({
       node,
       nodeId: this.nodeId,
       links: this.#deps.links,

@@ -38,6 +38,9 @@ export type StatusListener = (space: LocalSpace, client: AgentClient, status: Ag
 
 /** The space has no agent and cannot run one, as opposed to having one that is unreachable. */
 export class AgentStartError extends ConnectError {
+  /** The notice for a user whose terminal or SSH connection runs through the driver instead. */
+  readonly warning: string = `This session cannot resume after a server restart. ${this.message}`;
+
   constructor({ space }: LocalSpace, reason: string, options?: ErrorOptions) {
     super("unavailable", `Cannot start the agent in space "${space.name}": ${printable(reason)}`, options);
   }

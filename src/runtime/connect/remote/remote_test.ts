@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { until } from "../../../../tools/local_cluster/deadline.ts";
+import { NO_AGENTS } from "../../../../tests/fakes/idle_spaces.ts";
 import { connectFixture } from "../../../../tests/support/in_process/connect_fixture.ts";
 import { LinkCluster } from "../../../../tests/support/in_process/link_cluster.ts";
 import type { Principal } from "../../../model/accounts/mod.ts";
@@ -28,7 +29,7 @@ const AGENT: AgentOperations = {
 };
 
 Deno.test("a space connection over a link", async (t) => {
-  await using fixture = await connectFixture({ agent: () => AGENT });
+  await using fixture = await connectFixture({ agents: { ...NO_AGENTS, of: () => AGENT } });
   await using cluster = new LinkCluster();
   const [entry, host, old] = [await cluster.add(), await cluster.add(), await cluster.add({ protocolMax: 2 })];
   const { ann, ben, spaceId } = fixture;

@@ -13,7 +13,7 @@ export interface DiscoveryDeps {
   readonly node: Node;
   readonly nodeId: string;
   readonly localSpaces: LocalSpaces;
-  readonly agents?: Pick<Agents, "find">;
+  readonly agents: Pick<Agents, "find">;
   readonly clock: Clock;
 }
 
@@ -34,8 +34,7 @@ export class AgentDiscovery {
 
   /** Checks all running spaces of this server, and from then on each that becomes one. */
   start(): void {
-    const { node, agents } = this.#deps;
-    if (!agents) return;
+    const { node } = this.#deps;
     this.#closed.signal.addEventListener("abort", node.onChange(({ kind, id }) => kind === "space" && this.#track(id)));
     for (const id of node.ids("space")) this.#track(id);
   }
@@ -68,7 +67,7 @@ export class AgentDiscovery {
         if (signal.aborted) return;
         this.#pending.delete(spaceId);
         try {
-          if (this.#hosted.has(spaceId)) await agents?.find(localSpaces.running(spaceId));
+          if (this.#hosted.has(spaceId)) await agents.find(localSpaces.running(spaceId));
         } catch (error) {
           if (!(error instanceof DriverError && error.kind === "rejected")) this.#pending.add(spaceId);
         }

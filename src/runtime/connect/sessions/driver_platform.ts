@@ -2,19 +2,15 @@ import type { Platform } from "../../agent/mod.ts";
 import type { Clock } from "../../../base/mod.ts";
 import { pipe } from "../../../channels/mod.ts";
 import type { Agents } from "../agent/agents.ts";
-import { ConnectError } from "../connection.ts";
 import type { LocalSpaces } from "../local_spaces.ts";
 
 /** Runs sessions through the driver, for a space that cannot run the agent. Sockets still need the agent, and retry it. */
 export function driverPlatform(
   spaceId: string,
-  { localSpaces, agents, clock }: { localSpaces: LocalSpaces; agents?: Pick<Agents, "of">; clock: Clock },
+  { localSpaces, agents, clock }: { localSpaces: LocalSpaces; agents: Pick<Agents, "of">; clock: Clock },
 ): Platform {
   const local = () => localSpaces.running(spaceId);
-  const agent = () => {
-    if (!agents) throw new ConnectError("unavailable", "The host server runs no agents");
-    return agents.of(local());
-  };
+  const agent = () => agents.of(local());
   return {
     clock,
     async spawn({ command, environment, terminal }, { shell }) {

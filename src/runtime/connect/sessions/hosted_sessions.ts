@@ -23,11 +23,10 @@ const CLOSE_TIMEOUT_MS = 3_000;
 
 /** Dependencies of {@link HostedSessions}. */
 export interface HostedSessionsDeps extends SupervisorDeps, DiscoveryDeps {
-  /** Without it, all sessions run through the driver. */
-  readonly agents?: Pick<Agents, "find" | "ensure" | "of" | "onStatus">;
+  readonly agents: Pick<Agents, "find" | "ensure" | "of" | "onStatus">;
   readonly idle: ActivitySink;
   /** Rejects sessions whose SSH key only the client has verified. */
-  readonly requiresServerSsh?: boolean;
+  readonly requiresServerSsh: boolean;
 }
 
 interface Backend<Service = SessionService> {
@@ -51,7 +50,7 @@ export class HostedSessions {
     this.#deps = deps;
     this.#supervisor = new SessionSupervisor(deps);
     this.#discovery = new AgentDiscovery(deps);
-    deps.agents?.onStatus(({ instance: { spaceId } }, client, status) => {
+    deps.agents.onStatus(({ instance: { spaceId } }, client, status) => {
       if (status?.wasActive) deps.idle.touch(spaceId);
       if (status?.isOccupied) this.#supervisor.update(client, { ...status, spaceId });
       else if (this.#supervisor.remove(client) && !status) this.#discovery.enqueue(spaceId);
@@ -131,7 +130,7 @@ export class HostedSessions {
   /** Returns what holds a space's sessions, if anything does. A runtime's error does not prove that they have ended. */
   async #find(local: LocalSpace): Promise<SessionService | undefined> {
     try {
-      return this.#fallbacks.get(containerKey(local))?.service ?? await this.#deps.agents?.find(local);
+      return this.#fallbacks.get(containerKey(local))?.service ?? await this.#deps.agents.find(local);
     } catch (cause) {
       throw new ConnectError("unavailable", agentError(local, cause).message, { cause });
     }
@@ -152,12 +151,12 @@ export class HostedSessions {
 
   async #backendFor(local: LocalSpace): Promise<Backend> {
     const { agents } = this.#deps;
-    if (!agents || this.#fallbacks.has(containerKey(local))) return this.#fallbackFor(local);
+    if (this.#fallbacks.has(containerKey(local))) return this.#fallbackFor(local);
     try {
       return { service: await agents.ensure(local) };
     } catch (error) {
       if (!(error instanceof AgentStartError)) throw error;
-      return this.#fallbackFor(local, `This session cannot resume after a server restart. ${error.message}`);
+      return this.#fallbackFor(local, error.warning);
     }
   }
 
