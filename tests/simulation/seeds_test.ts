@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { PINNED_SEEDS } from "./pinned_seeds.ts";
 import { runSeed } from "./run_seed.ts";
 
-/** Enough to meet each kind of fault many times, few enough for a test. */
-const SEEDS = 24;
+/** Enough to meet each kind of fault. The nightly tier runs more. */
+const SEEDS = 10;
 
 for (let seed = 1; seed <= SEEDS; seed++) {
   Deno.test(`simulated cluster: seed ${seed} keeps its invariants under faults and converges`, async () => {

@@ -1,8 +1,8 @@
 /** Turns test files into `deno test` processes, decides which may run together, and reads their results. */
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { basename, delimiter, dirname, join } from "node:path";
 import { CHROMIUM } from "../support/browser/chromium.ts";
-import { ROOT, type Suite, type TestFile } from "./suites.ts";
+import { ROOT, shardedPaths, type Suite, type TestFile } from "./suites.ts";
 
 /** The default tier must work without FFI and imports from the network. */
 const DEFAULT_PERMISSIONS = ["net", "read", "write", "env", "run", "sys"].map((name) => `--allow-${name}`);
@@ -60,11 +60,10 @@ export function planJobs(files: readonly TestFile[], flags: readonly string[]): 
   return jobs.sort((a, b) => rank(a) - rank(b));
 }
 
-/** Replaces the unit tests with their shards, which load much faster, unless only some of them are selected. */
+/** Replaces the sharded files with their shards, unless only some of them are selected. */
 function sharded(paths: readonly string[]): string[] {
-  const others = paths.filter((path) => !path.startsWith("src/"));
-  const hasAll = paths.length - others.length >= globSync("src/**/*_test.{ts,tsx}", { cwd: ROOT }).length;
-  return hasAll ? [...others, "tests/unit"] : [...paths];
+  const inShards = new Set(shardedPaths()), selected = new Set(paths);
+  return inShards.isSubsetOf(selected) ? ["tests/unit", ...selected.difference(inShards)] : [...paths];
 }
 
 /** Returns the paths and everything in `tests/` that they import, directly or not. */

@@ -21,6 +21,8 @@ export interface Suite {
   readonly nightly?: readonly string[];
   /** Programs on the PATH, `root` or `chromium`. The suite fails if one is missing. */
   readonly needs?: readonly string[];
+  /** The files of the default tier run in the shards of `tests/unit`, which load the module graph only once. */
+  readonly isSharded?: true;
   /** The tests wait for failure detection, which a busy machine distorts, so they run before the others. */
   readonly isTimingSensitive?: true;
 }
@@ -33,11 +35,11 @@ const DEV_CONTAINERS = [...ENGINES, "mmdebstrap", "docker-registry", "nginx", "p
 /** The suites in the order in which they start. Those with the longest files come first, so that all end together. */
 export const SUITES: readonly Suite[] = [
   { name: "e2e", tier: "default" },
-  { name: "simulation", tier: "default", nightly: ["many_seeds"] },
+  { name: "simulation", tier: "default", isSharded: true, nightly: ["many_seeds"] },
   { name: "conformance", tier: "default" },
   { name: "compatibility", tier: "default" },
   { name: "docs", tier: "default" },
-  { name: "unit", tier: "default", paths: ["src"] },
+  { name: "unit", tier: "default", paths: ["src"], isSharded: true },
   { name: "tooling", tier: "default", paths: ["tests/architecture_test.ts", "tests/tiers", "tests/support", "tools"] },
   {
     name: "faults",
@@ -102,8 +104,15 @@ export interface TestFile {
 export function findTestPaths(): string[] {
   const exclude = ["dist", "coverage", "node_modules", "vendor"];
   return globSync("**/{*_,*.,}test.{ts,tsx,mts,js,jsx,mjs}", { cwd: ROOT, exclude })
-    .filter((path) => !path.startsWith("tests/unit/")) // The shards only import the tests in src/.
+    .filter((path) => !path.startsWith("tests/unit/")) // The shards only import other test files.
     .sort();
+}
+
+/** Lists the files that the shards of `tests/unit` run between them. */
+export function shardedPaths(): string[] {
+  return assignTiers(findTestPaths()).filter(({ suite, tier }) => suite.isSharded && tier === "default").map((
+    { path },
+  ) => path);
 }
 
 /** Assigns paths to their suites and tiers, in the order of the suites. @throws {Error} if a path is in no suite */

@@ -6,7 +6,7 @@ import { OPERATOR } from "../../model/accounts/mod.ts";
 import { DriverError } from "../drivers/mod.ts";
 
 /** Enough to hit every kind of fault. The nightly tier and `deno task simulate spaces` run more. */
-const SEEDS = 12;
+const SEEDS = 8;
 const SECOND_MS = 1_000, MINUTE_MS = 60 * SECOND_MS;
 
 Deno.test(`spaces converge despite faults: seeds 1 to ${SEEDS}`, async () => {

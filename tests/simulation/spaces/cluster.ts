@@ -77,6 +77,7 @@ export class SpaceCluster implements Disposable {
   readonly #announced = new Map<Host, string>();
   /** The servers that have all of each server's records. Comparing them again would dominate the run time. */
   readonly #inSync = new Map<Host, Set<Host>>();
+  #isGossipScheduled = false;
 
   constructor(plan: ClusterPlan) {
     const { clock, log, network } = this, random = this.random = seededRandom(plan.seed ?? 1);
@@ -98,7 +99,11 @@ export class SpaceCluster implements Disposable {
         links: network.linksOf(nodeId),
         announce,
       });
-      host.disk.onChange(({ kind }) => isLocalKind(kind) || this.#inSync.delete(host));
+      host.disk.onChange(({ kind }) => {
+        if (isLocalKind(kind)) return;
+        this.#inSync.delete(host);
+        this.#scheduleGossip();
+      });
       return host;
     });
     this.#announce();
@@ -122,7 +127,6 @@ export class SpaceCluster implements Disposable {
     );
     assert.equal((await this.hosts[0].disk.write([...users, ...records])).kind, "committed");
     this.heal();
-    if (this.hosts.length > 1) this.#gossip();
   }
 
   /** Overrides what all servers know of a member, for example `{ protocolMax: 4 }` for one that runs knot 0.4. */
@@ -134,6 +138,7 @@ export class SpaceCluster implements Disposable {
   /** Cuts a server off from all others. */
   isolate(host: Host): void {
     this.network.isolate(host.nodeId);
+    this.#scheduleGossip();
     this.#detectFailures();
   }
 
@@ -223,8 +228,14 @@ export class SpaceCluster implements Disposable {
     if (this.scripts.violations.length > 0) assert.fail(this.scripts.violations.join("\n"));
   }
 
+  #scheduleGossip(): void {
+    if (this.#isGossipScheduled || this.hosts.length === 1) return;
+    this.#isGossipScheduled = true;
+    this.clock.after(TICK_MS - this.clock.monotonicMs() % TICK_MS, () => this.#gossip());
+  }
+
   #gossip(): void {
-    this.clock.after(TICK_MS, () => this.#gossip());
+    this.#isGossipScheduled = false;
     this.#detectFailures();
     const { connected } = this;
     for (const from of connected) {
@@ -234,6 +245,9 @@ export class SpaceCluster implements Disposable {
         this.#inSync.set(from, inSync.add(to));
       }
     }
+    // Gossip pauses while it has nothing to do, which makes idle hours cheap. A detection delay needs every tick.
+    const hasConverged = this.hosts.every((host) => this.#inSync.get(host)?.size === connected.length);
+    if (!hasConverged || connected.length < this.hosts.length || this.#plan.detectionMs) this.#scheduleGossip();
   }
 
   #detectFailures(): void {
