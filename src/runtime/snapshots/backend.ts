@@ -11,7 +11,7 @@ import type { Driver, WorkerSpec } from "../drivers/mod.ts";
 /** The directory under which workers mount volumes, and therefore the root of every snapshot. */
 export const VOLUMES_ROOT = "/volumes";
 
-/** Starts the ID of a storage that is on no server's own disk. */
+/** The prefix of the ID of a storage that is not on any server's own disk, such as an S3 bucket. */
 export const REMOTE_STORAGE_PREFIX = "s3-";
 
 /** A repository and its password. */
@@ -42,7 +42,9 @@ export interface FileListing {
   readonly is_truncated: boolean;
 }
 
-/** Accounts for bytes that are about to be stored, or throws `limit`. */
+/**
+ * A callback that counts bytes against the size limits before they are stored. It throws `limit` if they do not fit.
+ */
 export type ReserveBytes = (bytes: number) => void;
 
 /** The repositories of a snapshot server. The caller serializes the changes to each. */
@@ -59,7 +61,10 @@ export interface RepositoryStore {
   readCatalog(id: string): Promise<string | undefined>;
   /** Replaces the catalog, atomically and durably. */
   writeCatalog(id: string, text: string): Promise<void>;
-  /** Serves a worker until its stream is released. With `reserve`, the worker may upload to the repository's inbox. */
+  /**
+   * Serves a worker's requests for a repository until `stream` closes. Access is read-only unless `reserve` is given,
+   * which lets the worker upload to the repository's inbox.
+   */
   serve(id: string, stream: ByteStream, reserve?: ReserveBytes): Promise<void>;
   /** Verifies a snapshot of the inbox, copies it into the repository and returns its ID there. Empties the inbox. */
   admit(key: RepositoryKey, uploadId: string): Promise<string>;
@@ -82,7 +87,7 @@ export interface ByteProgress {
 
 /** A worker's access to one repository. */
 export interface RepositoryAccess {
-  /** Leads to {@link RepositoryStore.serve}. The worker releases it. */
+  /** The connection to {@link RepositoryStore.serve} on the snapshot server. The worker closes it. */
   readonly stream: ByteStream;
   readonly password: string;
   /** Absolute paths under {@link VOLUMES_ROOT}. */
@@ -90,7 +95,7 @@ export interface RepositoryAccess {
   readonly onProgress: (progress: ByteProgress) => void;
 }
 
-/** A snapshot that awaits admission, as the untrusted worker describes it. */
+/** An uploaded snapshot that the snapshot server has yet to admit. The figures come from the untrusted worker. */
 export interface Upload {
   readonly uploadId: string;
   readonly files: number;
@@ -113,9 +118,9 @@ export interface SnapshotWorker extends AsyncDisposable {
   restore(access: RepositoryAccess, resticId: string, mode: RestoreMode): Promise<void>;
 }
 
-/** The source of a host's workers. */
+/** The factory that starts a host's workers. */
 export interface SnapshotWorkers {
-  /** Obtains what workers need ahead of time, so that a recovery depends on no download. */
+  /** Downloads the programs that workers need ahead of time, so that a later recovery does not depend on a download. */
   prepare(): Promise<void>;
   start(driver: Driver, spec: WorkerSpec): Promise<SnapshotWorker>;
 }

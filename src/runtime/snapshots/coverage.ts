@@ -1,4 +1,4 @@
-/** How well a space's files are saved, and where they may be. Computed from records, on any server. */
+/** Computes when a space's files were last saved, and which servers may store them. It needs only the records. */
 
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
@@ -15,11 +15,11 @@ export interface CoverageDeps {
   readonly histories: Histories;
 }
 
-/** The state of a space's backup. */
+/** A space's coverage: how much of its work would survive the loss of its host, and where further snapshots can go. */
 export interface Coverage {
   /** The servers that may store its snapshots. */
   readonly servers: readonly StorageServer[];
-  /** Why no snapshots are taken. */
+  /** The reason why no snapshots of the space are taken, or undefined if they are. */
   readonly disabled: string | undefined;
   /** The time of the least recently saved volume. Undefined if any volume has no usable snapshot. */
   readonly savedAtMs: number | undefined;
@@ -64,7 +64,7 @@ export function sharesFailureDomain(
   return id === node_id && !isRemoteStorage(storageId) && !SCHEDULERS.some((name) => name === state?.engine);
 }
 
-/** Returns what a space's owner should know about its backup, or "". */
+/** Returns a warning for the owner if a space's files are not saved as expected, or else "". */
 export function coverageWarning({ snapshot_state: state }: Space, coverage: Coverage): string {
   if (coverage.disabled !== undefined) return coverage.disabled;
   if (state?.subjects?.length === 0) return NO_VOLUMES;
@@ -79,7 +79,10 @@ export function coverageWarning({ snapshot_state: state }: Space, coverage: Cove
 /** Why a space without volumes has no snapshots. */
 export const NO_VOLUMES = "The space has no volumes, and files outside volumes are not saved";
 
-/** The new owner could otherwise read the former owner's dotfiles in a snapshot or a fork. */
+/**
+ * Why a transferred space has no snapshots until its next start. That start removes the former owner's dotfiles, which
+ * the new owner could otherwise read in a snapshot or a fork.
+ */
 const TRANSFERRED = "The space was transferred. Start it once to resume its snapshots";
 
 function whyDisabled(

@@ -1,4 +1,4 @@
-/** The snapshots of a space, collected from the catalogs of its repositories. Needs no host. */
+/** Collects the snapshots of a space from the catalogs of its repositories. The space's host is not involved. */
 
 import { posix } from "node:path";
 import { type Clock, withTimeout } from "../../base/mod.ts";
@@ -20,16 +20,19 @@ import type { StoreClient } from "./store_client.ts";
 /** Less than the time that the CLI waits for a response. */
 const CATALOG_TIMEOUT_MS = 8_000;
 
-/** What one repository holds of a snapshot. */
+/** The part of a snapshot that one repository holds: either the space's own volumes, or one volume of its owner. */
 export interface SnapshotPart extends CatalogEntry {
   readonly repository: Repository;
   /** The server that listed it. */
   readonly serverId: string;
-  /** It has the space's own volumes, rather than one of the user's. */
+  /** Whether the part holds the space's own volumes, rather than a volume of its owner. */
   readonly isOwn: boolean;
 }
 
-/** The result of one run, in as many repositories as still keep it. The space's own part comes first. */
+/**
+ * A snapshot, as the list of its parts with the space's own part first. Each repository is pruned separately, so an
+ * older snapshot may have lost some of its parts.
+ */
 export type Snapshot = readonly SnapshotPart[];
 
 /** The readable snapshots of a space, newest first, and why others may be missing. */
@@ -49,7 +52,7 @@ export interface HistoriesDeps {
   readonly clock: Clock;
 }
 
-/** Reads histories, without authorization. */
+/** Reads the snapshot histories of spaces. The caller must have authorized the user. */
 export class Histories {
   readonly #deps: HistoriesDeps;
 
@@ -100,15 +103,18 @@ export class Histories {
   }
 }
 
-/** Lists the snapshots of the space itself. Those of a user's volume may stem from the user's other spaces. */
+/**
+ * Lists the snapshots that include the space's own volumes, or all if it has none. The others hold only a user's
+ * volume, and may have been taken for another space that shares it.
+ */
 export function wholeSnapshots({ snapshots }: History): readonly Snapshot[] {
   const own = snapshots.filter(([{ isOwn }]) => isOwn);
   return own.length > 0 ? own : snapshots;
 }
 
 /**
- * Finds a snapshot by its ID, or the newest one by the name `latest`. That skips the snapshots that restores take, so
- * that several paths in a row come from the same one.
+ * Finds a snapshot by its ID, or the newest one by the name `latest`. The restore of a path first takes a snapshot for
+ * its undo. `latest` skips those, so that restoring several paths in a row reads them all from the same snapshot.
  *
  * @throws {StreamError} `not_found`, or `unreachable` if it may be in a repository that cannot be listed
  */
@@ -124,7 +130,10 @@ export function findSnapshot(history: History, id: string): Snapshot {
   );
 }
 
-/** Like {@link findSnapshot}, but only among the {@link wholeSnapshots}, so that no space is filled from a part. */
+/**
+ * Finds a snapshot from which a whole space can be filled. Unlike {@link findSnapshot}, it rejects one that lacks the
+ * space's own volumes, which would leave the space empty.
+ */
 export function findWholeSnapshot(history: History, id: string): Snapshot {
   const snapshot = (id === "latest" && wholeSnapshots(history).at(0)) || findSnapshot(history, id);
   if (snapshot[0].isOwn || !history.hasOwnRepository) return snapshot;

@@ -1,9 +1,9 @@
 /**
- * The link services of snapshots. A host takes a snapshot in two steps:
+ * The messages between a space's host and a snapshot server. A host stores one part of a snapshot in two steps:
  *
- * 1. `upload` locks the subject's repository, and responds with a {@link AccessGrant}. The channel then carries the
- *    worker's requests, and fixes the repository and the permissions.
- * 2. `admit` verifies the upload and adds it to the catalog. Only then does the snapshot exist.
+ * 1. `upload` locks the subject's repository, and responds with an {@link AccessGrant}. The same channel then carries
+ *    the worker's requests, so the worker cannot choose another repository or gain further permissions.
+ * 2. `admit` verifies the upload and adds it to the catalog. Only then does the part exist.
  *
  * `read` is like `upload`, but read-only. Either side aborts by resetting the channel with the reason.
  */
@@ -36,7 +36,7 @@ const SavedVolume = z.object({
 export type SavedVolume = Readonly<z.output<typeof SavedVolume>>;
 
 const NewEntry = z.object({
-  /** The same in all repositories that one run wrote to. */
+  /** The ID that users see. All parts of one snapshot have the same ID. */
   id: z.string(),
   trigger: z.string(),
   /** No program could write to the volumes while they were read. */
@@ -58,7 +58,10 @@ const ofPath = ofRepository.extend({ resticId, path: z.string().startsWith("/") 
 
 /** The requests of {@link STORE_SERVICE}. */
 export const StoreRequest = z.discriminatedUnion("op", [
-  /** Continues the repository of any of `subjects`, or creates one for the first. */
+  /**
+   * Uploads to the existing repository of any of `subjects`, or to a new one for the first. A space has several
+   * subjects if it was undeleted, because that gave it a new ID.
+   */
   z.object({ op: z.literal("upload"), subjects: z.array(z.string()).min(1), userId: z.string(), name: z.string() }),
   /** `ageMs` is the time since the worker began to read the files. */
   ofRepository.extend({

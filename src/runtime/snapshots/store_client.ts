@@ -55,7 +55,7 @@ export class StoreClient {
       return await use({ ...grant, stream });
     } catch (error) {
       if (StreamError.from(error).code === "damaged") {
-        // If the report is lost, the weekly check remains.
+        // The report is best effort, because the weekly check also finds the damage.
         this.call(serverId, { op: "suspect", repositoryId: grant.repositoryId }).catch(() => {});
       }
       throw error;

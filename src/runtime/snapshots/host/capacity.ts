@@ -9,7 +9,10 @@ import { findWholeSnapshot, type Snapshot } from "../history.ts";
 import type { HostDeps, Task } from "./task.ts";
 import { runtimeOf, type SpaceRuntime } from "./volumes.ts";
 
-/** Throws if the new volumes of an action exceed the free space on their disk. Schedulers cannot tell, so they pass. */
+/**
+ * Throws if the new volumes of a restore exceed the free space on their disk. The check is skipped if the free space
+ * cannot be measured, as on schedulers.
+ */
 export async function assertRestoreFits(deps: HostDeps, { space, signal }: Task, action: RestoreAction): Promise<void> {
   const snapshotId = snapshotToCheck(deps, space, action);
   if (!snapshotId) return;

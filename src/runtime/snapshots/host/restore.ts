@@ -82,7 +82,10 @@ async function restoreVolumes(deps: HostDeps, task: Task, snapshotId: string): P
   ];
 }
 
-/** Selects the newest snapshot of each of the owner's volumes, unless this host has one, which is never overwritten. */
+/**
+ * Selects the parts from which a recovery fills the owner's volumes: the newest snapshot of each. A volume that this
+ * host already has is skipped, because the owner's other spaces use it and its files may be newer.
+ */
 function userVolumesToRecover(
   { ledger }: HostDeps,
   { snapshots, warnings }: History,
@@ -105,7 +108,10 @@ function userVolumesToRecover(
   return { parts, notes };
 }
 
-/** Overwrites files in place, once they have proved to be readable and their current contents are saved. */
+/**
+ * Restores one file or directory in place. Before it overwrites anything, it takes a snapshot of the current files for
+ * the undo, and downloads the old files once to prove that they are readable.
+ */
 async function restorePath(
   deps: HostDeps,
   task: Task,

@@ -15,7 +15,10 @@ import {
 type Fields = Record<string, Value>;
 type Names = Readonly<Record<string, string>>;
 
-/** Accepts a request. The previous restore can be undone until this one changes something. */
+/**
+ * Marks a requested restore as begun. It keeps the undo of the previous restore, which stays valid until this one
+ * changes a file.
+ */
 export function begin(
   { restore_state: last }: Space,
   id: string,
@@ -46,13 +49,19 @@ export function prepareUndo(space: Space, undo: RestoreAction): Fields {
   return { restore_state: { ...space.restore_state, ...undoFields(space, undo), is_overwriting: true } };
 }
 
-/** Makes the reconciler stop the space and keep it stopped. */
+/**
+ * Enters the phase `switching`, in which the reconciler stops the space and keeps it stopped while its volumes are
+ * replaced.
+ */
 export function freeze(space: Space, volumes: { from: Names; to: Names }): Fields {
   const change = { ...volumes, run: ["running", "starting"].includes(statusOf(space)) };
   return { restore_state: { ...space.restore_state, phase: "switching", change } };
 }
 
-/** Ends a restore, and restarts the space if the restore stopped it. After the switch, it cannot fail. */
+/**
+ * Ends a restore, and restarts the space if the restore stopped it. A restore that has switched the volumes counts as
+ * done even if a later step failed, because the space has the restored files.
+ */
 export function finish(space: Space, outcome: Pick<RestoreState, "phase" | "reason">, nowMs: number): Fields {
   const { wanted, snapshot_state, user_id } = space, { change, filling: _filling, ...state } = space.restore_state!;
   let result = outcome;
@@ -76,7 +85,7 @@ export function finish(space: Space, outcome: Pick<RestoreState, "phase" | "reas
     // A recovery must not bring back the files from before the restore, so a snapshot is due immediately.
     ...hasSwitched(space) && snapshot_state &&
       { snapshot_state: { ...snapshot_state, at_ms: 0, saved_stop_ms: 0 } },
-    // A stop that arrived meanwhile wins.
+    // The space stays stopped if a user stopped it during the restore.
     ...change?.run && wanted.run && { wanted: { run: true, request: state.id, restart: false, renew: false } },
   };
 }

@@ -14,12 +14,17 @@ import type { Repository, StorageServer } from "../repository.ts";
 
 /** The age at which a space that starts empty gets its first snapshot. */
 const FIRST_DELAY_MS = 5 * 60_000;
-/** Doubles with each failure, up to the interval. */
+/** The delay before a failed snapshot is retried. It doubles with each failure, up to the regular interval. */
 const RETRY_DELAY_MS = 30_000;
-/** The share of the interval by which spaces are early, each by its own amount. */
+/**
+ * The largest share of the interval by which a snapshot is taken early. Each space has its own fixed share, which
+ * spreads out the snapshots of spaces that started together.
+ */
 const JITTER = 0.1;
 
-/** Why a snapshot is taken. `restore`: it undoes the restore of a path. */
+/**
+ * Why a snapshot is taken. `restore` marks the one that the restore of a path takes first, so that it can be undone.
+ */
 export type Trigger = "request" | "stop" | "schedule" | "restore";
 
 /** The host's schedule. */
@@ -44,7 +49,8 @@ export function dueTrigger(space: Space, coverage: Coverage, { nowMs, intervalMs
   if (stoppedMs === undefined) {
     // A fork or recovered space has files from the beginning, but its owner's volumes may only exist once it runs.
     if (last === undefined && space.seed && statusOf(space) === "running") return "schedule";
-    // Not counted from the last start, which a space that keeps restarting would postpone forever.
+    // The delay counts from the space's creation. If it counted from the last start, a space that keeps restarting
+    // would never get a snapshot.
     if (last === undefined) return nowMs - space.created_at_ms >= firstDelayMs ? "schedule" : undefined;
     const jitter = JITTER * parseInt(shortHash(space.space_id).slice(0, 2), 16) / 256;
     return elapsedMs >= (last.error ? retryDelayMs(last.failures, intervalMs) : intervalMs * (1 - jitter))
@@ -68,8 +74,9 @@ function needsAnotherCopy(space: Space, { savedAtMs, isOnHost, servers }: Covera
 }
 
 /**
- * Orders the reachable servers for a snapshot: away from the host, then with the newest of the subject's repositories,
- * then in the space's zone.
+ * Orders the reachable snapshot servers by preference. A server whose storage survives the loss of the space's host
+ * comes first. Among equals, the one with the subject's newest snapshot wins, because only changes are uploaded to it,
+ * and then one in the space's zone.
  */
 export function rankServers(
   space: Space,

@@ -64,7 +64,8 @@ async function saveVolumes(deps: HostDeps, run: Run): Promise<SnapshotOutcome> {
     await deps.losses.check(driver);
     const groups = await volumeGroups(deps, space, runtime);
     subjects = groups.map(({ subjects: [current] }) => current);
-    // The history of a lost volume must stay within reach.
+    // A lost volume is no longer listed, but its subject must stay in the space's history so that its files can be
+    // restored.
     if (volumeLossOf(findSpace(deps.node, space.space_id) ?? space)) {
       subjects = [...new Set([...subjects, ...space.snapshot_state?.subjects ?? []])];
     }

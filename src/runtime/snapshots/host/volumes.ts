@@ -21,7 +21,7 @@ export interface HostedVolume extends SavedVolume {
   readonly name: string;
 }
 
-/** The volumes that share a repository: those of the space, or one of its owner. */
+/** The volumes of one subject, which share a repository: all volumes of the space, or one volume of its owner. */
 export interface VolumeGroup {
   /** The current subject comes first. */
   readonly subjects: string[];
@@ -29,7 +29,7 @@ export interface VolumeGroup {
   readonly volumes: readonly HostedVolume[];
 }
 
-/** A space's job on this host. */
+/** What a worker needs to know about a space on this host: its driver, and its rendered job. */
 export interface SpaceRuntime {
   readonly driver: Driver;
   /** The mount points of the volumes that the template declares, by binding. An HCL job does not reveal them. */

@@ -151,7 +151,10 @@ export class ResticRepositories implements RepositoryStore {
     return this.#stream(key, ["dump", "--no-cache", "--no-lock", `${resticId}:${dirname(path)}`, `/${basename(path)}`]);
   }
 
-  /** Keeps what restic can reuse of an interrupted upload, which is everything up to its last index. Returns the size. */
+  /**
+   * Prepares the inbox for another upload, and returns the size of what it keeps. restic can reuse the files of an
+   * interrupted upload up to its last index, so only later files are removed.
+   */
   async #resumeInbox(id: string): Promise<number> {
     const modifiedMs = async (path: string) => Number((await Deno.stat(this.#inbox.locationOf(path))).mtime);
     let indexedMs = 0, bytes = 0;
@@ -173,7 +176,10 @@ export class ResticRepositories implements RepositoryStore {
     return Array.fromAsync(this.#storage.list(directory), ({ path }) => basename(path));
   }
 
-  /** Without a cache, each directory costs a request. It is discarded with the inbox, so it never masks damage. */
+  /**
+   * Returns the option for restic's cache, without which each directory of a snapshot costs a request to the storage.
+   * The cache is discarded with the inbox, so that it cannot hide later damage to the repository.
+   */
   #cacheOption({ id }: RepositoryKey): string[] {
     return ["--cache-dir", this.#inbox.locationOf(`${id}/cache`)];
   }

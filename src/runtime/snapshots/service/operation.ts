@@ -85,7 +85,10 @@ export function validated<T>(schema: z.ZodType<T>, input: unknown): T {
   return checked.value;
 }
 
-/** An older server would start a space without its files, or take it over in the middle of a restore. */
+/**
+ * Throws unless every member supports snapshots. An older server would start a space without its files, or take it over
+ * in the middle of a restore.
+ */
 export function rejectMixedVersions({ node }: OperationDeps, feature: string): void {
   rejectIf(mixedVersionError(node.status(), "snapshots", feature), "upgrade_required");
 }

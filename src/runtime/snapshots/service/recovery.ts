@@ -55,7 +55,10 @@ export function isRecoverable(node: Node, space: Space): boolean {
   return hostStateOf(node, space) !== "reachable" && !isRecovered(node, space);
 }
 
-/** Checks that a space is not known to have files. Any that a cut-off host has created since stay there. */
+/**
+ * Checks that a space has never run, as far as its record shows. If its cut-off host has started it since, those files
+ * stay on that host.
+ */
 function hasNeverRun({ state, restore, volume_data, upstream_container_id }: Space): boolean {
   return !state?.has_started && !restore && !upstream_container_id && Object.keys(volume_data).length === 0;
 }

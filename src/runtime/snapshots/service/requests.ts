@@ -129,7 +129,8 @@ export class SnapshotRequests {
       "no_files",
     );
     rejectIf(space.details?.directories.length === 0 && NO_VOLUMES, "no_files");
-    // From the clock, so that it exceeds the requests that this server has not received yet.
+    // The value comes from the clock rather than a counter, so that it also exceeds the requests that other servers
+    // have written and this one has not received yet.
     const last = Math.max(space.snapshot_request ?? 0, space.snapshot_state?.handled?.request ?? 0);
     return Math.max(Math.round(node.agreedWallMs()), last + 1);
   }
@@ -179,7 +180,10 @@ export class SnapshotRequests {
   }
 }
 
-/** Returns the action that reverts a space's last restore. Superseded volumes follow neither a transfer nor a move. */
+/**
+ * Returns the action that reverts a space's last restore, if that is still possible. The replaced volumes stay with
+ * their host and their owner, so a move or a transfer ends the possibility.
+ */
 export function undoActionOf(
   { restore_state, user_id, node_id, volume_replacement, state }: Space,
 ): RestoreAction | undefined {

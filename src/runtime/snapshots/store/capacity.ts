@@ -9,7 +9,9 @@ const DISK_RESERVE_BYTES = 256 * 1024 * 1024;
 /** The size limits of a snapshot server. */
 export type SizeLimits = Pick<SnapshotConfig, "maxBytes" | "maxRepositoryBytes">;
 
-/** Enforces the size limits across concurrent uploads. New data is rejected; it never evicts history. */
+/**
+ * Enforces the size limits across concurrent uploads. An upload that exceeds them fails; no snapshot is deleted for it.
+ */
 export class Capacity {
   readonly #limits: SizeLimits;
   readonly #storedBytes: () => number;

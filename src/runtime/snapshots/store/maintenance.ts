@@ -40,13 +40,15 @@ export async function maintain(deps: MaintenanceDeps, repository: StoredReposito
   const catalog = await repository.readCatalog().catch((error) => recordDamage(deps, repository, error));
   if (catalog === undefined) return;
   const orphaned_ms = isOrphaned(node, repository.record) ? catalog.orphaned_ms + elapsedMs : 0;
-  if (orphaned_ms >= RETENTION_MS) return await repository.unlessRead(() => remove(deps, repository));
+  if (orphaned_ms >= RETENTION_MS) return await repository.deleteUnlessBeingRead(() => remove(deps, repository));
   if (orphaned_ms !== catalog.orphaned_ms) await repository.writeCatalog({ ...catalog, orphaned_ms });
   const isDue = (lastMs: number, intervalMs: number) => Math.abs(node.agreedWallMs() - lastMs) >= intervalMs;
   if (isDue(catalog.checked_at_ms, CHECK_INTERVAL_MS)) {
     await check(deps, repository, repository.record.damage ? 100 : CHECK_PERCENT);
   }
-  if (isDue(catalog.pruned_at_ms, PRUNE_INTERVAL_MS)) await repository.unlessRead(() => prune(deps, repository));
+  if (isDue(catalog.pruned_at_ms, PRUNE_INTERVAL_MS)) {
+    await repository.deleteUnlessBeingRead(() => prune(deps, repository));
+  }
 }
 
 /** Checks a percentage of a repository's data, and records whether it is damaged. */
@@ -84,7 +86,8 @@ async function prune(
     state?.undo?.kind === "path" ? [state.undo.snapshot_id] : []
   );
   const expired = expiredEntries(catalog.entries, { keep, pinned, nowMs });
-  // Unlisted first, so that a crash never leaves an entry without its data.
+  // The entries leave the catalog before their data is deleted, so that a crash never leaves a listed snapshot without
+  // data. `expired_ids` lets the next run finish the deletion.
   const expired_ids = [...catalog.expired_ids, ...expired.map(({ restic_id }) => restic_id)];
   const pruned = { ...catalog, entries: catalog.entries.filter((entry) => !expired.includes(entry)) };
   if (expired_ids.length > 0) {
@@ -110,7 +113,10 @@ function spacesUsing(node: Node, { subject }: Repository): Space[] {
     .filter((space) => historySubjects(space).includes(subject));
 }
 
-/** Only a tombstone proves a deletion. A server that is cut off or cannot store records may have missed an undelete. */
+/**
+ * Checks whether a repository's space or user has been deleted. Only a tombstone proves that, and only while this
+ * server is in contact with the cluster and can store records. Otherwise it may have missed an undelete.
+ */
 function isOrphaned(node: Node, repository: Repository): boolean {
   const spaceId = spaceIdOf(repository.subject);
   const [kind, id] = spaceId === undefined ? ["user", repository.user_id] : ["space", spaceId];

@@ -14,8 +14,10 @@ export interface RetentionRules {
 }
 
 /**
- * Lists the snapshots that no rule keeps. Periods without a snapshot do not count, so time alone empties no history,
- * and neither does a burst of snapshots. Incomplete snapshots never displace complete ones.
+ * Lists the snapshots that no rule keeps. A rule such as `daily = 7` keeps the newest snapshot of each of the last
+ * seven days that have one. A space that was stopped for a month therefore keeps its history, and a burst of snapshots
+ * uses up only one day. The rules are applied a second time to the complete snapshots alone, so that incomplete ones
+ * never displace them.
  *
  * @param entries in order of admission
  */

@@ -17,7 +17,11 @@ const Catalog = z.looseObject({
   orphaned_ms: z.number(),
 });
 
-/** The log of admissions. It is stored with its repository, so that it survives the server and its database. */
+/**
+ * The list of a repository's admitted snapshots, with the state of its maintenance. It is a file in the repository, so
+ * that it survives the loss of the server's database. knot shows only the snapshots in the catalog, and takes their
+ * times from it, because an untrusted worker wrote the times inside restic's own snapshots.
+ */
 export type Catalog = Readonly<z.output<typeof Catalog>>;
 
 /** Dependencies of {@link StoredRepository}. */
@@ -79,7 +83,7 @@ export class StoredRepository {
   }
 
   /** Runs a task that deletes data, or skips it while the repository has readers. */
-  unlessRead(task: () => Promise<void>): Promise<void> {
+  deleteUnlessBeingRead(task: () => Promise<void>): Promise<void> {
     return this.#deletions.run(() => this.#readers === 0 ? task() : Promise.resolve());
   }
 }
