@@ -13,6 +13,7 @@ import {
   type FreshStart,
   openServerIdentity,
   otherPeers,
+  rememberForeignContact,
 } from "../cluster/node/mod.ts";
 import { openKvStore } from "../cluster/storage/mod.ts";
 import { backUp, scheduleBackups } from "./backups.ts";
@@ -81,6 +82,8 @@ export async function startServer(
   stack.defer(() => node.stop());
   const links = new Links({ node, endpoint: cluster?.linkEndpoint, clock, entropy, log: logger("links") });
   stack.defer(() => links.close());
+  // After --adopt, the cluster that was left may still be in contact. That must not allow a second --adopt.
+  if (options.fresh !== "adopt") stack.defer(rememberForeignContact({ node, store, log: logger("cluster") }));
   if (former?.formerNodeId !== undefined) {
     stack.defer(forgetFormerId({ node, formerNodeId: former.formerNodeId, log: logger("cluster") }));
   }

@@ -198,32 +198,6 @@ Deno.test("simulated cluster: the same seed gives the same run", async () => {
   assert.equal(traces[0], traces[1]);
 });
 
-Deno.test("simulated cluster: two populated clusters do not merge, and both report it", async () => {
-  const simulation = new Simulation({ seed: 9 });
-  const one = simulation.add({ peers: [] });
-  const other = simulation.add({ peers: [one.address] });
-  for (const server of [one, other]) {
-    await simulation.start(server);
-    if (server === other) simulation.network.sever(one.address, other.address);
-    await simulation.until("setup", () => server.node!.status().readiness.kind === "setup_needed");
-    const outcome = await simulation.finish(
-      server.node!.setUp([{ op: "create", kind: "user", id: simulation.id(), fields: { username: "admin" } }]),
-    );
-    assert.equal(outcome.kind, "committed");
-    simulation.network.sever(one.address, other.address);
-  }
-  simulation.network.heal();
-  const problem = ({ node }: SimulatedServer) => node!.status().members.find(({ self }) => !self)?.problem;
-  await simulation.until(
-    "both report the mismatch",
-    () => [one, other].every((server) => problem(server) === "belongs to another cluster"),
-  );
-  for (const server of [one, other]) await write(simulation, server, "local");
-  await simulation.clock.run(10_000);
-  for (const { node } of [one, other]) assert.equal(node!.count("template_variable"), 1);
-  await simulation.end();
-});
-
 Deno.test("simulated cluster: three empty servers join the one that is set up", async () => {
   const simulation = new Simulation({ seed: 10 });
   const servers = [0, 1, 2].map(() => simulation.add({ peers: ["10.0.0.0:3100", "10.0.0.1:3100", "10.0.0.2:3100"] }));

@@ -18,6 +18,7 @@ import type { RecordKind } from "../records/mod.ts";
 import { agreedWallMs, type JoinCheck, type RecordTable, Replication } from "../replication/mod.ts";
 import { ConfiguredPeers, SETUP_AFTER_MS } from "./configured_peers.ts";
 import type { ClusterEnv, Effect, Event, Message } from "./effect.ts";
+import { ForeignContacts } from "./foreign_contacts.ts";
 import { MemberNames } from "./member_names.ts";
 import type { Finding } from "./problem_kinds.ts";
 import { Problems } from "./problems.ts";
@@ -71,6 +72,7 @@ export class Core implements MembershipObserver {
   readonly #problems: Problems;
   readonly #silentStreams: SilentStreams;
   readonly #stalls: Stalls;
+  readonly #foreignContacts: ForeignContacts;
   readonly #names = new MemberNames();
   readonly #freeMemoryMib = new Map<NodeId, number | undefined>();
   #effects: Effect[] = [];
@@ -88,6 +90,7 @@ export class Core implements MembershipObserver {
     this.#problems = new Problems(nodeId, this.#env, this.membership);
     this.#silentStreams = new SilentStreams(this.#env, this.membership);
     this.#stalls = new Stalls(this.#env);
+    this.#foreignContacts = new ForeignContacts(nodeId, this.#env);
     this.#replication = new Replication(this.#env, this.membership, { ...options, ...stored });
     this.#peers = new ConfiguredPeers(nodeId, options.peers, this.membership.members, this.#env, config, (address) => {
       if (!this.#isLeaving) this.membership.exchange({ address }, { answer: true });
@@ -191,20 +194,16 @@ export class Core implements MembershipObserver {
         inSync: self ? true : isLive(state) ? sync?.inSync : undefined,
         findings: this.#findingsAbout(member),
         lastFailure: this.#problems.lastFailure(id),
-        isForeign: this.#replication.joining.isForeign(metadata),
       };
     });
   }
 
   /** Lists the problems that the protocol has observed on a member. */
-  #findingsAbout({ id, state, metadata }: Member): Finding[] {
-    const findings = this.#problems.of(id);
+  #findingsAbout({ id, state }: Member): Finding[] {
+    const findings = [...this.#foreignContacts.of(id), ...this.#problems.of(id)];
     // Only a member's own status reassesses its stall, and none arrives from one that is down or relayed.
     const isHeardFrom = isLive(state) && this.membership.contact(id).path !== "relayed";
     if (isHeardFrom || this.#silentStreams.isRecurring(id)) findings.push(...this.#stalls.of(id));
-    if (this.#replication.joining.isForeign(metadata)) {
-      findings.unshift({ code: "foreign_cluster", detail: "belongs to another cluster" });
-    }
     return findings;
   }
 
@@ -299,6 +298,7 @@ export class Core implements MembershipObserver {
     if (kind === "peer") this.#peers.due(id);
     if (kind === "member") this.#problems.retry(id);
     if (kind === "stream_check") this.#problems.streamCheckTimedOut(id);
+    if (kind === "foreign_contact") this.#foreignContacts.expired(id);
     if (kind === "setup") this.#env.emit({ kind: "status" }); // Offers setup even if no peer ever responds.
   }
 
@@ -357,14 +357,31 @@ export class Core implements MembershipObserver {
       const isHistory = before === undefined && state === "left"; // Repeated at every start and by every new server.
       this.#env.log(isHistory ? "debug" : "info", message, { member: id, zone, address, state, before });
     }
-    if (isGone) {
-      this.#problems.forget(id);
-      this.#freeMemoryMib.delete(id);
-      this.#env.emit({ kind: "disconnect", id, mayBeAlive: state === "dead" });
-    }
+    if (isGone) this.#memberGone(id, { mayBeAlive: state === "dead" });
     this.#replication.commits.queueRow(`member ${id}`, { table: "member", member: asUpdate(member) });
-    if (!isSelf) this.#replication.memberChanged(member, { isGone });
+    if (!isSelf && !isGone) this.#replication.memberChanged(member);
     this.#env.emit({ kind: "status" });
+  }
+
+  /** See {@link MembershipObserver}. */
+  memberDropped(id: NodeId): void {
+    this.#env.log("info", "Dropped a member that is not known to belong to this cluster", { member: id });
+    this.#memberGone(id, { mayBeAlive: false });
+    this.#replication.commits.queueRow(`member ${id}`, { table: "dropped_member", id });
+    this.#env.emit({ kind: "status" });
+  }
+
+  /** See {@link MembershipObserver}. */
+  foreignContact(member: NodeId, foreign: NodeMetadata): void {
+    this.#foreignContacts.record(member, foreign);
+  }
+
+  #memberGone(id: NodeId, { mayBeAlive }: { mayBeAlive: boolean }): void {
+    this.#problems.forget(id);
+    this.#foreignContacts.announced(id, undefined);
+    this.#freeMemoryMib.delete(id);
+    this.#env.emit({ kind: "disconnect", id, mayBeAlive });
+    this.#replication.memberGone(id);
   }
 
   /** See {@link MembershipObserver}. */
@@ -373,6 +390,8 @@ export class Core implements MembershipObserver {
     this.#freeMemoryMib.set(id, status.freeMemoryMib);
     if (!this.#replication.peers.takesPackets(id)) this.#problems.checkAddress(id);
     this.#replication.statusReceived(id, status);
+    if (this.membership.members.get(id) === undefined) return;
+    this.#foreignContacts.announced(id, status.foreignAddress);
     this.#checkForStall(id, status);
   }
 
@@ -396,6 +415,7 @@ export class Core implements MembershipObserver {
       wallMs: Math.max(0, Math.floor(this.#now.wallMs)),
       ...(this.#isDiskUnwritable && { diskRefuses: true }),
       freeMemoryMib: this.#freeMemoryMib.get(this.#options.nodeId),
+      foreignAddress: this.#foreignContacts.ownAddress,
       ...this.#replication.status,
     };
   }

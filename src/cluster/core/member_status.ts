@@ -54,8 +54,6 @@ export interface MemberStatus {
   readonly lastFailure?: string;
   /** The details of its entries in `NodeStatus.problems`, joined for a table cell. */
   readonly problem?: string;
-  /** It belongs to another cluster, so no records are exchanged. */
-  readonly isForeign: boolean;
   /** It responds over the stream only, because UDP is blocked. */
   readonly packetsBlocked: boolean;
   /** It responds over UDP, but no stream can be opened. */

@@ -140,7 +140,7 @@ export class Problems {
 
   /** Clears the problems of a member that is down, except for its last connection error. */
   forget(id: NodeId): void {
-    if (this.membership.members.get(id)?.state === "left") this.#lastFailures.delete(id);
+    if ((this.membership.members.get(id)?.state ?? "left") === "left") this.#lastFailures.delete(id);
     this.#unreachable.delete(id);
     this.#unwritable.delete(id);
     this.#addressTriedMs.delete(id);

@@ -54,7 +54,7 @@ export class LinkMembers {
   }
 
   #all(): MemberStatus[] {
-    return this.#node.status().members.filter((member) => !member.self && !member.isForeign && publicKeyOf(member));
+    return this.#node.status().members.filter((member) => !member.self && publicKeyOf(member));
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Env } from "../../base/mod.ts";
-import type { BootId, Member, MemberState, NodeId } from "./member.ts";
+import type { BootId, Member, MemberState, NodeId, NodeMetadata } from "./member.ts";
 import type { MembershipMessage, Status } from "./message.ts";
 
 /** The recipient of a message. `id` is absent while only an address is known. */
@@ -32,6 +32,10 @@ export interface MembershipObserver {
   status(): Status;
   /** A member is new, or its state or metadata changed. */
   memberChanged(member: Member, before: MemberState | undefined): void;
+  /** A member has turned out to belong to another cluster, and is no longer listed. */
+  memberDropped(id: NodeId): void;
+  /** `member`, which may be this server, is in contact with a server of another cluster. */
+  foreignContact(member: NodeId, foreign: NodeMetadata): void;
   /** A member reported its status. */
   statusReceived(id: NodeId, status: Status): void;
 }

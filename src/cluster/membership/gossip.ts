@@ -33,6 +33,11 @@ export class Gossip {
     this.#schedule(FIRST_ROUND_DELAY_MS);
   }
 
+  /** Stops spreading the update about a member. */
+  retract(id: NodeId): void {
+    this.#queue.delete(id);
+  }
+
   /** Returns the updates for one packet and counts them as sent. */
   take(bytesMax: number): MemberUpdate[] {
     const transmitsMax = Math.ceil(this.config.retransmitFactor * Math.log10(this.members.liveCount + 1));

@@ -106,12 +106,21 @@ export class MemberTable {
     return { kind: "accepted", member, before };
   }
 
+  /** Deletes a member's entry, without the trace that the state `left` would keep. Returns false if there is none. */
+  delete(id: NodeId): boolean {
+    const member = this.#members.get(id);
+    if (member === undefined) return false;
+    this.#list.splice(this.#list.indexOf(member), 1);
+    if (isLive(member.state)) this.#liveCount--;
+    this.#ring = this.#digest = undefined;
+    return this.#members.delete(id);
+  }
+
   /** Evicts the oldest removed member. IDs start with their creation time, so all servers choose the same one. */
   #evictFor({ id, state }: MemberUpdate): boolean {
     const left = this.#list.filter((member) => member.state === "left").map((member) => member.id).sort();
     if (left.length === 0 || (state === "left" && id < left[0])) return false;
-    this.#list.splice(this.#list.findIndex((member) => member.id === left[0]), 1);
-    return this.#members.delete(left[0]);
+    return this.delete(left[0]);
   }
 
   /** A hash of every member's ID, incarnation, state and metadata version. Removed members contribute only their ID. */

@@ -65,6 +65,8 @@ export class Membership {
           this.#contacts.followAddress(member);
           observer.memberChanged(member, before);
         },
+        memberDropped: (id) => observer.memberDropped(id),
+        foreignContact: (member, foreign) => observer.foreignContact(member, foreign),
       },
       limits,
       (member) => this.#prober.probe(member),
@@ -171,9 +173,14 @@ export class Membership {
 
   /** Handles one authenticated message. `replyTo` is its source. */
   receive(from: NodeId, message: MembershipMessage, replyTo: Destination, channel: Channel): void {
+    this.#state.receive("updates" in message ? message.updates : "members" in message ? message.members : [], from);
+    const foreign = this.#state.foreign.get(from);
+    if (foreign !== undefined) {
+      this.observer.foreignContact(this.self, foreign);
+      return this.#respondToForeign(message, replyTo, channel);
+    }
     switch (message.kind) {
       case "ping":
-        this.#state.receive(message.updates, from);
         if (message.target !== this.self) return; // Meant for a previous server at this address.
         this.#send(replyTo, channel, {
           kind: "ack",
@@ -183,12 +190,10 @@ export class Membership {
         });
         return this.#statusReceived(from, message.status, replyTo, channel);
       case "ack":
-        this.#state.receive(message.updates, from);
         this.#offerStream(from, message.updates, channel);
         if (!this.#relay.acked(message.sequence, from)) this.#prober.acked(message.sequence, from);
         return this.#statusReceived(from, message.status, replyTo, channel);
       case "ping_req":
-        this.#state.receive(message.updates, from);
         if (this.#corrections.reportDeparture(message.target, replyTo)) return;
         return this.#relay.handleRequest(message, { to: replyTo, channel }, this.contact(message.target).roundTrip);
       case "relayed_ack":
@@ -196,11 +201,9 @@ export class Membership {
       case "nack":
         return this.#prober.nacked(message.sequence, from);
       case "gossip":
-        this.#state.receive(message.updates, from);
         return this.#corrections.correct(message.updates, replyTo);
       case "members":
         this.contact(from).exchangedMs = this.env.now.monotonicMs;
-        this.#state.receive(message.members, from);
         // Respond first, because peers ignore other messages from an unknown member.
         if (message.answer) this.exchange(replyTo, { answer: false });
         return this.#statusReceived(from, message.status, replyTo, channel);
@@ -262,6 +265,20 @@ export class Membership {
     this.env.log(pausedMs < LOGGED_PAUSE_MS_MIN ? "debug" : "info", "This process was paused", {
       asleepMs: Math.round(pausedMs),
     });
+  }
+
+  /**
+   * Responds to a server of another cluster without naming any other member. It gets this server's entry, so that it can
+   * report the contact too. Its pings are acknowledged, because knot 0.4 lists this server anyway, and would otherwise
+   * spread suspicions about it through any 0.4 member of this cluster.
+   */
+  #respondToForeign(message: MembershipMessage, replyTo: Destination, channel: Channel): void {
+    const status = this.observer.status();
+    if (message.kind === "members" && message.answer) {
+      this.#send(replyTo, "stream", { kind: "members", members: [asUpdate(this.own)], status, answer: false });
+    } else if (message.kind === "ping" && message.target === this.self) {
+      this.#send(replyTo, channel, { kind: "ack", sequence: message.sequence, status, updates: [] });
+    }
   }
 
   #statusReceived(from: NodeId, status: Status, replyTo: Destination, channel: Channel): void {

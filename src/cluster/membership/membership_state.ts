@@ -1,3 +1,4 @@
+import { ForeignMembers } from "./foreign_members.ts";
 import { Gossip } from "./gossip.ts";
 import type { LocalHealth } from "./local_health.ts";
 import {
@@ -34,6 +35,7 @@ const CONFIRMATION_PROBES = 6;
  */
 export class MembershipState {
   readonly members = new MemberTable();
+  readonly foreign = new ForeignMembers();
   readonly gossip: Gossip;
   readonly suspicions: Suspicions;
   readonly #selfMonitor: SelfMonitor;
@@ -47,7 +49,7 @@ export class MembershipState {
     private readonly env: MembershipEnv,
     private readonly config: MembershipConfig,
     private readonly health: LocalHealth,
-    private readonly observer: Pick<MembershipObserver, "memberChanged">,
+    private readonly observer: Pick<MembershipObserver, "memberChanged" | "memberDropped" | "foreignContact">,
     limits: PacketLimits,
     private readonly probe: (member: Member) => void,
   ) {
@@ -77,8 +79,14 @@ export class MembershipState {
     incarnation: number;
     stored: readonly MemberUpdate[];
   }): void {
+    this.foreign.clusterId = metadata.clusterId;
     for (const update of stored) {
       if (update.id === this.self) continue;
+      // Before 0.5, servers stored foreign members, and members of which they knew only the ID.
+      if (this.foreign.isForeign(update.metadata) || isAnonymous(update)) {
+        this.#drop(update.id, update.metadata);
+        continue;
+      }
       // A stored suspicion has lost its timer, so leave the decision to new probes.
       this.#apply({ ...update, state: update.state === "suspect" ? "alive" : update.state }, { spread: false });
     }
@@ -98,6 +106,12 @@ export class MembershipState {
     this.#apply(this.#ownUpdate({ incarnation: this.own.incarnation + 1, state: this.own.state, metadata }), {
       spread: true,
     });
+    if (metadata.clusterId === undefined) return;
+    // While it was empty, this server may have met more than the cluster that it has now joined.
+    this.foreign.clusterId = metadata.clusterId;
+    for (const member of [...this.members.all()]) {
+      if (this.foreign.isForeign(member.metadata)) this.#drop(member.id, member.metadata);
+    }
   }
 
   /** Announces this server's departure. */
@@ -113,9 +127,40 @@ export class MembershipState {
     this.#apply({ id, incarnation: member.incarnation, state: "left", by: this.self }, { spread: true });
   }
 
-  /** Applies the updates received from a peer. */
+  /** Applies the updates received from a peer. A sender that is no member may be foreign, so it can only introduce itself. */
   receive(updates: readonly MemberUpdate[], from: NodeId): void {
-    for (const update of updates) this.#apply(this.#downgradeEarlyDeath(update, from), { spread: true });
+    for (const update of updates) if (update.id === from) this.#receive(update, from);
+    if (this.members.get(from) === undefined) return;
+    for (const update of updates) if (update.id !== from) this.#receive(update, from);
+  }
+
+  #receive(update: MemberUpdate, from: NodeId): void {
+    const { id, metadata } = update;
+    if (id !== this.self && this.foreign.isForeign(metadata)) return this.#receiveForeign(update, metadata!, from);
+    if (this.foreign.covers(update, from) || (isAnonymous(update) && this.members.get(id) === undefined)) return;
+    this.#apply(this.#downgradeEarlyDeath(update, from), { spread: true });
+  }
+
+  /** Handles an update that places a server in another cluster. It cannot erase a removal, or newer metadata. */
+  #receiveForeign(update: MemberUpdate, metadata: NodeMetadata, from: NodeId): void {
+    const known = this.members.get(update.id);
+    if (known?.metadata?.clusterId === this.foreign.clusterId) {
+      if (known.state === "left" || metadata.saidAt <= known.metadata.saidAt || this.#hasKeyMismatch(update)) return;
+    }
+    if (known === undefined) this.foreign.add(update.id, metadata);
+    else this.#drop(update.id, metadata);
+    if (update.id !== from && update.state === "alive") this.observer.foreignContact(from, metadata);
+  }
+
+  /** Removes every trace of a member that does not belong to this cluster. */
+  #drop(id: NodeId, metadata: NodeMetadata | undefined): void {
+    if (metadata !== undefined) this.foreign.add(id, metadata);
+    this.members.delete(id);
+    this.gossip.retract(id);
+    this.suspicions.clear(id);
+    this.#retries.get(id)?.stop();
+    this.#retries.delete(id);
+    this.observer.memberDropped(id);
   }
 
   /** Treats a higher incarnation in a member's own status as a refutation, without waiting for gossip. */
@@ -286,4 +331,12 @@ export class MembershipState {
     this.env.log("debug", "Refuted an update about this server", { state, by, incarnation });
     this.observer.memberChanged(this.own, "alive");
   }
+}
+
+/**
+ * Checks whether an update lacks the metadata that is needed to list a new member: its cluster and its address. A removal
+ * needs neither. If the member belongs to this cluster, the next exchange of member lists brings its metadata.
+ */
+function isAnonymous({ metadata, state }: MemberUpdate): boolean {
+  return metadata === undefined && state !== "left";
 }

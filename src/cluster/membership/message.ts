@@ -34,6 +34,8 @@ export interface Status {
   readonly diskRefuses?: true;
   /** Available memory on the sender's host. Added in protocol 3. */
   readonly freeMemoryMib?: number;
+  /** The address of a server of another cluster that the sender is in contact with. Added in protocol 5. */
+  readonly foreignAddress?: string;
 }
 
 /** One server's view of one member. */
@@ -132,6 +134,7 @@ const status: Field<Status> = object({
   sessionsFrom: uint,
   diskRefuses: flag,
   freeMemoryMib: optional(uint),
+  foreignAddress: optional(text),
 });
 
 const peerView: Field<PeerView> = object({

@@ -23,6 +23,10 @@ export class UpdateQueue {
     this.#queued.set(update.id, { update, sent: 0, bytes: undefined });
   }
 
+  delete(id: NodeId): void {
+    this.#queued.delete(id);
+  }
+
   /** Returns updates that fit in `bytesMax` and counts them as sent. Each is dropped after `transmitsMax` sends. */
   take(
     { bytesMax, transmitsMax, measure }: {

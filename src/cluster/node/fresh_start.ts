@@ -1,8 +1,11 @@
 import type { Clock, Logger } from "../../base/mod.ts";
-import { archiveDatabase, openKvStore } from "../storage/mod.ts";
+import { archiveDatabase, openKvStore, type RecordStore, type RowKey } from "../storage/mod.ts";
 import type { Node } from "./contract.ts";
 import type { ForgetOutcome } from "./node.ts";
 import { readStoredIdentity } from "./rows.ts";
+
+/** Present once this server's cluster has been in contact with another one, which `--adopt` may then join. */
+const MET_FOREIGN_CLUSTER: RowKey = ["meta", "met-foreign-cluster"];
 
 /** The reason for starting with an empty database: to join another cluster, or to be reseeded. */
 export type FreshStart = "adopt" | "reseed";
@@ -76,6 +79,22 @@ export function forgetFormerId(
   return unsubscribe;
 }
 
+/**
+ * Stores that another cluster was met, as soon as that is reported. Foreign members are not stored, so `--adopt` has no
+ * other evidence that there is a cluster to adopt. Returns a function that cancels this.
+ */
+export function rememberForeignContact(
+  { node, store, log }: { node: Pick<Node, "status" | "onStatus">; store: RecordStore; log: Logger },
+): () => void {
+  const unsubscribe = node.onStatus(() => {
+    if (!node.status().problems.some(({ code }) => code === "foreign_cluster")) return;
+    unsubscribe();
+    store.commit([{ key: MET_FOREIGN_CLUSTER, value: new TextEncoder().encode("yes") }])
+      .catch((error) => log.warn("Cannot store the contact with another cluster: --adopt may be rejected", { error }));
+  });
+  return unsubscribe;
+}
+
 /** Checks that the data belongs to another cluster, and returns the server's former ID. */
 async function checkAdoptable(
   { dataDir, errorPrefix, log }: { dataDir: string; errorPrefix: string; log: Logger },
@@ -89,9 +108,11 @@ async function checkAdoptable(
   }
   const peerClusterIds = members.filter(({ id, state }) => id !== nodeId && state !== "left")
     .map(({ metadata }) => metadata?.clusterId ?? "").filter((known) => known !== "");
-  if (peerClusterIds.length > 0 && peerClusterIds.every((known) => known === clusterId)) {
+  const knowsOnlyOwnCluster = peerClusterIds.length > 0 && peerClusterIds.every((known) => known === clusterId);
+  if (knowsOnlyOwnCluster && await store.get(MET_FOREIGN_CLUSTER) === undefined) {
     throw new FreshStartError(
-      `${errorPrefix}: this server belongs to the cluster already; start without --adopt. To repopulate it, use --reseed`,
+      `${errorPrefix}: this server belongs to the cluster already, and has met no other; start without --adopt. ` +
+        "To discard its data all the same and sync from its peers, use --reseed",
     );
   }
   return nodeId;

@@ -62,7 +62,7 @@ export function checkSecrets(): MemberCheck {
  * value, or all of them if there is no such value.
  */
 export function checkSettings({ members }: Members): MemberCheck {
-  const known = members.filter((member) => !member.isForeign && settingsOf(member) !== undefined);
+  const known = members.filter((member) => settingsOf(member) !== undefined);
   const own = known.find(({ self }) => self)?.metadata?.settings;
   const findings = new Map<string, Finding[]>();
   for (const [name, read] of Object.entries(COMPARED)) {
@@ -82,7 +82,7 @@ export function checkSettings({ members }: Members): MemberCheck {
 
 /** Finds live members whose `server.url` does not lead users and the CLI to that member. */
 export function checkUrls({ members }: Members): MemberCheck {
-  const urlOf = (member: MemberStatus) => isGone(member) || member.isForeign ? "" : member.metadata?.apiEndpoint ?? "";
+  const urlOf = (member: MemberStatus) => isGone(member) ? "" : member.metadata?.apiEndpoint ?? "";
   const byUrl = Map.groupBy(members, urlOf);
   const isRemote = members.length > 1 &&
     members.some(({ metadata }) => metadata !== undefined && !hasLoopbackHost(metadata.address));

@@ -3,8 +3,8 @@ import type { NodeStatus } from "./contract.ts";
 
 /** Lists the members that lack a capability. A member that is down counts until it is forgotten, because it may return. */
 export function outdatedMembers({ members }: Pick<NodeStatus, "members">, capability: Capability): MemberStatus[] {
-  return members.filter(({ self, isForeign, metadata }) =>
-    !self && !isForeign && metadata !== undefined && !hasCapability(metadata, capability)
+  return members.filter(({ self, metadata }) =>
+    !self && metadata !== undefined && !hasCapability(metadata, capability)
   );
 }
 

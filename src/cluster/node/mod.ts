@@ -12,6 +12,7 @@ export {
   forgetFormerId,
   type FreshStart,
   FreshStartError,
+  rememberForeignContact,
 } from "./fresh_start.ts";
 export { decodePastVersion, historyRow, HistoryTable, purgedVersion, type SizedEntry } from "./history_table.ts";
 export { openServerIdentity } from "./identity.ts";

@@ -118,6 +118,8 @@ export function commitRows(rows: readonly StoredRow[]): Mutation[] {
         return [historyRow(row.version)];
       case "member":
         return [{ key: [...MEMBERS, row.member.id], value: encoder.encode(JSON.stringify(row.member)) }];
+      case "dropped_member":
+        return [{ key: [...MEMBERS, row.id] }];
       case "cluster":
         return [
           { key: CLUSTER_ID, value: encoder.encode(row.clusterId) },

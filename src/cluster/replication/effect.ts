@@ -1,5 +1,5 @@
 import type { Env } from "../../base/mod.ts";
-import type { Channel, Destination, MemberUpdate } from "../membership/mod.ts";
+import type { Channel, Destination, MemberUpdate, NodeId } from "../membership/mod.ts";
 import type { PastVersion, RecordKind, Version } from "../records/mod.ts";
 import type { ReplicationMessage } from "./message.ts";
 
@@ -60,6 +60,8 @@ export type StoredRow =
   }
   | { readonly table: "history"; readonly version: PastVersion }
   | { readonly table: "member"; readonly member: MemberUpdate }
+  /** Removes a member's row. */
+  | { readonly table: "dropped_member"; readonly id: NodeId }
   /** The cluster's ID, and whether the initial sync is still running. */
   | { readonly table: "cluster"; readonly clusterId: string; readonly isJoining: boolean };
 

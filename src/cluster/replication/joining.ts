@@ -22,8 +22,6 @@ export class Joining {
   #isAdopting = false;
   #isJoining: boolean;
   #failedChecks = 0;
-  /** Members already reported to be of another cluster. */
-  readonly #foreignMembers = new Set<NodeId>();
 
   constructor(
     private readonly env: ReplicationEnv,
@@ -57,31 +55,10 @@ export class Joining {
     this.#announce();
   }
 
-  /** Handles a member's metadata. An empty server joins its cluster, and any other warns of a mismatch. */
-  observeMember({ id, state, metadata }: Member): void {
-    const clusterId = metadata?.clusterId ?? "";
-    if (clusterId === "" || !isLive(state) || this.#isAdopting) return;
-    if (this.peers.clusterId === undefined) {
-      if (!metadata!.isJoining && this.#mayJoin(metadata!)) this.#adopt(clusterId);
-    } else if (clusterId === this.peers.clusterId) {
-      this.#foreignMembers.delete(id);
-    } else if (!this.#foreignMembers.has(id)) {
-      this.#foreignMembers.add(id);
-      this.env.log("warn", "Another server belongs to a different cluster: records are not exchanged with it", {
-        member: id,
-        address: metadata!.address,
-        itsCluster: clusterId,
-        ourCluster: this.peers.clusterId,
-        wayOut:
-          "start one of them once with knot server --adopt: it moves its own data aside and joins the other cluster",
-      });
-    }
-  }
-
-  /** Checks whether a member belongs to another cluster. */
-  isForeign(metadata: NodeMetadata | undefined): boolean {
-    const clusterId = metadata?.clusterId ?? "";
-    return clusterId !== "" && this.peers.clusterId !== undefined && clusterId !== this.peers.clusterId;
+  /** Handles a member's metadata. An empty server joins its cluster. */
+  observeMember({ state, metadata }: Member): void {
+    if (this.peers.clusterId !== undefined || this.#isAdopting || !isLive(state) || !metadata?.clusterId) return;
+    if (!metadata.isJoining && this.#mayJoin(metadata)) this.#adopt(metadata.clusterId);
   }
 
   /** Handles a completed sync with `partner`. */

@@ -233,14 +233,17 @@ export class Replication {
     else this.commits.failed(reason);
   }
 
-  /** Handles a change of a member's state or metadata. */
-  memberChanged(member: Member, { isGone }: { isGone: boolean }): void {
-    if (isGone) {
-      this.#pusher.forget(member.id);
-      this.#comparisons.abandon(member.id);
-      this.syncs.forget(member.id);
-      this.#clearStale();
-    } else if (!this.#isStopping) this.joining.observeMember(member);
+  /** Handles a change of a live member's state or metadata. */
+  memberChanged(member: Member): void {
+    if (!this.#isStopping) this.joining.observeMember(member);
+  }
+
+  /** Ends replication with a member that is down or no longer listed. */
+  memberGone(id: NodeId): void {
+    this.#pusher.forget(id);
+    this.#comparisons.abandon(id);
+    this.syncs.forget(id);
+    this.#clearStale();
   }
 
   /** Notes that part of a large message has been transferred from or to a member. */

@@ -110,7 +110,7 @@ export class AuditView {
   ): Promise<AuditResult<AsyncIterable<AuditEntry>> & Disposable> {
     const { nodeId, members } = this.#deps.node.status();
     const self = { id: nodeId, metadata: members.find(({ self }) => self)?.metadata, self: true };
-    const servers = [self, ...scope === "cluster" ? members.filter(({ self, isForeign }) => !self && !isForeign) : []];
+    const servers = [self, ...scope === "cluster" ? members.filter(({ self }) => !self) : []];
     const timeout = new AbortController();
     const cancelTimeout = this.#deps.clock.after(timeoutMs, () => timeout.abort("The request timed out"));
     // A search of one server has no partial result to fall back on.

@@ -63,7 +63,7 @@ export async function findVersions(deps: SourceDeps, { userId }: Principal, quer
   };
   for await (const version of localVersions(node, query, [])) add(version);
   const request = { ...query, userId, known: query.ids ? [...found.keys()] : [] };
-  const members = isLocalKind(query.kind) ? [] : node.status().members.filter((one) => !one.self && !one.isForeign);
+  const members = isLocalKind(query.kind) ? [] : node.status().members.filter((one) => !one.self);
   const timeout = new AbortController();
   const cancelTimeout = clock.after(TIMEOUT_MS, () => timeout.abort("It did not respond in time"));
   const missing: MissingHistory[] = [];

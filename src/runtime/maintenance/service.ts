@@ -108,9 +108,7 @@ export class MaintenanceService {
     if (!principal.can(Permission.ManageSpaces)) {
       return { kind: "forbidden", reason: "Cordoning and draining servers requires the Manage Spaces permission" };
     }
-    const named = membersNamed(this.#deps.node.status(), name).filter(({ state, isForeign }) =>
-      state !== "left" && !isForeign
-    );
+    const named = membersNamed(this.#deps.node.status(), name).filter(({ state }) => state !== "left");
     // A replacement server often reuses its predecessor's address and hostname.
     const live = named.filter((member) => !isGone(member)), found = live.length === 1 ? live : named;
     if (found.length <= 1) return found.at(0) ?? { kind: "not_found" };

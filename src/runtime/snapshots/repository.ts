@@ -93,7 +93,7 @@ export function storageServers(node: Node): StorageServer[] {
   const distanceMs = ({ self, roundTripMs = Number.MAX_VALUE }: MemberStatus) => self ? 0 : roundTripMs;
   return node.status().members.toSorted((a, b) => distanceMs(a) - distanceMs(b)).flatMap((member) => {
     const { id, metadata } = member, storageId = metadata?.services?.snapshotStorage;
-    if (!storageId || member.isForeign) return [];
+    if (!storageId) return [];
     return [{ id, hostname: metadata.hostname, zone: metadata.zone, storageId, isReachable: !isGone(member) }];
   });
 }

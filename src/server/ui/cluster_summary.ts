@@ -11,8 +11,8 @@ export interface ClusterSummary {
 }
 
 /** Returns a member's replication state. The summary and the table both use it, so they always agree. */
-export function syncStateOf({ self, state, inSync, isForeign }: MemberStatus): "in_sync" | "catching_up" | "unknown" {
-  if (state !== "alive" || isForeign) return "unknown";
+export function syncStateOf({ self, state, inSync }: MemberStatus): "in_sync" | "catching_up" | "unknown" {
+  if (state !== "alive") return "unknown";
   if (self || inSync === true) return "in_sync";
   return inSync === false ? "catching_up" : "unknown";
 }

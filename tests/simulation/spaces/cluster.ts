@@ -371,7 +371,6 @@ export function memberOf(id: string, { self }: { self: boolean }): MemberStatus 
     shortId: id,
     label: id,
     problem: undefined,
-    isForeign: false,
     packetsBlocked: false,
     streamsBlocked: false,
     relayed: false,

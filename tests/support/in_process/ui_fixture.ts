@@ -214,7 +214,6 @@ export function memberStatus(name: string, more: Partial<MemberStatus> & { zone?
     shortId: name.padStart(6, "0"),
     label: zone,
     problem: undefined,
-    isForeign: false,
     packetsBlocked: false,
     streamsBlocked: false,
     relayed: false,

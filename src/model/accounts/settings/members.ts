@@ -3,7 +3,7 @@ import type { Keyring } from "../secrets/sealer.ts";
 
 /** Lists the other members of this server's cluster, including those that are down. */
 export function otherMembers({ members }: Pick<NodeStatus, "members">): MemberStatus[] {
-  return members.filter(({ self, isForeign }) => !self && !isForeign);
+  return members.filter(({ self }) => !self);
 }
 
 /**

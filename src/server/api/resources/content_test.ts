@@ -196,7 +196,6 @@ Deno.test("cluster-info is an array sorted by address, with upstream's field nam
     shortId: id,
     label: id,
     problem: undefined,
-    isForeign: false,
     packetsBlocked: false,
     streamsBlocked: false,
     relayed: false,

@@ -79,8 +79,8 @@ function seedOf(node: Node): Buffer | undefined {
 
 function listMembers(node: Node): { version: string; members: z.infer<typeof Member>[] } {
   const members = node.status().members.flatMap((member) => {
-    const { id, metadata, state, isForeign } = member;
-    if (state === "left" || isForeign || !metadata || !hasCapability(metadata, "member_proof")) return [];
+    const { id, metadata, state } = member;
+    if (state === "left" || !metadata || !hasCapability(metadata, "member_proof")) return [];
     return { node_id: id, url: metadata.apiEndpoint, alive: !isGone(member) };
   });
   return { version: shortHash([members, seedOf(node)]), members };

@@ -155,12 +155,9 @@ export function roundTripText(
   return `${roundTripMs < 10 ? roundTripMs.toFixed(1) : Math.round(roundTripMs)} ms`;
 }
 
-const DataState: FC<{ member: MemberStatus }> = ({ member }) => {
-  if (member.isForeign) return <State kind="bad" label={capitalised(member.problem!)} />;
-  return (
-    <>
-      <State {...SYNC_STATES[syncStateOf(member)]} />
-      {member.problem === undefined ? null : <div class="small problem">{capitalised(member.problem)}</div>}
-    </>
-  );
-};
+const DataState: FC<{ member: MemberStatus }> = ({ member }) => (
+  <>
+    <State {...SYNC_STATES[syncStateOf(member)]} />
+    {member.problem === undefined ? null : <div class="small problem">{capitalised(member.problem)}</div>}
+  </>
+);

@@ -9,7 +9,7 @@ const MAX_LINKS = 5;
 /** Links to the nearest other servers, which `other_servers.js` shows while this one does not respond. */
 export const OtherServers: FC<{ site: Site }> = ({ site }) => {
   const links = new Map<string, string>();
-  const members = site.node.status().members.filter((member) => !member.self && !member.isForeign && !isGone(member));
+  const members = site.node.status().members.filter((member) => !member.self && !isGone(member));
   for (const { metadata, label } of members.toSorted((a, b) => (a.roundTripMs ?? 0) - (b.roundTripMs ?? 0))) {
     const origin = safeOrigin(metadata?.apiEndpoint ?? "", { from: site.url });
     if (origin !== undefined && origin !== new URL(site.url).origin) links.set(origin, label);

@@ -1,0 +1,90 @@
+import type { NodeId, NodeMetadata } from "../membership/mod.ts";
+import type { ClusterEnv } from "./effect.ts";
+import type { Finding } from "./problem_kinds.ts";
+
+/**
+ * Bounds of the time for which a contact is reported after its last message. Servers retry a peer every 5 s at first
+ * and every minute later, so the time grows with the longest interval seen.
+ */
+const SHOWN_MS_MIN = 15_000;
+const SHOWN_MS_MAX = 150_000;
+const SHOWN_INTERVALS = 2;
+/** Addresses reported per member. A few identify the other cluster. */
+const ADDRESSES_MAX = 3;
+
+/** Messages between one member of this cluster and one foreign server. */
+interface Contact {
+  readonly member: NodeId;
+  readonly address: string;
+  readonly lastMs: number;
+  readonly shownMs: number;
+  /** False once the report has ended. The contact is kept a while longer, to learn its interval. */
+  isShown: boolean;
+}
+
+/**
+ * Reports which members are in contact with servers of another cluster, for as long as that contact lasts.
+ *
+ * This server knows its own contacts. A peer announces one of its contacts in its status. A peer on knot 0.4 does not,
+ * but it still stores foreign members, so it counts as in contact while it gossips that one is alive.
+ */
+export class ForeignContacts {
+  readonly #contacts = new Map<string, Contact>();
+  readonly #announced = new Map<NodeId, string>();
+
+  constructor(private readonly self: NodeId, private readonly env: ClusterEnv) {}
+
+  /** The address of a foreign server that this server itself is in contact with, if any. */
+  get ownAddress(): string | undefined {
+    return this.#addressesOf(this.self)[0];
+  }
+
+  /** Records that `member` has just been in contact with a foreign server. */
+  record(member: NodeId, { address, clusterId }: NodeMetadata): void {
+    const key = `${member} ${address}`, nowMs = this.env.now.monotonicMs;
+    const contact = this.#contacts.get(key) ??
+      { member, address, lastMs: nowMs, shownMs: SHOWN_MS_MIN, isShown: false };
+    if (!contact.isShown) {
+      if (this.#addressesOf(member).length >= ADDRESSES_MAX) return;
+      this.env.log("warn", "Another server belongs to a different cluster: it is not admitted as a member", {
+        address,
+        itsCluster: clusterId,
+        ...member !== this.self && { inContactWith: member },
+      });
+      this.env.emit({ kind: "status" });
+    }
+    const shownMs = Math.min(SHOWN_MS_MAX, Math.max(contact.shownMs, SHOWN_INTERVALS * (nowMs - contact.lastMs)));
+    this.#contacts.set(key, { ...contact, lastMs: nowMs, shownMs, isShown: true });
+    this.env.after(shownMs, "foreign_contact", key);
+  }
+
+  /** Records the contact that a peer announces, or that it has none or is down. */
+  announced(member: NodeId, address: string | undefined): void {
+    if (address === this.#announced.get(member)) return;
+    if (address === undefined) this.#announced.delete(member);
+    else this.#announced.set(member, address);
+    this.env.emit({ kind: "status" });
+  }
+
+  /** Handles the timer `foreign_contact`, which first ends a report and later forgets the contact. */
+  expired(key: string): void {
+    const contact = this.#contacts.get(key)!;
+    if (!contact.isShown) return void this.#contacts.delete(key);
+    contact.isShown = false;
+    this.env.after(SHOWN_MS_MAX, "foreign_contact", key);
+    this.env.log("info", "Contact with a server of a different cluster has ended", { address: contact.address });
+    this.env.emit({ kind: "status" });
+  }
+
+  of(member: NodeId): Finding[] {
+    const address = this.#announced.get(member);
+    return (address === undefined ? this.#addressesOf(member) : [address])
+      .map((address) => ({ code: "foreign_cluster", detail: `the server at ${address} belongs to another cluster` }));
+  }
+
+  #addressesOf(member: NodeId): string[] {
+    return [...this.#contacts.values()].flatMap((contact) =>
+      contact.isShown && contact.member === member ? [contact.address] : []
+    );
+  }
+}
