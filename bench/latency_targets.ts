@@ -19,6 +19,7 @@ export const LATENCY_TARGETS = {
   "slowdown under forged packets (ratio)": 2,
   "replicate around a broken link": 2_000,
   "rejoin after a pause": 10_000,
+  "replace a silent connection": 10_000,
 } as const;
 
 /** The name of a measurement that has a target. */

@@ -30,6 +30,8 @@ interface NamespaceClusterOptions {
   readonly servers: number;
   readonly transport: ClusterTransport;
   readonly binary?: string;
+  /** Overrides `binary` for single servers, by index. */
+  readonly binaries?: readonly (string | undefined)[];
   /** Serves HTTPS even with the UDP transport. */
   readonly tls?: boolean;
   /** Returns additional flags for a server, given all servers' `wss://` addresses. */
@@ -137,7 +139,7 @@ export class NamespaceCluster implements AsyncDisposable {
 }
 
 async function prepare(
-  { servers: count, transport, binary, engines, tls, serverArgs, firewall }: NamespaceClusterOptions,
+  { servers: count, transport, binary, binaries, engines, tls, serverArgs, firewall }: NamespaceClusterOptions,
 ): Promise<NamespaceClusterDeps> {
   const lab = await NetworkLab.create(count);
   const directory = await Deno.makeTempDir({ prefix: "knot-netns-" });
@@ -161,7 +163,7 @@ async function prepare(
         args: serverArgs?.(index, urls),
         certificates,
         httpClient,
-        binary: await launcher(join(directory, `knot-${ZONES[index]}`), labHost.namespace, binary),
+        binary: await launcher(join(directory, `knot-${ZONES[index]}`), labHost.namespace, binaries?.[index] ?? binary),
       };
       return new NamespaceServer(settings, labHost);
     }));

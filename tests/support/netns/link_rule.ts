@@ -7,6 +7,10 @@ export interface LinkRule {
   readonly protocol?: "udp" | "tcp";
   /** The destination port. Requires `protocol`. */
   readonly port?: number;
+  /** The source port. Requires `protocol`. */
+  readonly sourcePort?: number;
+  /** Matches only packets of more than this many bytes. */
+  readonly longerThan?: number;
   /** Matches only the packets that open a TCP connection. */
   readonly newConnections?: boolean;
   /** Percentage of matching packets to drop at random. Defaults to 100. */
@@ -45,12 +49,16 @@ export function droppedPackets(listed: string): number[] {
   return [...listed.matchAll(/counter packets (\d+)/g)].map(([, count]) => Number(count));
 }
 
-function line({ from, to, protocol, port, newConnections, lossPercent, countOnly = false }: LinkRule): string {
+function line(
+  { from, to, protocol, port, sourcePort, longerThan, newConnections, lossPercent, countOnly = false }: LinkRule,
+): string {
   return [
     from && `ip saddr ${from}`,
     to && `ip daddr ${to}`,
     protocol && `meta l4proto ${protocol}`,
     port && `th dport ${port}`,
+    sourcePort && `th sport ${sourcePort}`,
+    longerThan && `meta length > ${longerThan}`,
     newConnections && "tcp flags & (syn | ack) == syn",
     lossPercent !== undefined && `numgen random mod 100 < ${lossPercent}`,
     countOnly ? "counter" : "counter drop",
