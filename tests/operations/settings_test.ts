@@ -84,6 +84,18 @@ Deno.test("a 0.4 cluster with different server.encrypt values upgrades, and name
     assert.match((await runOn(wrong, "cluster key")).stderr, /Cannot decrypt the current cluster key.*server.encrypt/);
   });
 
+  await t.step("the wrong server does not admit a server with the retired cluster key in its file", async () => {
+    const address = `127.0.0.1:${wrong.settings.cluster!.clusterPort}`;
+    newcomer.binary = undefined;
+    await newcomer.spawn([`--cluster-peer=${address}`, ...keyFlags(WRONG)]);
+    await cluster.until(
+      "It is rejected",
+      () => wrong.process.lines.some((line) => /its cluster key has id/.test(line)),
+    );
+    assert.equal((await admins[2].get("/api/cluster-info")).length, 3);
+    await newcomer.stop();
+  });
+
   await t.step("the documented remedy recovers the secret that it encrypted", async () => {
     await restartWith(wrong, ...keyFlags(RIGHT, WRONG));
     const { code, stdout, stderr } = await runOn(wrong, "admin reseal");
@@ -108,7 +120,6 @@ Deno.test("a 0.4 cluster with different server.encrypt values upgrades, and name
 
   await t.step("a new server joins only once it shares a key", async () => {
     const clusterKey = `--cluster-key=${(await runOn(first, "cluster key")).stdout.trim()}`;
-    newcomer.binary = undefined;
     await newcomer.spawn([clusterKey, ...keyFlags(WRONG)]);
     await cluster.until("It explains why it does not join", async () => {
       const { status, body } = await newcomer.api.request("GET", "/readyz");

@@ -18,6 +18,9 @@ To replace server.encrypt without downtime, restart one server at a time after s
 
 The command also encrypts secrets that were stored before server.encrypt was set.`;
 
+const LOSS_ACCEPTED = "Servers store secrets again. Each lost secret keeps failing until it is replaced; " +
+  '"knot admin check" counts them.\n';
+
 interface Flags {
   readonly timeout: number;
   readonly acceptLoss?: true;
@@ -47,7 +50,9 @@ async function reseal(
     if (outcome.kind === "failed") throw new CommandFailure(`Cannot reseal: ${outcome.reason}`);
     const { resealed, remaining, unreadable } = outcome, waitingFor = outcome.waitingFor.map((line) => printable(line));
     total += resealed;
-    if (remaining === 0 && waitingFor.length === 0) return conclude({ total, unreadable });
+    if (remaining === 0 && waitingFor.length === 0) {
+      return (acceptLoss ? LOSS_ACCEPTED : "") + conclude({ total, unreadable });
+    }
     const progress = waitingFor.length > 0
       ? waitingFor.map((line) => `Waiting: ${line}\n`).join("")
       : `Re-encrypted ${total} secrets, ${remaining} to go\n`;

@@ -88,7 +88,7 @@ export const PROBLEM_KINDS = {
   wrong_encrypt_key: {
     severity: "error",
     headline: "has the wrong encryption key",
-    remedy: "Set its server.encrypt to the cluster's key, move its own key to server.encrypt_previous, restart it, " +
+    remedy: "Set its server.encrypt to the original key, move its own key to server.encrypt_previous, restart it, " +
       'and run "knot admin reseal" there.',
   },
   unreadable_secrets: {

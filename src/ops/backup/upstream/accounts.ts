@@ -121,7 +121,7 @@ function readCredentials(
   const { sealer, server } = importer.target;
   const hasPassword = isBcryptHash(data.password);
   if (!hasPassword) importer.note("skipped", `password of ${label}`, 'no usable hash; run "knot admin set-password"');
-  let privateKey = decryptField(data.ssh_private_key, server.encrypt) ?? data.ssh_private_key;
+  let privateKey = decryptField(data.ssh_private_key, server) ?? data.ssh_private_key;
   if (privateKey !== "" && !privateKey.includes("PRIVATE KEY")) {
     importer.note(
       "skipped",

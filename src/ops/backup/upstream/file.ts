@@ -2,6 +2,7 @@ import { gcm } from "@noble/ciphers/aes.js";
 import { Buffer } from "node:buffer";
 import { z } from "zod";
 import { decodeText } from "../../../base/mod.ts";
+import type { EncryptionSettings } from "../../../model/accounts/mod.ts";
 import { BackupError } from "../backup_error.ts";
 
 const KEY_BYTES = 32;
@@ -55,9 +56,11 @@ export function parseUpstreamBackup(file: Uint8Array, key: string | undefined): 
   );
 }
 
-/** Decrypts a field that upstream encrypted with `server.encrypt`. Returns undefined for plain text or a wrong key. */
-export function decryptField(value: string, key: string): string | undefined {
-  const plain = decryptBytes(Buffer.from(value, "base64"), key);
+/** Decrypts a field that upstream encrypted with `server.encrypt`. Returns undefined for plain text, or if no key fits. */
+export function decryptField(value: string, { encrypt, encryptPrevious = [] }: EncryptionSettings): string | undefined {
+  const plain = [encrypt, ...encryptPrevious].map((key) => decryptBytes(Buffer.from(value, "base64"), key)).find(
+    Boolean,
+  );
   return plain && Buffer.from(plain).toString();
 }
 

@@ -129,7 +129,7 @@ export function importVariables(importer: Importer, entries: readonly UpstreamEn
   for (const variable of variables) {
     const { id, label, data: { zones, local, value, ...flags } } = variable;
     // Upstream writes a protected value encrypted only if it came from another server.
-    const decrypted = flags.protected ? decryptField(value, server.encrypt) : value;
+    const decrypted = flags.protected ? decryptField(value, server) : value;
     if (decrypted === undefined && value.length % 4 === 0 && MAY_BE_CIPHERTEXT.test(value)) {
       importer.note(
         "warning",

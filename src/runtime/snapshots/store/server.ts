@@ -124,12 +124,13 @@ export class SnapshotServer {
     const { node, nodeId, store, sealer, clock, entropy } = this.#deps;
     const id = recordId(clock.wallMs(), entropy(RECORD_ID_ENTROPY_BYTES)), password = entropy(PASSWORD_BYTES).toHex();
     const nowMs = node.agreedWallMs();
+    const sealedPassword = sealer.seal(password); // Fails with the wrong server.encrypt, before anything is created.
     await store.open(); // Fails promptly if the storage is down, where restic would keep retrying.
     await store.create({ id, password });
     await new StoredRepository(this.#deps, id)
       .writeCatalog({ entries: [], expired_ids: [], pruned_at_ms: nowMs, checked_at_ms: nowMs, orphaned_ms: 0 });
     const location = { server_id: nodeId, storage_id: this.#storageId!, location: store.locationOf(id) };
-    const fields = { ...location, subject, name, user_id: userId, password: sealer.seal(password) };
+    const fields = { ...location, subject, name, user_id: userId, password: sealedPassword };
     const { kind } = await node.write([{ op: "create", kind: REPOSITORY_KIND, id, fields }]);
     if (kind !== "committed") throw new Error(`Cannot record the snapshot repository of "${name}": ${kind}`);
     return this.#repository(id);

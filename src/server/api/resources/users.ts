@@ -44,7 +44,9 @@ const NO_SECRETS = { service_password: "", ssh_private_key: "" };
 
 /** The schema of what {@link extraUserFields} adds. */
 export function extraUserSchema({ isListed }: { isListed: boolean }): z.ZodRawShape {
-  const secret = z.string().optional().describe("Absent if this server cannot decrypt it; see secrets_error");
+  // These stay declared as required, as in earlier releases. Failing the whole request instead of omitting one would
+  // lock every client out of a server with the wrong key.
+  const secret = z.string().describe("A server that cannot decrypt it sends secrets_error instead");
   const secrets = { service_password: secret, ssh_private_key: secret, secrets_error: z.string().optional() };
   return {
     current: z.boolean(),

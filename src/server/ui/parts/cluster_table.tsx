@@ -1,6 +1,6 @@
 import type { FC } from "hono/jsx";
 import { formatBytes } from "../../../base/mod.ts";
-import { isGone, memberPath, type MemberStatus } from "../../../cluster/node/mod.ts";
+import { isGone, memberPath, type MemberStatus, settingsOf } from "../../../cluster/node/mod.ts";
 import { serverName, syncStateOf } from "../cluster_summary.ts";
 import { capitalised } from "../values.ts";
 import { Moment } from "./moment.tsx";
@@ -105,7 +105,12 @@ export const ServerRow: FC<RowContext & { member: MemberStatus }> = (props) => {
           <Reach member={member} />
         </div>
       </td>
-      <td role="cell" data-label="Version">{metadata?.version ?? "–"}</td>
+      <td role="cell" data-label="Version">
+        <div>
+          {metadata?.version ?? "–"}
+          {settingsOf(member) ? null : <div class="small quiet">settings unknown</div>}
+        </div>
+      </td>
       <td role="cell" data-label="Drivers">{drivers?.join(", ") || "–"}</td>
       <td role="cell" class="number" data-label="Spaces">{spaces.get(member.id) ?? 0}</td>
       <td role="cell" class="number" data-label="Free memory">
