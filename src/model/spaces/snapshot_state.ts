@@ -111,6 +111,11 @@ export function hasSwitched({ restore_state: state, volume_replacement }: Snapsh
   return state?.change !== undefined && isDeepStrictEqual(state.change.to, volume_replacement?.volumes);
 }
 
+/** Checks whether the restore that the host began last has passed its commit point. */
+export function isRestoreCommitted(space: SnapshotFields & VolumeFields): boolean {
+  return hasSwitched(space) || space.restore_state?.is_overwriting === true;
+}
+
 /** Returns the seed of a fork or recovered space that does not have its files yet. */
 export function pendingSeedOf({ seed, is_seeded }: SnapshotFields): SnapshotFields["seed"] {
   return is_seeded ? undefined : seed;

@@ -93,7 +93,7 @@ function planArchiveRestore(
         "or --new-cluster for a rollback or rehearsal",
     );
   }
-  const rows = allRows.filter((row) => !isMoveCleanup(row));
+  const rows = allRows.filter((row) => !isWorkInProgress(row));
   const source = `backup of ${header.hostname} from ${header.created_at} (knot ${header.version})`;
   const hasSameKey = target.sealer.open(header.encrypt_check) !== undefined;
   const notes = hasSameKey ? [] : [
@@ -128,9 +128,9 @@ function planArchiveRestore(
   return { source, notes, rows: [...rows.filter((row) => !belongsToFormerCluster(row)), ...renewed] };
 }
 
-/** These records make a server delete volumes, which a space may have started to use since the backup. */
-function isMoveCleanup({ key: [table, kind] }: Row): boolean {
-  return table === "record" && kind === "volume_copy";
+/** These records would make a server resume an old drain, or delete volumes that a space has started to use since. */
+function isWorkInProgress({ key: [table, kind] }: Row): boolean {
+  return table === "record" && (kind === "volume_copy" || kind === "drain");
 }
 
 function warning(message: string): RestoreNote {

@@ -1,10 +1,9 @@
 /** How a host notices and records that a user has cancelled a snapshot or restore. Pure. */
 
-import type { Node, Value } from "../../../cluster/node/mod.ts";
+import type { Value } from "../../../cluster/node/mod.ts";
 import {
-  isCancelling,
+  isRestoreCommitted,
   isSnapshotRequested,
-  recordedOperations,
   restorePhaseOf,
   snapshotOperationId,
   type Space,
@@ -16,22 +15,24 @@ import type { Trigger } from "./schedule.ts";
 export const RESTORE_CANCELLED = "The restore was cancelled", SNAPSHOT_CANCELLED = "The snapshot was cancelled";
 
 /** Checks whether the host has to stop the task that it began for `started`, the space as it was then. */
-export function isTaskCancelled(node: Pick<Node, "get">, trigger: Trigger, started: Space, space: Space): boolean {
+export function isTaskCancelled(trigger: Trigger, started: Space, space: Space): boolean {
   if (trigger === "request") return isSnapshotCancelled(space);
-  if (trigger !== "restore") return false;
-  // Once a restore is cancelled, another request may replace it before the host has seen the cancellation.
-  if (space.restore?.id !== started.restore?.id) return space.restore_cancelled !== started.restore_cancelled;
-  return recordedOperations(node, space).some((operation) =>
-    operation.id === space.restore?.id && isCancelling(space, operation)
-  );
+  const id = started.restore?.id;
+  if (trigger !== "restore" || (space.restore_state?.id === id && isRestoreCommitted(space))) return false;
+  // The host may not see this cancellation, if the user has requested another restore since and cancelled that too.
+  return space.restore_cancelled === id || (space.restore?.id !== id && space.restore_cancelled === space.restore?.id);
 }
 
 /** Returns the write that ends the cancelled requests on which no task is working, if there are any. */
-export function endCancelled(space: Space, activeTrigger: Trigger | undefined): Record<string, Value> | undefined {
+export function endCancelled(
+  space: Space,
+  activeTrigger: Trigger | undefined,
+  nowMs = 0,
+): Record<string, Value> | undefined {
   const { restore, restore_state, snapshot_state, snapshot_request: request } = space;
   if (isSnapshotCancelled(space) && activeTrigger !== "request") {
     const handled = { request: request!, snapshot_id: "", error: SNAPSHOT_CANCELLED };
-    return { snapshot_state: { at_ms: 0, error: "", failures: 0, saved_stop_ms: 0, ...snapshot_state, handled } };
+    return { snapshot_state: { at_ms: nowMs, error: "", failures: 0, saved_stop_ms: 0, ...snapshot_state, handled } };
   }
   if (!isPendingRestoreCancelled(space) || isUnfinished(restore_state) || activeTrigger === "restore") return undefined;
   return begin(space, restore!.id, { phase: "failed", reason: RESTORE_CANCELLED });

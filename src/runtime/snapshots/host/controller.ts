@@ -36,6 +36,7 @@ import {
 const RESYNC_INTERVAL_MS = 30_000;
 /** Lets the drivers and peers of a starting server become available. */
 const START_DELAY_MS = 5_000;
+const ENGINE_WAIT_MS = 2 * 60_000;
 const PREPARE_RETRY_MS = 3_600_000;
 const CLOSE_TIMEOUT_MS = 2_000;
 /** Concurrent tasks that a user waits for. Automatic snapshots run beside them, one at a time. */
@@ -70,6 +71,7 @@ export class SnapshotController {
   readonly #waiting = new Set<string>();
   /** Two recovered spaces must not both fill their owner's volume. */
   readonly #recoveries = new Mutex();
+  #startedMs = 0;
   #preparedMs = -Infinity;
   #cancelResync: CancelTimer = () => {};
   #unsubscribe: (() => void) | undefined;
@@ -86,6 +88,7 @@ export class SnapshotController {
 
   start(): void {
     const { node, clock } = this.#deps;
+    this.#startedMs = clock.monotonicMs();
     this.#cancelResync = clock.after(START_DELAY_MS, () => {
       this.#unsubscribe = node.onChange(({ kind, id }) => {
         if (kind === "space") { for (const spaceId of [id, ...this.#waiting]) this.#enqueue(spaceId); }
@@ -124,7 +127,7 @@ export class SnapshotController {
     if (this.#awaitsSource(space)) this.#waiting.add(spaceId);
     if (endCancelled(space, active?.trigger)) this.#cancellations.add(spaceId);
     if (active !== undefined) {
-      if (isTaskCancelled(this.#deps.node, active.trigger, active.space, space)) {
+      if (isTaskCancelled(active.trigger, active.space, space)) {
         active.cancel.abort(new StreamError(UPLOAD_DISCARDED, "A user has cancelled the operation"));
       }
       return;
@@ -135,13 +138,20 @@ export class SnapshotController {
 
   #dueTask(space: Space): Trigger | undefined {
     const { node, config: { intervalMs } } = this.#deps;
-    if (isUnfinished(space.restore_state)) return "restore";
+    if (isUnfinished(space.restore_state)) return this.#awaitsEngine(space) ? undefined : "restore";
     if (isSnapshotCancelled(space) || isPendingRestoreCancelled(space)) return undefined;
     if (restorePhaseOf(space) === "pending") {
       if (this.#awaitsSource(space) || isInProgress(space.move_state)) return undefined;
       return isSnapshotRequested(space) ? "request" : "restore"; // The snapshot is meant to have the earlier files.
     }
     return dueTrigger(space, coverageOf(this.#deps, space), { nowMs: node.agreedWallMs(), intervalMs });
+  }
+
+  /** After a reboot, the engine can start later than this server. Cleaning up after a restore needs it. */
+  #awaitsEngine({ space_id }: Space): boolean {
+    const { ledger, drivers, clock } = this.#deps, engine = ledger.get(space_id)?.engine;
+    return engine !== undefined && !drivers.available.some(({ name }) => name === engine) &&
+      clock.monotonicMs() - this.#startedMs < ENGINE_WAIT_MS;
   }
 
   #awaitsSource(space: Space): boolean {
@@ -186,7 +196,9 @@ export class SnapshotController {
     await updateSpace(
       this.#deps.node,
       spaceId,
-      (current) => this.#hosted(spaceId) && endCancelled(current, this.#active.get(spaceId)?.trigger),
+      (current) =>
+        this.#hosted(spaceId) &&
+        endCancelled(current, this.#active.get(spaceId)?.trigger, this.#deps.node.agreedWallMs()),
     );
   }
 

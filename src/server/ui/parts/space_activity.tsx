@@ -23,6 +23,12 @@ const EVENTS: Readonly<Record<string, string>> = {
   "Space Setup": "retried its setup",
   "Space Rebuild": "rebuilt its dev container",
   "Space Move Cancel": "cancelled its move",
+  "Space Snapshot Cancel": "cancelled a snapshot",
+  "Space Restore Cancel": "cancelled a restore",
+  "Space Fork Cancel": "cancelled its fork",
+  "Space Recovery Cancel": "cancelled its recovery",
+  "Space Setup Cancel": "cancelled its setup",
+  "Space Rebuild Cancel": "cancelled its rebuild",
 };
 
 const ACCESSES: Readonly<Record<string, string>> = {
