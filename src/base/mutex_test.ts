@@ -14,3 +14,13 @@ Deno.test("a task waits for the previous one, and runs even if that one fails", 
   await assert.rejects(first, /failed/);
   assert.equal(await second, true);
 });
+
+Deno.test("a caller that gives up waiting for the lock does not hold up the next one", async () => {
+  const mutex = new Mutex(), never = new AbortController().signal, impatient = new AbortController();
+  const first = await mutex.lock(never), second = mutex.lock(impatient.signal), third = mutex.lock(never);
+  impatient.abort(new Error("cancelled"));
+  await assert.rejects(second, /cancelled/);
+  assert.equal(await Promise.race([third, setImmediate("waiting")]), "waiting");
+  first[Symbol.dispose]();
+  (await third)[Symbol.dispose]();
+});

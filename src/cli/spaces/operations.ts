@@ -57,7 +57,7 @@ export function waitCommand(io: Io): Command {
           return describeActivity(activity);
         },
       });
-      const { space: { state, reason }, operations } = activity;
+      const { space: { state, reason, host_state = "reachable" }, operations } = activity;
       if (json) printJson(io, { state, operations });
       if (!isIdle(activity)) {
         throw new CommandFailure(
@@ -66,7 +66,8 @@ export function waitCommand(io: Io): Command {
       }
       const relevant = operations.filter(({ kind, is_latest }) => is_latest || followed.has(kind));
       const failures = relevant.filter(({ phase }) => phase !== "done").map(({ message }) => message);
-      if (state === "failed" || (wasStarting && state === "stopped" && failures.length === 0)) {
+      if (host_state !== "reachable") failures.push(`Its host is ${host_state}, so its state is unknown`);
+      else if (state === "failed" || (wasStarting && state === "stopped" && failures.length === 0)) {
         failures.push(`The space is not running. ${reason || "It was stopped by another request"}`);
       }
       if (failures.length > 0) throw new CommandFailure(failures.map((line) => printable(`Space "${name}": ${line}`)));

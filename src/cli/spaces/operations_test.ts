@@ -47,6 +47,13 @@ Deno.test("wait reports an operation that has already failed, until something el
   assert.equal(await fixture.run("wait web"), '0 Space "web" is stopped\n');
 });
 
+Deno.test("without a reachable host, cancel returns once it has recorded the request, and wait fails", async () => {
+  await using fixture = await startFixture({ restore: RESTORE, node_id: "" });
+  assert.match(await fixture.run("cancel web"), /^0 Waiting for the space's host, which is unreachable, to cancel/);
+  await fixture.write(restoreIn("done"));
+  assert.match(await fixture.run("wait web"), /^1 .*Its host is unreachable/);
+});
+
 Deno.test("cancel waits for the host, and fails if the operation finishes first or there is none", async () => {
   await using fixture = await startFixture({ restore: RESTORE, ...restoreIn("restoring") });
   assert.equal(await fixture.run("cancel web --kind move"), '1 knot: Space "web" has no move in progress\n');

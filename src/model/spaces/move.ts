@@ -30,7 +30,7 @@ export const MoveFields = z.object({
   move_state: MoveState.optional().catch(undefined),
   /** The `sequence` of the last move after which the space has run at its target. */
   move_proven: z.number().optional().catch(undefined),
-  /** The last transfers that their source saw fail before the handover, so that their targets' copies are partial. */
+  /** The last attempts to copy the space that their source saw fail before the handover, so that their targets' copies are partial. */
   aborted_transfers: z.array(z.string()).optional().catch(undefined),
 });
 
