@@ -13,7 +13,8 @@ export const RUNNER_BASE_IMAGE = /^FROM (\S+)/m.exec(dockerfile)![1];
 export async function debianRoot(name: string, packages: readonly string[]): Promise<string> {
   const root = `${CACHE}/${name}`;
   await runShell(
-    `[ ! -d "$1" ] || exit 0
+    `mkdir -p "$(dirname "$1")"; exec 9>"$1.lock"; flock 9 # Test files run concurrently.
+    [ ! -d "$1" ] || exit 0
     rm -rf --one-file-system "$1.partial"; mkdir -p "$1.partial"
     mmdebstrap --variant=minbase --dpkgopt={force-unsafe-io,path-exclude=/usr/share/{doc,locale,man}/\\*} \\
       --include="$2" trixie "$1.partial"
@@ -32,7 +33,7 @@ export async function importRunnerBase({ host }: RealEngine): Promise<void> {
   const packages = /--no-install-recommends([^&]*)/.exec(dockerfile)![1].match(/[\w.-]+/g)!;
   const root = await debianRoot("runner", packages);
   await runShell(
-    `cd "$1"; : >etc/apt/sources.list
+    `exec 9>"$1.lock"; flock 9; cd "$1"; : >etc/apt/sources.list
     for user in dev root; do
       install -d -o 1000 tmp/devcontainercli-$user
       echo {} >tmp/devcontainercli-$user/control-manifest.json
