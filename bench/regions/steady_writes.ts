@@ -3,13 +3,11 @@ import { pause, systemClock } from "../../src/base/mod.ts";
 import { HttpConnection } from "../../tests/support/mod.ts";
 import type { NamespaceCluster } from "../../tests/support/netns/mod.ts";
 import { newName, VALUE } from "./stores.ts";
-import { oneWayMs } from "./world.ts";
 
 /** The steady rate of writes. */
 export const WRITES_PER_SECOND = 20;
-/** Pause between two reads of a write that has not arrived yet. It bounds the error of a sample. */
-const POLL_MS = 2;
-const ARRIVAL_TIMEOUT_MS = 30_000;
+/** The server responds as soon as it has the record, so nothing has to poll. */
+const READ_QUERY = "?wait=10s";
 
 /**
  * Writes in one region at a steady rate. Returns, for each write, the milliseconds from the time at which it was due
@@ -34,19 +32,17 @@ export async function timeUntilReadableEverywhere(
       assert.ok(status < 300, `A write was refused: ${status} ${body}`);
     }
   };
-  const read = async (connection: HttpConnection, reader: number) => {
+  const read = async (connection: HttpConnection) => {
     for (const written of writes) {
-      await pauseUntil(written.dueMs + oneWayMs(region, reader)); // Earlier reads would only add load.
-      while ((await connection.request("GET", `/api/templatevars/${written.name}`)).status !== 200) {
-        signal.throwIfAborted();
-        assert.ok(performance.now() - written.dueMs < ARRIVAL_TIMEOUT_MS, `${written.name} did not arrive`);
-        await pause(systemClock, POLL_MS);
-      }
+      signal.throwIfAborted();
+      await pauseUntil(written.dueMs);
+      const { status } = await connection.request("GET", `/api/templatevars/${written.name}${READ_QUERY}`);
+      assert.equal(status, 200, `${written.name} did not arrive`);
       written.readableAfterMs = Math.max(written.readableAfterMs, performance.now() - written.dueMs);
     }
   };
   await Promise.all(
-    connections.map((connection, index) => index === region ? write(connection) : read(connection, index)),
+    connections.map((connection, index) => index === region ? write(connection) : read(connection)),
   );
   return writes.map(({ readableAfterMs }) => readableAfterMs);
 }

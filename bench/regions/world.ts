@@ -6,11 +6,6 @@ export const REGIONS = ["Europe", "America", "Australia"] as const;
 /** Round-trip times in milliseconds, by the indexes of two regions. */
 const ROUND_TRIPS_MS = [[0, 80, 250], [80, 0, 150], [250, 150, 0]] as const;
 
-/** Returns the network's delay between two regions. */
-export function oneWayMs(from: number, to: number): number {
-  return ROUND_TRIPS_MS[from][to] / 2;
-}
-
 /** Returns the delay from a region to the one farthest from it. No write can be everywhere sooner. */
 export function longestOneWayMs(region: number): number {
   return Math.max(...ROUND_TRIPS_MS[region]) / 2;
