@@ -30,7 +30,10 @@ const EVERY_GRANT = "*";
 
 /** A set never shrinks. This leaves room for merges below the 5,000 elements at which a record cannot grow any more. */
 const REVOKED_MAX = 2_000;
+/** Revocations in the overflow register, which is about 30 kB of SSH fingerprints. */
 const OVERFLOW_MAX = 500;
+/** Grants that one flag names. The log has the others. */
+const WITHHELD_MAX = 50;
 /** With a field's name and an owner's ID, a grant of this length fits in a set element. */
 const GRANT_PATTERN = /^[ -~]{1,120}$/;
 
@@ -71,7 +74,7 @@ export function repairRevocations(state: RecordState): RecordState {
     const flagged = repairTimestamp(fields.get(WITHHELD_FIELD)?.timestamp ?? edited) ?? timestamp;
     fields.set(WITHHELD_FIELD, {
       timestamp: flagged > timestamp ? flagged : timestamp,
-      value: encodeValue([...others, ...revoked.map((grant) => ({ field, grant }))]),
+      value: encodeValue([...others, ...revoked.map((grant) => ({ field, grant }))].slice(-WITHHELD_MAX)),
     });
   }
   return { ...state, fields };
@@ -116,28 +119,43 @@ export function recordRevocations(
   { before, after }: { readonly before: RecordState; readonly after: RecordState },
   { timestamp, isReview }: { readonly timestamp: Timestamp; readonly isReview: boolean },
 ): RecordState {
-  const revocations = new Revocations(before), { lists, spent } = ACCESS_FIELDS[after.kind] ?? {};
-  if (lists === undefined) return after;
-  const isTransfer = after.fields.get("user_id") !== before.fields.get("user_id");
-  for (const [field, register] of after.fields) {
-    const isWritten = register !== before.fields.get(field);
-    if (!isWritten && !isTransfer) continue;
-    if (isWritten && namesField(spent, field)) revocations.revoke(`${field} ${readRegister(after, field)}`, timestamp);
+  const { lists, spent } = ACCESS_FIELDS[after.kind] ?? {};
+  if (lists === undefined && spent === undefined) return after;
+  const revocations = new Revocations(before);
+  const isWritten = (field: string) => after.fields.get(field) !== before.fields.get(field);
+  const isTransfer = isWritten("user_id");
+  for (const field of after.fields.keys().filter((field) => isTransfer || isWritten(field))) {
+    if (namesField(spent, field)) revocations.revoke(`${field} ${readRegister(after, field)}`, timestamp);
     const list = grantListOf(after.kind, field);
     if (list === undefined) continue;
-    if (isWritten) revocations.write(field, { timestamp, present: false });
-    const oldPrefix = prefixOf(before, field, list), prefix = prefixOf(after, field, list);
-    const had = grantsOf(before, field, list).map((grant) => oldPrefix + grant), grants = grantsOf(after, field, list);
-    const removed = had.filter((element) => !grants.some((grant) => prefix + grant === element));
-    const added = grants.filter((grant) => !had.includes(prefix + grant))
-      .flatMap((grant) => [grant, ...list.includes?.(grant) ?? []]);
+    const prefix = prefixOf(after, field, list), { removed, added } = compareLists({ before, after }, field, list);
+    if (isWritten(field)) revocations.write(field, { timestamp, present: false });
     if (isTransfer && list.isPerOwner) revocations.write(prefix + EVERY_GRANT, { timestamp, present: true });
-    if (isTransfer || !list.isPersonal) { for (const element of removed) revocations.revoke(element, timestamp); }
+    for (const element of list.isPersonal && !isTransfer ? [] : removed) revocations.revoke(element, timestamp);
     for (const grant of added) revocations.grant(prefix, grant, timestamp);
   }
   const state = revocations.storeIn(after, timestamp);
-  if ((!isReview && state === after) || parseWithheld(readRegister(state, WITHHELD_FIELD)).length === 0) return state;
+  const isFlagged = parseWithheld(readRegister(state, WITHHELD_FIELD)).length > 0;
+  // Editing a list counts as a review too.
+  if (!isFlagged || (!isReview && state === after)) return state;
   return { ...state, fields: new Map(state.fields).set(WITHHELD_FIELD, { timestamp, value: encodeValue([]) }) };
+}
+
+/** Returns the set elements of the grants that an update removed from a list, and the grants that it added. */
+function compareLists(
+  { before, after }: { readonly before: RecordState; readonly after: RecordState },
+  field: string,
+  list: GrantList,
+): { readonly removed: string[]; readonly added: string[] } {
+  const byElement = (state: RecordState) => {
+    const prefix = prefixOf(state, field, list);
+    return new Map(grantsOf(state, field, list).map((grant) => [prefix + grant, grant]));
+  };
+  const had = byElement(before), has = byElement(after);
+  return {
+    removed: [...had.keys()].filter((element) => !has.has(element)),
+    added: [...has].flatMap(([element, grant]) => had.has(element) ? [] : [grant, ...list.includes?.(grant) ?? []]),
+  };
 }
 
 /** A record's revocations, in its set and its overflow register. */

@@ -1,5 +1,13 @@
 import assert from "node:assert/strict";
-import { applyWrite, LOST_EDIT_KIND, packRecord, type RecordState } from "../records/mod.ts";
+import {
+  applyWrite,
+  decodeValue,
+  encodeValue,
+  formatTimestamp,
+  LOST_EDIT_KIND,
+  packRecord,
+  type RecordState,
+} from "../records/mod.ts";
 import { Delivery } from "./delivery.ts";
 import { Disk, group, NODE_ID, tombstone } from "../../../tests/support/in_process/commits_fixture.ts";
 import type { RecordKey } from "./record_table.ts";
@@ -87,4 +95,23 @@ Deno.test("Delivery stores the deletion of more large records than their history
   deliver(disk, packed(...ids.map((id) => group(id, "x".repeat(9 * 1024 * 1024)))));
   assert.equal(deliver(disk, packed(...ids.map((id) => tombstone(id, 2))))?.length, 8);
   assert.equal(disk.env.lines.filter((line) => line.includes("Cannot keep a replaced version")).length, 5);
+});
+
+Deno.test("Delivery stores the same repair of a revoked permission in either order, and logs it once", () => {
+  const author = { nodeId: NODE_ID, wallMs: 1 }, key = { kind: "role", id: "r" };
+  const created = applyWrite(undefined, { op: "create", ...key, fields: { permissions: [1, 2] } }, author);
+  assert(created.kind === "applied");
+  const revoked = applyWrite(created.state, { op: "update", ...key, fields: { permissions: [2] } }, author);
+  assert(revoked.kind === "applied");
+  const timestamp = formatTimestamp({ ms: 9, counter: 0, node: "4".repeat(32) });
+  const resent = { ...created.state, fields: new Map([["permissions", { timestamp, value: encodeValue([1, 2, 3]) }]]) };
+  const [first, second] = [[revoked.state, resent], [resent, revoked.state]].map((states) => {
+    const disk = new Disk();
+    for (const state of [...states, ...states]) deliver(disk, packed(state));
+    assert.equal(disk.env.lines.filter((line) => /older server.*stays revoked/.test(line)).length, 1);
+    return disk.table;
+  });
+  assert.deepEqual(first.packed("role", "r"), second.packed("role", "r"));
+  assert.deepEqual(decodeValue(first.state("role", "r")!.fields.get("permissions")!.value), [2, 3]);
+  assert.equal(first.view("role", "r")!.updatedAtMs, 9);
 });
