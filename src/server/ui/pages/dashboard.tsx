@@ -44,6 +44,7 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
     ...(principal.can(Permission.ViewClusterInfo) ? snapshotAlerts(site.node) : []),
     ...spaceProblems,
     ...conflictsOf(principal, site),
+    ...lostEditsOf(principal, site),
   ];
   const tiles = await tilesOf(principal, site, spaces, seesCluster ? clusterSummary(status) : undefined);
   const checks = [...(seesCluster ? clusterChecks(status) : []), { isOk: true, text: "No name conflicts" }];
@@ -134,6 +135,18 @@ function conflictsOf(principal: Principal, site: Site): Alert[] {
     }
   }
   return needs;
+}
+
+/** Returns alerts for lost edits that the user can review. */
+function lostEditsOf(principal: Principal, site: Site): Alert[] {
+  return managed(principal, site).flatMap(({ kind }) =>
+    site.resources.lostEdits.records(kind.records[0]).map(({ id, fields }): Alert => ({
+      tone: "warn",
+      title: `An edit of ${kind.one} ${fields.name} was lost`,
+      detail: "Two servers accepted edits of the same field, and the later one won. The other is in the history.",
+      step: { label: "Review", path: `/${kind.many}/${id}/history` },
+    }))
+  );
 }
 
 async function tilesOf(

@@ -12,6 +12,7 @@ Deno.test("a lost edit is flagged for managers, escaped, and restored only onto 
   const remote = { kind: "template_variable", id, fields: { value: "theirs" } };
   await loseEdit(fixture, remote, () => variables.update(OPERATOR, id, { value: "<b>mine</b>" }));
   assert.match(await text("/variables"), /Review a lost edit/);
+  assert.match(await text("/"), /An edit of variable motd was lost/);
   assert.match(await text(`${path}/edit`), /Review the lost edit/);
   const [, address] = /href="([^"]+)">Compare and restore/.exec(await text(`${path}/history`))!;
   const page = await text(address);
