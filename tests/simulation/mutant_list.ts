@@ -136,7 +136,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "sessions purged by the local clock",
     patches: [{
-      file: "src/cluster/replication/sessions.ts",
+      file: "src/cluster/replication/sign_in_session_purger.ts",
       pattern: /const agreedMs = agreedWallMs\(this\.env\.now\.wallMs, this\.peers\);/,
       replacement: "const agreedMs = this.env.now.wallMs;",
     }],

@@ -6,5 +6,5 @@ export type * from "./effect.ts";
 export { REPLICATION_MESSAGES, type ReplicationMessage } from "./message.ts";
 export { type RecordKey, RecordTable } from "./record_table.ts";
 export { Replication, type ReplicationOptions } from "./replication.ts";
-export { agreedWallMs } from "./sessions.ts";
+export { agreedWallMs } from "./sign_in_session_purger.ts";
 export type { JoinCheck } from "./joining.ts";

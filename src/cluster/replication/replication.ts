@@ -19,7 +19,7 @@ import type { ReplicationMessage, TurnMessage } from "./message.ts";
 import { Peers } from "./peers.ts";
 import { Pusher } from "./pusher.ts";
 import type { RecordKey, RecordTable } from "./record_table.ts";
-import { Sessions } from "./sessions.ts";
+import { SignInSessionPurger } from "./sign_in_session_purger.ts";
 import { StaleRecords } from "./stale_records.ts";
 import { SyncWatch } from "./sync_watch.ts";
 
@@ -51,7 +51,7 @@ export class Replication {
   readonly #comparisons: Comparisons;
   readonly #copies: Copies;
   readonly #pusher: Pusher;
-  readonly #sessions: Sessions;
+  readonly #purger: SignInSessionPurger;
   #changedMs = -Infinity;
   /** Set after a start or disk recovery, when no push will deliver the missed records. */
   #isBehind = true;
@@ -70,13 +70,13 @@ export class Replication {
     this.joining = new Joining(env, membership, this.peers, this.commits, options, options.checkJoin);
     this.#copies = new Copies(env);
     this.#pusher = new Pusher(env, table, this.peers, this.#copies, packetBytesMax);
-    this.#sessions = new Sessions(env, table, this.peers, this.commits);
+    this.#purger = new SignInSessionPurger(env, table, this.peers, this.commits);
     this.#comparisons = new Comparisons(env, table, this.peers, (partner) => this.#syncCompleted(partner));
   }
 
   start(): void {
     this.joining.start();
-    this.#sessions.purge();
+    this.#purger.purge();
   }
 
   /** Rejects further writes and messages, and completes the writes that wait for replicas. */
@@ -178,8 +178,8 @@ export class Replication {
     // The member may be reachable by UDP only. If a stream opens, its ack leads back here.
     if (!this.membership.contact(id).hasStream) return this.membership.ping(id, "stream");
     this.syncs.backOff(id, nowMs);
-    const day = Math.max(this.#sessions.fromDay, status.sessionsFrom);
-    const from = (recordKind: RecordKind) => recordKind === "session" ? this.#sessions.firstId(day) : "";
+    const day = Math.max(this.#purger.fromDay, status.sessionsFrom);
+    const from = (recordKind: RecordKind) => recordKind === "session" ? this.#purger.firstId(day) : "";
     this.#comparisons.begin(id, kinds.map((recordKind) => ({ recordKind, from: from(recordKind) })));
   }
 
@@ -215,8 +215,8 @@ export class Replication {
   /** The replication fields of this server's status. */
   get status(): Pick<Status, "digests" | "recordCount" | "sessionsFrom"> {
     const digests = this.table.sharedKinds.slice(0, DIGESTS_MAX)
-      .map((recordKind) => ({ recordKind, digest: this.#digest(recordKind, this.#sessions.fromDay) }));
-    return { digests, recordCount: this.table.size, sessionsFrom: this.#sessions.fromDay };
+      .map((recordKind) => ({ recordKind, digest: this.#digest(recordKind, this.#purger.fromDay) }));
+    return { digests, recordCount: this.table.size, sessionsFrom: this.#purger.fromDay };
   }
 
   /** Progress of the initial sync: the local record count, and the highest count that a peer has reported. */
@@ -287,7 +287,7 @@ export class Replication {
         this.#clearStale();
         return true;
       case "sessions":
-        this.#sessions.purge();
+        this.#purger.purge();
         return true;
       case "join":
         this.joining.checkPeers();
@@ -310,7 +310,7 @@ export class Replication {
       const batch = records.slice(part * DELIVERED_MAX, (part + 1) * DELIVERED_MAX);
       const delivery: Delivery = new Delivery(this.env, from, batch, {
         nodeId: this.options.nodeId,
-        isPurged: ({ kind, id }) => kind === "session" && id < this.#sessions.firstId(),
+        isPurged: ({ kind, id }) => kind === "session" && id < this.#purger.firstId(),
         ended: (delivered) => {
           if (delivered === undefined) {
             isComplete = false;
@@ -333,7 +333,7 @@ export class Replication {
     const differing = new Map<RecordKind, string>();
     for (const recordKind of new Set([...this.table.sharedKinds, ...digests.keys()])) {
       // The peer's digest covers sessions that were purged here, so only the peer can detect a difference.
-      if (recordKind === "session" && status.sessionsFrom < this.#sessions.fromDay) continue;
+      if (recordKind === "session" && status.sessionsFrom < this.#purger.fromDay) continue;
       const theirs = digests.get(recordKind) ?? EMPTY_DIGEST, ours = this.#digest(recordKind, status.sessionsFrom);
       if (theirs !== ours) differing.set(recordKind, theirs + ours);
     }
@@ -342,7 +342,7 @@ export class Replication {
 
   /** Computes the digest of a kind. For sessions, it starts at the day `sessionsFrom`. */
   #digest(recordKind: RecordKind, sessionsFrom: number): string {
-    const from = recordKind === "session" ? this.#sessions.firstId(sessionsFrom) : "";
+    const from = recordKind === "session" ? this.#purger.firstId(sessionsFrom) : "";
     return formatDigest(this.table.index(recordKind).digest(from));
   }
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { packRecord, recordId } from "../records/mod.ts";
 import { Disk, group, WALL_MS } from "../../../tests/support/in_process/commits_fixture.ts";
 import type { Peers } from "./peers.ts";
-import { agreedWallMs, Sessions } from "./sessions.ts";
+import { agreedWallMs, SignInSessionPurger } from "./sign_in_session_purger.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -32,17 +32,17 @@ function agesLeft(clocks: Pick<Peers, "isAlone" | "clockOffsetsMs">): number[] {
     const state = { ...group(id, "x"), kind: "session", ...deletedAt };
     disk.table.apply({ kind: "session", id, before: undefined, after: { state, packed: packRecord(state) } });
   }
-  new Sessions(disk.env, disk.table, { ...clocks, clusterId: "ours" } as Peers, disk.commits).purge();
+  new SignInSessionPurger(disk.env, disk.table, { ...clocks, clusterId: "ours" } as Peers, disk.commits).purge();
   disk.settle();
   return ages.filter((_, at) => disk.table.packed("session", ids[at]) !== undefined);
 }
 
-Deno.test("Sessions purges sessions and their tombstones after 31 days", () => {
+Deno.test("SignInSessionPurger purges sessions and their tombstones after 31 days", () => {
   assert.deepEqual(agesLeft({ isAlone: true, clockOffsetsMs: [] }), [10, 30]);
   assert.deepEqual(agesLeft({ isAlone: false, clockOffsetsMs: [0] }), [10, 30]);
 });
 
-Deno.test("Sessions purges only by the agreed time", () => {
+Deno.test("SignInSessionPurger purges only by the agreed time", () => {
   assert.deepEqual(agesLeft({ isAlone: false, clockOffsetsMs: [-90 * DAY_MS] }), [10, 30, 32, 40]);
   assert.deepEqual(agesLeft({ isAlone: false, clockOffsetsMs: [-20 * DAY_MS, -20 * DAY_MS, -20 * DAY_MS] }), [
     10,
@@ -53,9 +53,9 @@ Deno.test("Sessions purges only by the agreed time", () => {
   assert.deepEqual(agesLeft({ isAlone: false, clockOffsetsMs: [5 * DAY_MS, 5 * DAY_MS] }), [10]);
 });
 
-Deno.test("Sessions does not trust the clock of an empty server that has no peers yet", () => {
+Deno.test("SignInSessionPurger does not trust the clock of an empty server that has no peers yet", () => {
   const disk = new Disk();
-  const sessions = new Sessions(
+  const sessions = new SignInSessionPurger(
     disk.env,
     disk.table,
     { isAlone: true, clockOffsetsMs: [] } as unknown as Peers,

@@ -6,7 +6,7 @@ import type { Peers } from "./peers.ts";
 import type { RecordTable } from "./record_table.ts";
 
 const DAY_MS = 86_400_000;
-/** Sessions last at most 30 days. The extra day ensures that no server accepts one that others have purged. */
+/** Sign-in sessions last at most 30 days. The extra day ensures that no server accepts one that others have purged. */
 const RETENTION_DAYS = 31;
 /** Maximum offset between clocks that agree. */
 const CLOCK_TOLERANCE_MS = 60_000;
@@ -16,10 +16,10 @@ const PURGE_INTERVAL_MS = 60_000;
 const PURGE_BATCH_SIZE = 400;
 
 /**
- * Purges sessions, the only kind whose tombstones expire. IDs encode their creation time, so each server drops a
+ * Purges sign-in sessions, the only kind whose tombstones expire. IDs encode their creation time, so each server drops a
  * session after 31 days without coordination. It requires a time that two servers agree on, unless it is alone.
  */
-export class Sessions {
+export class SignInSessionPurger {
   #fromDay = 0;
 
   constructor(
