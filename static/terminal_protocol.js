@@ -25,8 +25,8 @@
  */
 
 /**
- * `taken`: another client has attached to the session.
- * @typedef {{ type: "exited", exit_code: number | null } | { type: "refused", reason: string }
+ * `taken`: another client has attached to the session. `code` is an error code of the API.
+ * @typedef {{ type: "exited", exit_code: number | null } | { type: "refused", reason: string, code?: string }
  *   | { type: "taken" }} TerminalEnd
  */
 

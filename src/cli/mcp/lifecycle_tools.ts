@@ -51,9 +51,9 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
     input: { search: z.string().default("").describe("Text in the name, description or repository") },
     async run({ search }, { remote, output }) {
       const errorPrefix = "Cannot list spaces";
-      const { user_id } = await remote.read({ path: "/api/users/whoami", errorPrefix });
-      const query = new URLSearchParams({ all_zones: "true", user_id: String(user_id), q: search });
-      const spaces = rowsOf(await remote.read({ path: `/api/spaces?${query}`, errorPrefix }));
+      const { user_id } = await remote.request("GET /api/users/whoami", { errorPrefix });
+      const query = { all_zones: "true", user_id, q: search };
+      const { spaces } = await remote.request("GET /api/spaces", { query, errorPrefix });
       output.append(JSON.stringify(spaces.map((one) => pick(one, LISTED_FIELDS))));
     },
   }),

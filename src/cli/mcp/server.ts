@@ -7,7 +7,6 @@ import product from "../../../deno.json" with { type: "json" };
 import { remoteOf } from "../client/remote.ts";
 import { readable } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { addressOf } from "../spaces/space.ts";
 import { BoundedText } from "./bounded_text.ts";
 import { FILE_TOOLS } from "./file_tools.ts";
 import { LIFECYCLE_TOOLS } from "./lifecycle_tools.ts";
@@ -32,7 +31,7 @@ export async function serveMcp(io: Io, { isReadOnly, space: name }: McpOptions):
   // By ID, so that a later space of the same name stays out of reach.
   const space = name === undefined
     ? undefined
-    : String((await remote.read({ path: addressOf(name), errorPrefix: `Cannot use space "${name}"` })).space_id);
+    : (await remote.request("GET /api/spaces/:id", { id: name, errorPrefix: `Cannot use space "${name}"` })).space_id;
   const input = Readable.from(io.inputBytes(), { objectMode: false });
   const output = new Writable({
     write(chunk: Uint8Array, _encoding, done) {

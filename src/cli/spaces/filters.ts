@@ -1,7 +1,8 @@
 import type { Command } from "commander";
-import { type Fields, remoteOf, rowsOf } from "../client/remote.ts";
+import { remoteOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
+import type { ListedSpace } from "./space.ts";
 
 /** The options that select spaces. */
 export interface FilterOptions {
@@ -45,15 +46,15 @@ export function filterOf(options: FilterOptions): Record<string, string> {
 export async function findSpaces(
   io: Io,
   { user, allUsers, ...options }: FilterOptions,
-): Promise<{ user_id: unknown; spaces: readonly Fields[] }> {
+): Promise<{ user_id: string; spaces: readonly ListedSpace[] }> {
   const errorPrefix = "Cannot list spaces", filter = filterOf(options), isFiltered = Object.keys(filter).length > 0;
   if (allUsers && user !== undefined) throw new CommandFailure(`${errorPrefix}: give --user or --all-users`, "usage");
   const remote = remoteOf(io);
   const path = user === undefined ? "/api/users/whoami" : `/api/users/${encodeURIComponent(user)}`;
-  const { user_id } = await remote.read({ path, errorPrefix });
+  const { user_id } = await remote.read<{ user_id: string }>({ path, errorPrefix });
   const list = (more: Record<string, string>) =>
-    remote.read({ path: `/api/spaces?${new URLSearchParams({ all_zones: "true", ...filter, ...more })}`, errorPrefix });
-  const spaces = rowsOf(await list(allUsers ? {} : { user_id: String(user_id) }));
+    remote.request("GET /api/spaces", { query: { all_zones: "true", ...filter, ...more }, errorPrefix });
+  const { spaces } = await list(allUsers ? {} : { user_id });
   if (isFiltered && spaces.some((space) => !("last_used_at" in space))) {
     throw new CommandFailure(`${errorPrefix}: the server needs knot 0.4 or later to apply filters`);
   }
@@ -62,7 +63,7 @@ export async function findSpaces(
   }
   if (isFiltered && !allUsers && user === undefined) {
     // An admin who checks a rollout must not mistake their own list for everyone's.
-    const others = Number((await list({ limit: "1" })).count) - spaces.length;
+    const others = (await list({ limit: "1" })).count - spaces.length;
     if (others > 0) io.stderr(`Matching spaces of other users: ${others}. Add --all-users to list them\n`);
   }
   return { user_id, spaces };

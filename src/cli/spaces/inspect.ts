@@ -5,7 +5,7 @@ import { printJson } from "../io/print_json.ts";
 import { type Fields, remoteOf } from "../client/remote.ts";
 import { tableOf, timeCell } from "../io/table.ts";
 import { addFilterOptions, type FilterOptions, findSpaces } from "./filters.ts";
-import { addressOf, qualifiedNameOf } from "./space.ts";
+import { type AnySpace, qualifiedNameOf, type SpaceDetails } from "./space.ts";
 import { warnOfVolumeLoss } from "./volume_loss.ts";
 import { recoveryHint, serverCell, stateCell } from "./host_state.ts";
 import { serviceRows } from "./services.ts";
@@ -37,7 +37,7 @@ export function listCommand(io: Io): Command {
           serverCell(space),
           savedCell(space),
           updateCell(space),
-          timeCell(String(space.last_used_at ?? "")),
+          timeCell(space.last_used_at ?? ""),
           hasOwner ? space.description : `Space "${space.name}" of a deleted user`,
         ].map(String);
       });
@@ -59,17 +59,17 @@ export function showCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .option("--json", "print the API response as JSON")
     .action(async (name: string, { json }: Output) => {
-      const space = await remoteOf(io).read({
-        path: addressOf(name),
+      const space = await remoteOf(io).request("GET /api/spaces/:id", {
+        id: name,
         errorPrefix: `Cannot show space "${name}"`,
       });
       if (json) return printJson(io, space);
       warnOfVolumeLoss(io, space);
       const shown = ["name", "state", "reason", "template_name", "zone", "node_hostname", "description", "started_at"];
-      const { reason = space.reason } = Object(space.status);
+      const reason = space.status?.reason ?? space.reason;
       const cells: Fields = { ...space, state: stateCell(space), reason, node_hostname: serverCell(space) };
       const rows = shown.map((field) => [`${field}:`, timeCell(String(cells[field] ?? ""))]);
-      const { status = "none", error } = Object(space.setup);
+      const { status = "none", error } = space.setup ?? {};
       if (space.repo) rows.push(["repo:", `${space.repo} ${space.branch}`.trim()]);
       if (status !== "none") rows.push(["setup:", error ? `${status}: ${error}` : status]);
       io.stdout(
@@ -79,17 +79,17 @@ export function showCommand(io: Io): Command {
 }
 
 /** Lists the conditions that may need the user's attention. */
-function noticeRows(space: Fields, name: string): string[][] {
-  const hasProblem = ["warning", "error"].includes(Object(space.status).severity);
+function noticeRows(space: SpaceDetails, name: string): string[][] {
+  const hasProblem = ["warning", "error"].includes(space.status?.severity);
   const notices = {
     health: space.health_known && (!space.healthy ? "unhealthy" : hasProblem ? "the check passes" : "healthy"),
     update: space.update_available && `${updateCell(space)}: run knot spaces update ${name}`,
     update_failed: space.update_failed,
-    last_used_at: space.last_used_at && timeCell(String(space.last_used_at)),
-    idle_stop_at: space.idle_stop_at && timeCell(String(space.idle_stop_at)),
+    last_used_at: space.last_used_at && timeCell(space.last_used_at),
+    idle_stop_at: space.idle_stop_at && timeCell(space.idle_stop_at),
     last_snapshot: savedCell(space),
     snapshot_warning: space.snapshot_warning,
-    volume_loss: Object(space.volume_loss).message,
+    volume_loss: space.volume_loss?.message,
     recovered: space.recovery_notice,
     recovery: recoveryHint(space, name),
     host_warning: space.host_warning,
@@ -98,18 +98,18 @@ function noticeRows(space: Fields, name: string): string[][] {
   return Object.entries(notices).filter(([, text]) => text).map(([label, text]) => [`${label}:`, String(text)]);
 }
 
-function updateCell({ update_required, update_available }: Fields): string {
+function updateCell({ update_required, update_available }: AnySpace): string {
   return update_required ? "required" : update_available ? "available" : "";
 }
 
 /** Formats the time of a space's last snapshot. Servers without snapshots omit the field. */
-function savedCell({ last_snapshot_at: savedAt }: Fields): string {
-  return savedAt ? timeCell(String(savedAt)) : "no backup";
+function savedCell({ last_snapshot_at: savedAt }: AnySpace): string {
+  return savedAt ? timeCell(savedAt) : "no backup";
 }
 
 /** Formats published ports as `docker ps` does. Servers that run 0.2 report none. */
-function portRows(ports: unknown): string[][] {
-  return (Array.isArray(ports) ? ports : []).map((
+function portRows(ports: SpaceDetails["published_ports"] = []): string[][] {
+  return ports.map((
     { host_ip, host_port, container_port, protocol },
   ) => ["port:", `${host_ip || "0.0.0.0"}:${host_port}->${container_port}/${protocol}`]);
 }

@@ -1,12 +1,14 @@
 import { printable } from "../../base/mod.ts";
-import { type Fields, remoteOf } from "../client/remote.ts";
+import { remoteOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
+import type { SpaceDetails } from "./space.ts";
 
 /** Formats the services of a space for `knot spaces show`. */
-export function serviceRows({ services }: Fields): string[][] {
-  const describe = ({ name, image, state, reason }: Fields) => `${name} (${image}) ${state}${reason && `: ${reason}`}`;
-  return (Array.isArray(services) ? services : []).map((service) => ["service:", printable(describe(service))]);
+export function serviceRows({ services = [] }: SpaceDetails): string[][] {
+  return services.map((
+    { name, image, state, reason },
+  ) => ["service:", printable(`${name} (${image}) ${state}${reason && `: ${reason}`}`)]);
 }
 
 /** Rejects `--service` on an older server, which would ignore it and use the space's own container. */

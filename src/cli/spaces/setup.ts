@@ -7,19 +7,6 @@ import { jsonLines, safeForTerminal } from "./output.ts";
 import { addressOf } from "./space.ts";
 import { follow } from "./progress.ts";
 
-interface SpaceWithSetup {
-  readonly state: string;
-  /** Absent from servers of version 0.2. */
-  readonly setup?: {
-    readonly status: string;
-    readonly error: string;
-    readonly first_error?: string;
-    readonly step?: string;
-    readonly devcontainer_step?: string;
-  };
-  readonly update_available?: boolean;
-}
-
 /** `knot spaces setup`. */
 export function setupCommand(io: Io): Command {
   return new Command("setup")
@@ -59,7 +46,7 @@ export function rebuildCommand(io: Io): Command {
         json: { no_cache: !cache },
         errorPrefix,
       });
-      const space = await remote.read<SpaceWithSetup>({ path: addressOf(name), errorPrefix });
+      const space = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
       if (space.update_available) {
         io.stderr(`knot: warning: changes to the space's fields or template need knot spaces update ${name} first\n`);
       }
@@ -76,12 +63,10 @@ export function gitKeyCommand(io: Io): Command {
     .description("print the public SSH key with which your spaces reach private repositories")
     .option("--rotate", "replace the key with a new one first")
     .action(async ({ rotate }: { rotate?: true }) => {
-      const { public_key } = await remoteOf(io).read({
-        method: rotate ? "POST" : "GET",
-        path: "/api/users/whoami/git-key",
+      const { public_key } = await remoteOf(io).request(`${rotate ? "POST" : "GET"} /api/users/whoami/git-key`, {
         errorPrefix: "Cannot get your Git key",
       });
-      io.stdout(`${printable(String(public_key))}\n`);
+      io.stdout(`${printable(public_key)}\n`);
     });
 }
 
@@ -98,11 +83,11 @@ export async function followSetup(
 ): Promise<string> {
   const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
   const waitWhile = async (status: string) => {
-    const { setup = { status: "none", error: "" } } = await follow(io, {
-      read: () => remote.read<SpaceWithSetup>({ path, errorPrefix }),
+    const { setup } = await follow(io, {
+      read: () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix }),
       isEnded: ({ state, setup }) => setup?.status !== status || !["starting", "running"].includes(state),
     });
-    return setup;
+    return setup ?? { status: "none" }; // Servers that run 0.2 report no setup.
   };
   const { status: first } = await waitWhile("pending");
   if (first === "none" || first === "pending") return first;

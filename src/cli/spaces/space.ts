@@ -1,7 +1,7 @@
 import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { type Fields, type Remote, remoteOf, type ResponseOf } from "../client/remote.ts";
+import { type Remote, remoteOf, type ResponseOf } from "../client/remote.ts";
 import { poll } from "./progress.ts";
 
 /** Allows pulling a multi-gigabyte image over a slow connection. */
@@ -64,6 +64,8 @@ function describeWait({ node_hostname }: SpaceDetails): string {
 }
 
 /** Returns the name that addresses another user's space: `OWNER--NAME`, or the ID if the owner was deleted. */
-export function qualifiedNameOf({ space_id, name, username }: Fields): string {
-  return username ? `${username}--${name}` : String(space_id);
+export function qualifiedNameOf(
+  { space_id, name, username }: Pick<AnySpace, "space_id" | "name" | "username">,
+): string {
+  return username ? `${username}--${name}` : space_id;
 }

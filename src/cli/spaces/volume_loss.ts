@@ -1,9 +1,9 @@
 import { Command } from "commander";
 import { printable } from "../../base/mod.ts";
-import { type Fields, remoteOf } from "../client/remote.ts";
+import { remoteOf } from "../client/remote.ts";
 import type { Io } from "../io/io.ts";
 import { timeCell } from "../io/table.ts";
-import { addressOf } from "./space.ts";
+import { addressOf, type AnySpace } from "./space.ts";
 
 /** Creates `knot spaces dismiss-loss`. */
 export function dismissLossCommand(io: Io): Command {
@@ -22,9 +22,10 @@ export function dismissLossCommand(io: Io): Command {
 }
 
 /** Warns on standard error about each of the spaces that reports lost volumes, and says what to do. */
-export function warnOfVolumeLoss(io: Io, ...spaces: readonly Fields[]): void {
-  for (const { name, space_id, volume_loss, last_snapshot_at } of spaces.filter(({ volume_loss }) => volume_loss)) {
-    const { message, detected_at } = Object(volume_loss);
+export function warnOfVolumeLoss(io: Io, ...spaces: readonly AnySpace[]): void {
+  for (const { name, space_id, volume_loss, last_snapshot_at } of spaces) {
+    if (!volume_loss) continue;
+    const { message, detected_at } = volume_loss;
     const lines = [
       `Warning: space "${name}" has lost files. ${message}`,
       last_snapshot_at

@@ -39,7 +39,7 @@ export function checkAction(deps: AdmissionDeps, space: Space, action: Lifecycle
     return { kind: "wrong_state", code: "space_running", reason: "The space is already running" };
   }
   const { blocked, schedule } = policies.of(space);
-  if (blocked !== undefined) return { kind: "wrong_state", reason: blocked };
+  if (blocked !== undefined) return { kind: "wrong_state", code: "start_blocked", reason: blocked };
   if (!schedule.isOpen && space.node_id === node.status().nodeId) { // Another host may be in another time zone.
     return {
       kind: "unavailable",

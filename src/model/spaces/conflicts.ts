@@ -9,7 +9,7 @@ import { type Space, spaceOf } from "./space.ts";
 /**
  * Something that a user does to a space. `start` includes restarts, and `relocate` is a change of its template or server.
  * `snapshot` includes a fork of its current files. `write_files` is `knot spaces cp`, imports and the file API. `shell`
- * is every way to run a program: commands, terminals, SSH and the browser editor. `sftp` is a session within SSH.
+ * is every way to run a program: commands, terminals, SSH and the browser editor. `sftp` is file access within SSH.
  */
 export type Access =
   | "start"

@@ -129,7 +129,7 @@ Deno.test("spaces stop when their owner is deactivated or deleted, and do not st
     const { phase, reason: shown } = server.space(id)!.state!;
     assert.deepEqual([phase, shown], ["stopped", reason]);
     const rejected = await server.during(server.spaces.service.act(OPERATOR, id, "start"));
-    assert.deepEqual(rejected, { kind: "wrong_state", reason });
+    assert.deepEqual(rejected, { kind: "wrong_state", code: "start_blocked", reason });
   }
 });
 

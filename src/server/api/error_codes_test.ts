@@ -19,6 +19,7 @@ Deno.test("errors that share a status have different codes", async () => {
     ["ann DELETE /api/spaces/up", "423 space_running"],
     ["ann POST /api/spaces/down/stop", "423 space_not_running"],
     ["ann POST /api/spaces/old/start", "423 update_required"],
+    ["ann POST /api/spaces/up/rebuild", "423 no_dev_container", {}],
     ["root DELETE /api/templates/box", "423 in_use"],
     ["ann GET /api/spaces/missing", "404 not_found"],
     ["ann GET /api/spaces/up/missing", "404 route_not_found"],

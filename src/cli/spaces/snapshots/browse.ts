@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { formatBytes, printable } from "../../../base/mod.ts";
-import type { SnapshotInfo, SnapshotList, SnapshotListing } from "../../../runtime/snapshots/mod.ts";
-import { remoteOf } from "../../client/remote.ts";
+import type { SnapshotInfo } from "../../../runtime/snapshots/mod.ts";
+import { remoteOf, type ResponseOf } from "../../client/remote.ts";
 import { CommandFailure } from "../../failure.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
@@ -52,22 +52,19 @@ export function describeConsistency({ consistency, is_complete }: SnapshotInfo):
 
 async function listSnapshots(io: Io, name: string, { json }: BrowseOptions): Promise<void> {
   const remote = remoteOf(io), errorPrefix = `Cannot list the snapshots of space "${name}"`;
-  const { snapshots, warnings } = await remote.read<SnapshotList>({
-    path: `${addressOf(name)}/snapshots`,
-    errorPrefix,
-  });
+  const { snapshots, warnings } = await remote.request("GET /api/spaces/:id/snapshots", { id: name, errorPrefix });
   if (snapshots.length === 0 && warnings.length > 0) {
     throw new CommandFailure([errorPrefix, ...warnings].map(printable));
   }
   for (const warning of warnings) io.stderr(`Warning: ${printable(warning)}\n`);
   if (json) return printJson(io, snapshots);
-  const { snapshot_warning, volume_loss } = await remote.read({ path: addressOf(name), errorPrefix });
+  const { snapshot_warning, volume_loss } = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
   if (snapshots.length === 0) {
     const advice = snapshot_warning || `Take one with knot spaces snapshot ${name}`;
     return io.stdout(`${printable(`Space "${name}" has no snapshots. ${advice}`)}\n`);
   }
   // Snapshot times can lack the fraction of a second. Without a loss this is NaN, which no time reaches.
-  const lostAtMs = Math.floor(Date.parse(Object(volume_loss).detected_at) / 1_000) * 1_000;
+  const lostAtMs = Math.floor(Date.parse(volume_loss?.detected_at ?? "") / 1_000) * 1_000;
   const rows = snapshots.map((snapshot) => {
     const { snapshot_id, created_at, trigger, files, bytes, directories } = snapshot;
     return [
@@ -87,7 +84,7 @@ async function listSnapshots(io: Io, name: string, { json }: BrowseOptions): Pro
 
 async function listFiles(io: Io, name: string, options: BrowseOptions): Promise<void> {
   const errorPrefix = `Cannot browse the snapshot of space "${name}"`;
-  const listing = await remoteOf(io).read<SnapshotListing>({
+  const listing = await remoteOf(io).read<ResponseOf<"GET /api/spaces/:id/snapshots/:snapshot/files">>({
     path: routeOf(name, "files", options),
     errorPrefix,
     isStream: true,

@@ -12,6 +12,7 @@ import {
   type TerminalAttachment,
   type TerminalRequest,
 } from "../../../runtime/connect/mod.ts";
+import { connectionError } from "../spaces/connection.ts";
 
 /** Limit of the socket's send buffer. Upstream's clients acknowledge nothing, and other clients are untrusted. */
 const BUFFERED_BYTES_MAX = 256 * 1024;
@@ -77,9 +78,9 @@ export class TerminalSocket {
 
   /** Reports a permanent error. After a temporary one the socket just closes, and the client reconnects. */
   #fail(error: unknown): void {
-    const { code, message } = ConnectError.from(this.#options.connection.closed.reason ?? error);
+    const failure = ConnectError.from(this.#options.connection.closed.reason ?? error), { code } = failure;
     if (code === "closed" || (code === "unavailable" && this.#isResumable)) return;
-    this.#sendMessage({ type: "refused", reason: message });
+    this.#sendMessage({ type: "refused", reason: failure.message, code: connectionError(failure).code });
   }
 
   async #sendOutput(bytes: Uint8Array): Promise<void> {
