@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import { until } from "../support/mod.ts";
 import { takeSnapshot } from "../support/engines/snapshots.ts";
-import { DEADLINE_MS } from "../support/engines/ssh_client.ts";
+import { DEADLINE_MS, Workstation } from "../support/engines/ssh_client.ts";
 import { manifest, requestMove, shell, SPACE_PATH } from "./move/space.ts";
 import { REWRITE_LARGE_FILE, startOperationsFixture } from "./operations/fixture.ts";
 
@@ -18,6 +18,9 @@ Deno.test("every kind of operation can be followed from another server, be cance
     await untilPhase(space, kind, "cancelled");
     gate.release();
   };
+  await using machine = await Workstation.create(api);
+  await api.request("PUT", `/api/templates/${(await api.get(SPACE_PATH)).template_id}`, { with_ssh: true });
+  await machine.run("knot ssh-config update --key .ssh/id_ed25519.pub");
   let files = saved, volumes: string[] = [];
   const step = (title: string, body: () => Promise<void>) =>
     t.step(title, async () => {
@@ -53,8 +56,11 @@ Deno.test("every kind of operation can be followed from another server, be cance
       timeout: 600,
     });
     await until("The command runs", DEADLINE_MS, () => shell(api, "ls /tmp/begun"));
+    await using ssh = machine.start("ssh knot.shop 'echo begun; sleep 600'");
+    await ssh.waitForOutput(/begun/);
     await gate.stall(restore);
     assert.match(JSON.stringify((await command).body), /is being restored/);
+    assert.match((await ssh.finished).stderr, /is being restored/);
     const follower = cli("spaces wait shop");
     const copied = await cli(`spaces cp ${import.meta.filename} shop:/work/`, { binary: oldBinary });
     assert.deepEqual([copied.code, /is being restored/.test(copied.stderr)], [1, true], copied.stderr);
@@ -75,6 +81,8 @@ Deno.test("every kind of operation can be followed from another server, be cance
   await step("the restore of a path is cancelled until it overwrites, and can be undone after a crash", async () => {
     const restorePath = () => restore({ path: "/work/random" });
     await gate.stall(restorePath);
+    const { stdout, stderr } = await machine.attempt("scp .ssh/config knot.shop:/work/; ssh knot.shop ls /work/config");
+    assert.match(stdout + stderr, /is being restored.*No such file/s);
     await cancel("shop", "restore");
     await assertFiles(files, "au");
 
@@ -86,7 +94,7 @@ Deno.test("every kind of operation can be followed from another server, be cance
       async () => !(await operationOf("shop", "restore")).can_cancel,
     );
     const { body } = await api.request("DELETE", `${SPACE_PATH}/operations/${restore_id}`);
-    assert.match(body.error, /has passed the point at which it can be cancelled/);
+    assert.match(`${body.code}: ${body.error}`, /^not_cancellable: .* has passed the point/);
     await crash(0);
     assert.match((await untilPhase("shop", "restore", "failed")).reason, /may have been overwritten.*undo/);
     await untilClean(volumes);

@@ -72,6 +72,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "engines",
     tier: "system",
+    nightly: ["operations"],
     needs: [...ENGINES, ...NAMESPACES, "chromium", "code-server", "restic", "ssh", "rsync", "git", "vite"],
   },
   { name: "spaces", tier: "system", needs: ENGINES },

@@ -3,6 +3,7 @@ import { type ByteStream, EndpointStream } from "../../channels/mod.ts";
 import {
   authenticate,
   loadLibrary,
+  SftpGate,
   SshConnection,
   type SshLibrary,
   SshTransport,
@@ -38,12 +39,13 @@ async function logIn(
     loginsFor: (_username, fingerprint) => keys.filter((key) => key.fingerprint === fingerprint && !key.problem),
   });
   if (!proven) return;
-  const warnings: string[] = [];
+  const warnings: string[] = [], sftp = new SftpGate();
   let connection: SshConnection | undefined = undefined;
   const session = dialer.start({
     key: proven.fingerprint,
     probe: () => transport.ping(),
     onResume: () => connection?.reportResume(space),
+    onSftpConflict: (reason) => sftp.block(reason),
     onText({ type, text }) {
       if (type === "warning") warnings.push(text);
       else if (type === "notice") connection?.notify(text);
@@ -54,7 +56,7 @@ async function logIn(
   // Until the login is accepted, OpenSSH shows progress and obeys Ctrl-C. Accepting early saves a round trip.
   if (!isReady) await session.started;
   if (transport.closed.aborted) return;
-  connection = new SshConnection({ transport, clientIp, target: session, warnings });
+  connection = new SshConnection({ transport, clientIp, target: sftp.guard(session), warnings });
   proven.accept();
 }
 

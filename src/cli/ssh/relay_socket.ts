@@ -13,6 +13,12 @@ import type { Carrier, RelayHello, RelayMessage, RelayRequest, RelayText } from 
 import { RESPONSE_TIMEOUT_MS } from "../client/request.ts";
 import type { ClientSocket } from "../io/io.ts";
 
+/** Receives the messages that a server sends beside a carrier's bytes. */
+export interface CarrierEvents {
+  readonly onText?: (text: RelayText) => void;
+  readonly onSftpConflict?: (reason: string | undefined) => void;
+}
+
 /** A connection to one server, which can become a session's carrier. */
 export class RelaySocket {
   readonly #webSocket: ClientSocket;
@@ -39,7 +45,7 @@ export class RelaySocket {
   }
 
   /** Turns the socket into a carrier. The request goes out with the first write, so an unused carrier has no effect. */
-  carrier(request: RelayRequest, onText?: (text: RelayText) => void): Carrier {
+  carrier(request: RelayRequest, { onText, onSftpConflict }: CarrierEvents = {}): Carrier {
     const socket = this.#socket;
     let requested: Promise<void> | undefined, heardAtMs = systemClock.monotonicMs();
     const stream = new EndpointStream({
@@ -49,11 +55,13 @@ export class RelaySocket {
           if (next.value.kind === "bytes") return next.value.bytes;
           const message = next.value.value;
           if (message.type === "error") throw new StreamError(message.code, message.message);
+          if (message.type === "sftp_conflict") onSftpConflict?.(message.reason);
           if ("text" in message) onText?.(message);
         }
         throw disconnected();
       },
       async write(chunk) {
+        if (requested === undefined) onSftpConflict?.(undefined);
         await (requested ??= sendJson(socket, request));
         await sendBytes(socket, chunk);
       },

@@ -1,9 +1,9 @@
 import { systemClock, withTimeout } from "../../base/mod.ts";
 import { StreamError } from "../../channels/mod.ts";
-import { DETACH_TIMEOUT_MS, type RelayHello, type RelayText, SessionClient } from "../../runtime/agent/mod.ts";
+import { DETACH_TIMEOUT_MS, type RelayHello, SessionClient } from "../../runtime/agent/mod.ts";
 import { type DialOptions, dialSpace, HandshakeFailure } from "../client/dial.ts";
 import type { Io } from "../io/io.ts";
-import { RelaySocket } from "./relay_socket.ts";
+import { type CarrierEvents, RelaySocket } from "./relay_socket.ts";
 import { rejectionOf } from "./rejection.ts";
 
 /** Bounds the delay between the network's return and the next attempt. */
@@ -20,11 +20,10 @@ export interface SessionTarget {
 }
 
 /** Options of {@link SessionDialer.start}. */
-export interface StartOptions {
+export interface StartOptions extends CarrierEvents {
   /** The fingerprint of the user's SSH key. */
   readonly key?: string;
   readonly onResume: () => void;
-  readonly onText?: (text: RelayText) => void;
   readonly probe?: () => Promise<void>;
 }
 
@@ -63,12 +62,12 @@ export class SessionDialer implements AsyncDisposable {
   }
 
   /** Creates the session. */
-  start({ key, onText, onResume, probe }: StartOptions): SessionClient {
+  start({ key, onResume, probe, ...events }: StartOptions): SessionClient {
     const id = crypto.randomUUID();
     const carrierOf = (socket: RelaySocket, isNew: boolean) => {
       this.#sockets.add(socket);
       void socket.finished.then(() => this.#sockets.delete(socket));
-      return socket.carrier({ id, isNew, key }, onText);
+      return socket.carrier({ id, isNew, key }, events);
     };
     return this.#session = new SessionClient(carrierOf(this.#first, true), {
       probe,

@@ -4,7 +4,7 @@ import { mixedVersionError, type Node } from "../../cluster/node/mod.ts";
 import { isInProgress, moveStatusOf } from "./move.ts";
 import { CANCEL_REGISTERS, isOngoing, type Operation, type RecordedOperation } from "./operation.ts";
 import { setupOperationOf } from "./setup_operation.ts";
-import { hasSwitched, isSnapshotRequested, restorePhaseOf } from "./snapshot_state.ts";
+import { isRestoreCommitted, isSnapshotRequested, restorePhaseOf } from "./snapshot_state.ts";
 import type { Space } from "./space.ts";
 import type { Rejection } from "../accounts/mod.ts";
 
@@ -78,7 +78,7 @@ function restoreOperationOf(space: Space): RecordedOperation | undefined {
     restore.action.kind !== "path" && phase === "done"));
   const base = { id: restore.id, kind: !isFirst ? "restore" : seed.is_recovery ? "recovery" : "fork" } as const;
   if (phase === "pending") return { ...base, phase, step: "", reason: "" };
-  const isCommitted = hasSwitched(space) || state!.is_overwriting;
+  const isCommitted = isRestoreCommitted(space);
   if (phase === "restoring" || phase === "switching") {
     return { ...base, phase: "running", step: phase, reason: "", isCommitted };
   }

@@ -1,8 +1,8 @@
 import type { Accounts } from "../../model/accounts/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { conflictOf, findSpace, idleStatusOf, idleWarningText, statusOf } from "../../model/spaces/mod.ts";
+import { conflictOf, findSpace, idleStatusOf, idleWarningText, type Space, statusOf } from "../../model/spaces/mod.ts";
 import type { ProvenLogin } from "./authentication.ts";
-import { SshConnection, type SshTarget, type SshTransport } from "../ssh_protocol/mod.ts";
+import { SftpGate, SshConnection, type SshTransport } from "../ssh_protocol/mod.ts";
 import { auditLogin } from "./audit.ts";
 import type { LoginDeps } from "./login.ts";
 import type { SshMetrics } from "./metrics.ts";
@@ -44,16 +44,18 @@ export async function serveConnection(
   untilOpen.move();
   transport.closed.throwIfAborted();
 
+  const sftp = new SftpGate();
   const connection: SshConnection = new SshConnection({
     transport,
     clientIp: login.ip,
-    target: withSftpConflicts(node, spaceId, target),
+    target: sftp.guard(target),
     metrics,
     warnings: warnings.concat(warning ?? [], accounts.signInAge.warning(login.principal.userId) ?? []),
   });
   transport.onClose(watchSpace(node, spaceId, {
     onStop: () => transport.disconnect(`Space "${name}" was stopped`),
     onIdle: (text) => connection.notify(text),
+    onSftpConflict: (reason) => sftp.block(reason),
   }));
   metrics.connections.inc();
   transport.onClose(() => metrics.connections.dec());
@@ -61,39 +63,27 @@ export async function serveConnection(
   login.accept();
 }
 
-/** Rejects and ends SFTP sessions that conflict with an operation. The host cannot tell them from other SSH traffic. */
-function withSftpConflicts(node: Node, spaceId: string, target: SshTarget): SshTarget {
-  const findConflict = (): Error | undefined => {
-    const space = findSpace(node, spaceId), conflict = space && conflictOf(node, space, "sftp");
-    return conflict && new Error(conflict.reason);
-  };
-  return {
-    exec: (request) => target.exec(request),
-    dial: (address) => target.dial(address),
-    listen: (address) => target.listen(address),
-    async sftp() {
-      const conflict = findConflict();
-      if (conflict) throw conflict;
-      const stream = await target.sftp();
-      void stream.closed.then(node.onChange(({ kind }) => {
-        const conflict = kind === "space" && findConflict();
-        if (conflict) stream.reset(conflict);
-      }));
-      return stream;
-    },
-  };
+/** The changes of a space that its SSH clients need to know of. */
+export interface SpaceEvents {
+  onStop(): void;
+  onIdle(warning: string): void;
+  /** Called when an operation begins to conflict with SFTP, or already does, and with undefined when that ends. */
+  onSftpConflict(reason: string | undefined): void;
 }
 
-/** Reports a space's idle warnings and its stop. Returns a function that unsubscribes. */
-export function watchSpace(
-  node: Node,
-  spaceId: string,
-  { onStop, onIdle }: { onStop: () => void; onIdle: (warning: string) => void },
-): () => void {
-  let warnedOfMs: number | undefined;
-  return node.onChange(({ id }) => {
+/** Reports a space's events. Returns a function that unsubscribes. */
+export function watchSpace(node: Node, spaceId: string, { onStop, onIdle, onSftpConflict }: SpaceEvents): () => void {
+  let warnedOfMs: number | undefined, conflict: string | undefined;
+  const checkSftp = (space: Space | undefined) => {
+    const reason = space && conflictOf(node, space, "sftp")?.reason;
+    if (reason !== conflict) onSftpConflict(conflict = reason);
+  };
+  checkSftp(findSpace(node, spaceId));
+  return node.onChange(({ kind, id }) => {
+    if (kind !== "space") return;
+    const space = findSpace(node, spaceId), owner = node.get("space", id)?.fields.user_id;
+    if (owner === undefined || owner === space?.user_id) checkSftp(space); // Another space may share a volume with it.
     if (id !== spaceId) return;
-    const space = findSpace(node, id);
     if (!space || statusOf(space) !== "running") return onStop();
     const stopAtMs = idleStatusOf(node, space)?.stopAtMs;
     if (stopAtMs !== undefined && stopAtMs !== warnedOfMs) {

@@ -134,6 +134,7 @@ export class SessionRelay {
     void carrier.closed.then(watchSpace(node, this.#client.space.space_id, {
       onStop: () => carrier.reset(this.#stopped()),
       onIdle: (text) => void this.#send({ type: "notice", text }),
+      onSftpConflict: (reason) => void this.#send({ type: "sftp_conflict", reason }),
     }));
     void this.#socket.closed.then(() => carrier.closed.then(clock.after(LINGER_MS, () => carrier.reset())));
     const upload = async () => {

@@ -141,3 +141,18 @@ Deno.test("a login is audited with its key and address", async () => {
     ["ann", "192.0.2.1", ssh.accounts.sshKeys.list(principal.userId)[0].fingerprint],
   ]);
 });
+
+Deno.test("SFTP is rejected during the restore of a path, and logins during a whole restore", async () => {
+  await using ssh = await sshServerFixture();
+  const key = newKey(), { space: { space_id: id } } = await ssh.developer("ann", key.publicKey);
+  const restore = (action: Record<string, string>) =>
+    ssh.node.write([{ op: "update", kind: "space", id, fields: { restore: { id: "1", action } } }]);
+  const client = await ssh.connect(key);
+  await restore({ kind: "path", snapshot_id: "a", path: "/home", mode: "merge" });
+  const channel = await new Promise<ssh2.ClientChannel>((resolve) =>
+    client.subsys("sftp", (_, opened) => resolve(opened))
+  );
+  assert.match(String(await once(channel.stderr, "data")), /"shop" is being restored/);
+  await restore({ kind: "snapshot", snapshot_id: "a" });
+  await assert.rejects(ssh.connect(key), /"shop" is being restored/);
+});

@@ -10,4 +10,5 @@ export { ed25519Key } from "./ed25519_key.ts";
 export type { SshTarget } from "./forwarding.ts";
 export { deriveHostKey, type HostKey } from "./host_key.ts";
 export { loadLibrary, type SshLibrary } from "./library.ts";
+export { SftpGate } from "./sftp_gate.ts";
 export { SshTransport } from "./transport.ts";

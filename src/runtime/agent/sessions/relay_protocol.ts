@@ -36,6 +36,8 @@ export type RelayMessage =
   | RelayHello
   | RelayText
   | { readonly type: "unsupported" }
+  /** An operation conflicts with SFTP, or without a reason no longer does. Each carrier begins without a conflict. */
+  | { readonly type: "sftp_conflict"; readonly reason?: string }
   | { readonly type: "heartbeat" }
   | { readonly type: "error"; readonly code: string; readonly message: string };
 
