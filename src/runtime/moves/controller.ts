@@ -5,7 +5,7 @@ import type { AuditService } from "../../model/accounts/mod.ts";
 import { type Logger, printable, WorkQueue } from "../../base/mod.ts";
 import { StreamError } from "../../channels/mod.ts";
 import { driverHolding, type MoveInventory, takeInventory, updateSpace } from "../volumes/mod.ts";
-import { findSpace, isInProgress, type MoveRequest, type Space } from "../../model/spaces/mod.ts";
+import { findSpace, isInProgress, isRestoring, type MoveRequest, type Space } from "../../model/spaces/mod.ts";
 import { INVENTORY_SERVICE, type MoveProgress, PROGRESS_SERVICE } from "./protocol.ts";
 import { OutgoingMove, type SenderDeps } from "./sender.ts";
 import { abandon, begin } from "./transitions.ts";
@@ -81,7 +81,11 @@ export class MoveController {
     if (isInProgress(space?.move_state)) {
       await this.#removeLeftovers(space!);
       await this.#abandon(spaceId, "The move was interrupted by a failure or restart of the source server");
-    } else if (space?.move && space.move.id !== space.move_state?.id) await this.#execute(space, space.move);
+    } else if (space?.move && space.move.id !== space.move_state?.id) {
+      // A move may be requested as soon as a restore is cancelled. It begins once this server has ended that restore.
+      if (isRestoring(space) && space.restore_cancelled === space.restore?.id) return;
+      await this.#execute(space, space.move);
+    }
   }
 
   /** Removes the containers that were reading the volumes when this server crashed. Never rejects. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { OPERATOR, Permission } from "../../../src/model/accounts/mod.ts";
 import { isOngoing, type Operation, operationsOf } from "../../../src/model/spaces/mod.ts";
 import { SnapshotCluster } from "./cluster.ts";
+import { archiveOf } from "../spaces/cluster.ts";
 
 function operationOf(cluster: SnapshotCluster, kind: Operation["kind"], name = "shop"): Operation {
   return operationsOf(cluster.hosts[1].disk, cluster.space(name)).find((operation) => operation.kind === kind)!;
@@ -58,6 +59,19 @@ Deno.test("the right snapshot can be restored immediately after the wrong one is
   assert.deepEqual([cluster.read(), (await contentsOf(cluster)).volumes], ["right", 2]);
   await cluster.settle(requests.undo(OPERATOR, cluster.space()));
   assert.equal(cluster.read(), "newer");
+});
+
+Deno.test("a move that is requested immediately after a restore is cancelled takes the unchanged files along", async () => {
+  using cluster = await SnapshotCluster.start();
+  const snapshot_id = await cluster.save("saved"), files = new TextDecoder().decode(archiveOf("newer"));
+  cluster.write(files);
+  await cluster.during(cluster.entry.snapshots.requests.restore(OPERATOR, cluster.space(), { snapshot_id }));
+  await cluster.until(() => cluster.space().restore_state?.phase === "switching");
+  await cancel(cluster, "restore");
+  await cluster.during(cluster.entry.moves.request(OPERATOR, cluster.space(), { zone: "gb" }));
+  await cluster.until(() => !isOngoing(operationOf(cluster, "move")));
+  await cluster.settle();
+  assert.deepEqual([operationOf(cluster, "move").phase, cluster.space().zone, cluster.read()], ["done", "gb", files]);
 });
 
 Deno.test("a host that was down when its work was cancelled ends that work, and cleans up", async () => {
