@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { tempDirectory } from "../fakes/temp_directory.ts";
 import { keyFlags, NEW_KEY, OLD_KEY, restartWith, runOn, secretTotals } from "../support/encryption_keys.ts";
-import { type ApiClient, Cluster, releaseBinary } from "../support/mod.ts";
+import { type ApiClient, Cluster, knot, releaseBinary } from "../support/mod.ts";
 import { untilReplicated } from "../support/steady_writes.ts";
 
 const [RIGHT, WRONG] = [OLD_KEY, NEW_KEY];
@@ -127,4 +128,18 @@ Deno.test("a 0.4 cluster with different server.encrypt values upgrades, and name
     });
     await restartWith(newcomer, clusterKey, ...keyFlags(RIGHT));
   });
+});
+
+Deno.test("a stopped standalone server encrypts its plaintext secrets, and then changes its key", async () => {
+  using directory = tempDirectory();
+  const admin = (...args: string[]) =>
+    knot(["admin", ...args, "--data-dir", directory.path], { env: { KNOT_PASSWORD: ANN.password } });
+  assert.equal((await admin("create-user", "ann", ANN.email, "--new")).code, 0);
+  assert.match((await admin("reseal")).stderr, /server.encrypt is not set/);
+  for (const keys of [keyFlags(OLD_KEY), keyFlags(NEW_KEY, OLD_KEY)]) {
+    assert.match((await admin("reseal", ...keys)).stdout, /Re-encrypted 1 replicated secret,/);
+  }
+  const [current, retired] = [await admin("check", ...keyFlags(NEW_KEY)), await admin("check", ...keyFlags(OLD_KEY))];
+  assert.match(current.stdout, /^service passwords +1 +0 +0$/m);
+  assert.deepEqual([current.code, retired.code], [0, 1]);
 });
