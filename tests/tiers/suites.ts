@@ -45,7 +45,7 @@ export const SUITES: readonly Suite[] = [
     name: "faults",
     tier: "system",
     nightly: ["chaos", "flood", "hanging_disk", "joining", "old_server", "stolen_server"],
-    needs: NAMESPACES,
+    needs: [...NAMESPACES, "chromium"],
     isTimingSensitive: true,
   },
   {
