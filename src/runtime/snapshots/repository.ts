@@ -38,7 +38,14 @@ const RepositoryFields = z.object({
   is_backed_up: z.boolean().catch(false),
 });
 
-/** A repository's record, which outlives its space. */
+/**
+ * The replicated record of a restic repository, which holds the snapshots of one subject on one snapshot server. It
+ * lets every server find and decrypt those snapshots, also after the space or its host is gone. The list of snapshots
+ * is not part of it, because each deleted entry would leave a permanent tombstone.
+ *
+ * @example
+ *  { subject: "space:0192…", name: "web", server_id: "0190…", location: "/srv/snapshots/0193…", bytes: 52_428_800 }
+ */
 export interface Repository extends Readonly<z.output<typeof RepositoryFields>> {
   readonly id: string;
 }
@@ -63,13 +70,19 @@ export function spaceSubjects({ space_id, former_ids }: Space): string[] {
   return [space_id, ...former_ids].map((id) => SPACE_PREFIX + id);
 }
 
-/** Lists the subjects in a space's history. Until a fork has its files, they include those of its source. */
+/**
+ * Lists the subjects whose snapshots a space shows: its own, and the user volumes that it mounts. A fork that is still
+ * being filled also has the subjects of its source, from which it reads.
+ */
 export function historySubjects(space: Space): string[] {
   const others = [...space.snapshot_state?.subjects ?? [], ...pendingSeedOf(space)?.subjects ?? []];
   return [...new Set([...spaceSubjects(space), ...others])];
 }
 
-/** Returns the subject of a user's volume in one runtime. Its namesakes in other runtimes hold different files. */
+/**
+ * Returns the subject of a user's volume in one runtime. The runtime is part of it, because the user's volume of the
+ * same name on another host holds different files.
+ */
 export function userVolumeSubject(binding: string, runtime: string): string {
   return `volume:${shortHash([binding, runtime])}`;
 }

@@ -39,7 +39,9 @@ const START_DELAY_MS = 5_000;
 const ENGINE_WAIT_MS = 2 * 60_000;
 const PREPARE_RETRY_MS = 3_600_000;
 const CLOSE_TIMEOUT_MS = 2_000;
-/** Concurrent tasks that a user waits for. Automatic snapshots run beside them, one at a time. */
+/**
+ * The number of concurrent tasks that users have requested. Scheduled snapshots have their own queue, of one at a time.
+ */
 const FOREGROUND_CONCURRENCY = 2;
 const INTERRUPTED = "The space's host failed or restarted during the restore";
 
@@ -59,7 +61,10 @@ interface ActiveTask {
   progress?: SnapshotProgress;
 }
 
-/** A control loop that runs one task per space at a time. All state in memory may be lost. */
+/**
+ * The control loop of a host's snapshots and restores. It runs one task per space at a time, and derives what is due
+ * from the spaces' records alone, so that it continues correctly after a restart.
+ */
 export class SnapshotController {
   readonly #deps: SnapshotControllerDeps;
   readonly #foreground: WorkQueue;
@@ -69,7 +74,7 @@ export class SnapshotController {
   readonly #active = new Map<string, ActiveTask>();
   /** Forks that wait for the snapshot of their source. */
   readonly #waiting = new Set<string>();
-  /** Two recovered spaces must not both fill their owner's volume. */
+  /** Serializes recoveries, because two spaces of one owner would otherwise both fill that owner's volume. */
   readonly #recoveries = new Mutex();
   #startedMs = 0;
   #preparedMs = -Infinity;
@@ -208,7 +213,8 @@ export class SnapshotController {
     if (isUnfinished(last)) {
       await replacements.cleanUpAfterCrash(space);
       const isCancelled = space.restore_cancelled === last!.id;
-      // A new space has nothing to lose, so it starts over. Any other may have been used since the interruption.
+      // An interrupted fork or recovery starts over, because the new space has no files to lose. Any other restore
+      // fails, because the user may have worked in the space since the interruption.
       if (!request || seed === undefined || hasSwitched(space) || isCancelled) {
         const reason = isCancelled && !last!.is_overwriting ? RESTORE_CANCELLED : INTERRUPTED;
         return await this.#finish(task, { phase: "failed", reason });
@@ -216,7 +222,7 @@ export class SnapshotController {
     }
     const { id, action } = request!;
     const run = async (): Promise<string[]> => {
-      using _turn = seed?.is_recovery ? await this.#recoveries.lock(signal) : undefined;
+      using _lock = seed?.is_recovery ? await this.#recoveries.lock(signal) : undefined;
       await assertRestoreFits(this.#deps, task, action);
       return await restore(this.#deps, task, action);
     };

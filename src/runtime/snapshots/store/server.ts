@@ -17,11 +17,11 @@ const FIRST_MAINTENANCE_DELAY_MS = 15_000;
 const OPEN_RETRY_MS = 30_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 const PASSWORD_BYTES = 32;
-/** Keeps a catalog within one link message. */
+/** Maximum number of snapshots per repository, so that a catalog fits into one link message. */
 const ENTRIES_MAX = 2_000;
-/** Each listing or download is a restic process. */
+/** Maximum number of concurrent listings and downloads, each of which is a restic process. */
 const BROWSERS_MAX = 16;
-/** The queue's keys, besides the IDs of repositories to check. */
+/** The queue's fixed tasks. Any other key is the ID of a repository to check. */
 const OPEN = "open", MAINTAIN = "maintain";
 
 /** Dependencies of {@link SnapshotServer}. */
@@ -43,7 +43,10 @@ export class SnapshotServer {
   readonly #capacity: Capacity;
   readonly #queue: WorkQueue;
   readonly #creation = new Mutex();
-  /** The repositories that were reported since the last maintenance. A worker could otherwise cause endless checks. */
+  /**
+   * The repositories that a worker has reported as damaged since the last maintenance. Each is checked only once in
+   * that time, because an untrusted worker could otherwise cause endless checks.
+   */
   readonly #suspected = new Set<string>();
   #storageId: string | undefined;
   #maintainedMs: number;
@@ -119,7 +122,9 @@ export class SnapshotServer {
     }
   }
 
-  /** The record comes last, so a crash leaves at most an empty repository behind. */
+  /**
+   * Creates a repository. Its record is written last, so that a crash leaves at most an empty repository without one.
+   */
   async #create({ subjects: [subject], userId, name }: StoreRequest<"upload">): Promise<StoredRepository> {
     const { node, nodeId, store, sealer, clock, entropy } = this.#deps;
     const id = recordId(clock.wallMs(), entropy(RECORD_ID_ENTROPY_BYTES)), password = entropy(PASSWORD_BYTES).toHex();
@@ -206,7 +211,8 @@ export class SnapshotServer {
   /** Lists the repositories that this server writes. */
   #owned(): Repository[] {
     const { node, nodeId } = this.#deps, servers = storageServers(node), { members } = node.status();
-    // Those of a removed member pass to the server with the lowest ID among the ones that share their storage.
+    // The repositories of a removed member pass to the server with the lowest ID among those that reach the same
+    // storage.
     const isSuccessor = servers.every(({ id, storageId }) => storageId !== this.#storageId || id >= nodeId);
     return listRepositories(node).filter(({ storage_id, server_id }) =>
       storage_id === this.#storageId &&
