@@ -239,7 +239,7 @@ export class Core implements MembershipObserver {
       case "receiving":
         return this.#silentStreams.confirm(event.stream);
       case "progress":
-        return this.#replication.transferred(event.id, event.transfer);
+        return this.#replication.progressed(event.id, event.progress);
       case "write":
         return this.#replication.write(event);
       case "committed":

@@ -11,9 +11,9 @@ import {
 import type { Write } from "../records/mod.ts";
 import {
   type DiskHealth,
+  type MessageProgress,
   REPLICATION_MESSAGES,
   type ReplicationEffect,
-  type Transfer,
   type WriteOptions,
 } from "../replication/mod.ts";
 import { message, type MessagesOf } from "../../codec/mod.ts";
@@ -48,8 +48,8 @@ export type Event =
   | { readonly kind: "own_address"; readonly address: string }
   /** A peer was rejected for using a member's ID with a different key pair. */
   | { readonly kind: "impostor"; readonly id: NodeId; readonly address: string }
-  /** Part of a large message has been transferred from or to this member. */
-  | { readonly kind: "progress"; readonly id: NodeId; readonly transfer: Transfer }
+  /** Part of a large message has been received from or sent to this member. */
+  | { readonly kind: "progress"; readonly id: NodeId; readonly progress: MessageProgress }
   /** A stream has delivered nothing for `silentMs` although a response is due. Repeated every second. */
   | { readonly kind: "silent"; readonly stream: Destination & { id: NodeId }; readonly silentMs: number }
   /** A message has been arriving on a stream for a while, and its sender may be waiting for a sign of life. */

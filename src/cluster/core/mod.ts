@@ -30,7 +30,14 @@ export {
   hasCapability,
   shareUdp,
 } from "../membership/mod.ts";
-export type { JoinCheck, RecordChange, StoredRow, Transfer, WriteOptions, WriteOutcome } from "../replication/mod.ts";
+export type {
+  JoinCheck,
+  MessageProgress,
+  RecordChange,
+  StoredRow,
+  WriteOptions,
+  WriteOutcome,
+} from "../replication/mod.ts";
 export { RecordTable } from "../replication/mod.ts";
 export { STREAM_CHECK_MS } from "./problems.ts";
 export { DISK_UNWRITABLE, type Finding, PROBLEM_KINDS, type ProblemCode, type ProblemKind } from "./problem_kinds.ts";

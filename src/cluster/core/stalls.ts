@@ -7,7 +7,7 @@ const STUCK_MS_MAX = 45_000;
 
 /** What this server knows about its replication with one live member whose records differ. */
 export interface StallEvidence {
-  /** Time since the differing records last changed on either side, or were last transferred. */
+  /** Time since the differing records last changed on either side, or were last exchanged. */
   readonly stuckMs: number;
   /** New connections open, and then fall silent. */
   readonly keepsFallingSilent: boolean;

@@ -42,7 +42,7 @@ const OTHER_TRANSPORT: Rejection = {
 export interface ConnectionEvents {
   /** Handles a message. Returns false if it is no evidence that the peer receives what this end sends. */
   message(connection: Connection, bytes: Uint8Array): boolean;
-  /** Part of a large message has been transferred. */
+  /** Part of a large message has been sent or received. */
   progress(connection: Connection, direction: "received" | "sent", bulkClass: BulkClass): void;
   /** Nothing has arrived for `silentMs` although a response is due. Called every second. */
   silent(connection: Connection, silentMs: number): void;

@@ -1,4 +1,4 @@
-import type { Channel, Destination, Message, NodeId, Transfer } from "../core/mod.ts";
+import type { Channel, Destination, Message, MessageProgress, NodeId } from "../core/mod.ts";
 
 /** Callbacks from a messenger into the node. */
 export interface MessengerEvents {
@@ -12,8 +12,8 @@ export interface MessengerEvents {
   received(from: NodeId, message: Message, replyTo: Destination, channel: Channel): void;
   /** Checks whether the member supports paced fragments. */
   supportsPacing(id: NodeId): boolean;
-  /** Part of a large message has been transferred from or to the member. */
-  progress(id: NodeId, transfer: Transfer): void;
+  /** Part of a large message has been received from or sent to the member. */
+  progress(id: NodeId, progress: MessageProgress): void;
   /** A connection attempt failed. `reason` is shown to operators. */
   unreachable(to: Destination, reason: string): void;
   /** An outgoing connection reached this process itself. */

@@ -109,7 +109,7 @@ export class ClusterNode implements Node {
       publicKeyOf: (id) => this.#publicKeyOf(id),
       dialAddress: (address) => this.#core.membership.dialAddress(address),
       supportsPacing: (id) => hasCapability(this.#core.membership.members.get(id)?.metadata, "pacing"),
-      progress: (id, transfer) => this.#dispatch({ kind: "progress", id, transfer }),
+      progress: (id, progress) => this.#dispatch({ kind: "progress", id, progress }),
       impostor: (id, address) => this.#dispatch({ kind: "impostor", id, address }),
       received: (from, message, replyTo, channel) =>
         this.#dispatch({ kind: "message", from, message, replyTo, channel }),

@@ -7,7 +7,7 @@ import { type CompareMessage, RECORDS_MAX, type TurnMessage } from "./message.ts
 import type { Peers } from "./peers.ts";
 import type { RecordKey, RecordTable } from "./record_table.ts";
 
-/** A comparison without progress for this long is abandoned. Records already transferred stay. */
+/** A comparison without progress for this long is abandoned. Records already received stay. */
 const IDLE_TIMEOUT_MS = 30_000;
 /** A comparison whose turn takes longer than this no longer keeps others from starting. */
 const SLOW_TURN_MS = 1_500;
@@ -32,7 +32,7 @@ export class Comparisons {
   readonly #open = new Map<string, Comparison>();
   /** Partners with an abandoned comparison: finishing the other kinds does not make the sync complete. */
   readonly #incomplete = new Set<NodeId>();
-  /** When each partner last took a turn or transferred data, in either role. */
+  /** When each partner last took a turn or exchanged data, in either role. */
   readonly #activeMs = new Map<NodeId, number>();
   #lastTurnMs = -Infinity;
 
@@ -82,8 +82,8 @@ export class Comparisons {
     });
   }
 
-  /** Notes that records are being transferred from or to `partner`. */
-  transferred(partner: NodeId, direction: "received" | "sent"): void {
+  /** Notes that records are being exchanged with `partner`. */
+  progressed(partner: NodeId, direction: "received" | "sent"): void {
     this.#activeMs.set(partner, this.env.now.monotonicMs);
     this.lease.renew(partner, direction);
     for (const comparison of this.#openWith(partner)) this.#resetTimeout(comparison);

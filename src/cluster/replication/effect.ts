@@ -44,7 +44,7 @@ export interface RecordChange {
 }
 
 /** Progress of a large message, which belongs to a push or else to a comparison. */
-export interface Transfer {
+export interface MessageProgress {
   readonly direction: "received" | "sent";
   readonly isPush: boolean;
 }

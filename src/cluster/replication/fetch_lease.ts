@@ -50,7 +50,7 @@ export class FetchLease {
     this.renew(exchange.partner, "sent");
   }
 
-  /** Extends the lease if `partner` holds it, because data was transferred from or to it. */
+  /** Extends the lease if `partner` holds it, because data was exchanged with it. */
   renew(partner: NodeId, direction: "received" | "sent"): void {
     if (this.#holder?.source.partner !== partner) return;
     if (direction === "sent" && this.env.now.monotonicMs - this.#acquiredMs > UPLOAD_MS_MAX) return;

@@ -12,7 +12,7 @@ import { Comparisons } from "./comparisons.ts";
 import { Copies } from "./copies.ts";
 import { type Delivered, Delivery } from "./delivery.ts";
 import type { Digest } from "./digest_index.ts";
-import type { DiskHealth, ReplicationEnv, StoredRow, Transfer, WriteOptions } from "./effect.ts";
+import type { DiskHealth, MessageProgress, ReplicationEnv, StoredRow, WriteOptions } from "./effect.ts";
 import { type JoinCheck, Joining } from "./joining.ts";
 import { LocalWrite } from "./local_write.ts";
 import type { ReplicationMessage, TurnMessage } from "./message.ts";
@@ -143,7 +143,7 @@ export class Replication {
         });
       case "records":
         if (!this.peers.isSameCluster(from)) return;
-        this.#comparisons.transferred(from, "received");
+        this.#comparisons.progressed(from, "received");
         return this.#deliver(from, message.records, (delivered) => {
           if (delivered === undefined) return;
           this.#comparisons.sendBack(from, delivered.merged);
@@ -246,10 +246,10 @@ export class Replication {
     this.#clearStale();
   }
 
-  /** Notes that part of a large message has been transferred from or to a member. */
-  transferred(id: NodeId, { direction, isPush }: Transfer): void {
-    if (!isPush) this.#comparisons.transferred(id, direction);
-    this.syncs.transferred(this.env.now.monotonicMs);
+  /** Notes that part of a large message has been received from or sent to a member. */
+  progressed(id: NodeId, { direction, isPush }: MessageProgress): void {
+    if (!isPush) this.#comparisons.progressed(id, direction);
+    this.syncs.progressed(this.env.now.monotonicMs);
   }
 
   /**

@@ -28,7 +28,7 @@ interface SyncState {
 /** Tracks the digests piggybacked on probes, and decides when to compare. */
 export class SyncWatch {
   readonly #states = new Map<NodeId, SyncState>();
-  #transferredMs = -Infinity;
+  #progressedMs = -Infinity;
 
   get(id: NodeId): { readonly inSync: boolean; readonly records: number } | undefined {
     return this.#states.get(id);
@@ -48,15 +48,15 @@ export class SyncWatch {
     }
   }
 
-  /** Notes that records are being transferred. The partner does not matter, because comparisons take turns. */
-  transferred(nowMs: number): void {
-    this.#transferredMs = nowMs;
+  /** Notes that records are being exchanged. The partner does not matter, because comparisons take turns. */
+  progressed(nowMs: number): void {
+    this.#progressedMs = nowMs;
   }
 
   /** Returns for how long the difference with a member has not changed or moved, or undefined if there is none. */
   stuckMs(id: NodeId, nowMs: number): number | undefined {
     const state = this.#states.get(id);
-    return state?.inSync === false ? nowMs - Math.max(state.changedMs, this.#transferredMs) : undefined;
+    return state?.inSync === false ? nowMs - Math.max(state.changedMs, this.#progressedMs) : undefined;
   }
 
   forget(id: NodeId): void {
