@@ -19,7 +19,7 @@ const READABLE_OVERHEAD_MS_MAX = 25;
 const IDLE_RATIO_MAX = 1.1;
 /** Time for the round-trip estimates to adapt to the delays. Until then, probes are repeated needlessly. */
 const SETTLE_MS = 10_000;
-/** Unmeasured writes, for the JIT to warm up. */
+/** Unmeasured writes in each region, for the JIT to warm up. */
 const WARM_UP_SECONDS = 3;
 /** A write in a partition counts as failed after this long. */
 const WRITE_TIMEOUT_MS = 1_000;
@@ -82,13 +82,14 @@ async function compareIdleTraffic(current: NamespaceCluster, previous: Namespace
 async function compareSteadyWrites(current: NamespaceCluster, previous: NamespaceCluster, run: Run): Promise<boolean> {
   printRow(`\nReadable everywhere at ${WRITES_PER_SECOND} writes/s, p50 / p90`);
   printRow("Written in", "knot", `knot ${LAST_RELEASE}`, "Target for p50");
-  const warmUp = { region: 1, seconds: WARM_UP_SECONDS, signal: run.signal };
-  for (const cluster of [current, previous]) await timeUntilReadableEverywhere(cluster, warmUp);
   let areAllMet = true;
   for (const [region, name] of REGIONS.entries()) {
     const options = { region, seconds: run.steadySeconds, signal: run.signal };
-    const now = await timeUntilReadableEverywhere(current, options);
-    const before = await timeUntilReadableEverywhere(previous, options);
+    const measure = async (cluster: NamespaceCluster) => {
+      await timeUntilReadableEverywhere(cluster, { ...options, seconds: WARM_UP_SECONDS });
+      return await timeUntilReadableEverywhere(cluster, options);
+    };
+    const now = await measure(current), before = await measure(previous);
     const targetMs = longestOneWayMs(region) + READABLE_OVERHEAD_MS_MAX;
     const isMet = quantile(now, 0.5) <= targetMs;
     printRow(name, percentiles(now), percentiles(before), `${targetMs} ms ${mark(isMet)}`);
