@@ -4,7 +4,10 @@
 # "env -i" clear the environment. Repeats until none is left, because a process can fork in the meantime.
 # shellcheck disable=SC2086 # The variables hold lists of process IDs.
 round=0
-while pids=$(grep -lsF "$1" /proc/[0-9]*/environ | cut -d/ -f3 | tr '\n' ' '); [ -n "$pids" ]; do
+# Some builds of BusyBox read only the first entry of an environment unless they get -z, and others lack that option.
+flags=-lsF
+echo x | grep -qz x 2>/dev/null && flags=-lszF
+while pids=$(grep $flags "$1" /proc/[0-9]*/environ | cut -d/ -f3 | tr '\n' ' '); [ -n "$pids" ]; do
   [ $((round += 1)) -le 50 ] || { echo "processes $pids do not end" >&2; exit 1; }
   parents=$pids
   while [ -n "$parents" ]; do
