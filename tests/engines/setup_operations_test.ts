@@ -11,9 +11,10 @@ import { releaseBinary, until } from "../support/mod.ts";
 const START_SCRIPT = "trap '' HUP TERM; [ -e /hold ] || exit 0; setsid env -i /bin/sleep 7777 & sleep 7777";
 /** The image has no Git. This one finds the clone in place. */
 const FAKE_GIT = `printf '#!/bin/sh\\necho "$KNOT_REPO"' >/bin/git; chmod +x /bin/git; mkdir "$KNOT_REPO_DIR/.git"`;
-/** Puts a shell on the PATH that dies like a victim of the OOM killer when it is to look for the clone. */
+/** Puts a shell on the PATH that dies once, like a victim of the OOM killer, when it is to look for the clone. */
 const KILL_CLONE_PROBES = `mkdir -p /usr/local/bin; cat >/usr/local/bin/sh; chmod +x /usr/local/bin/sh`;
-const DYING_SHELL = `#!/bin/sh\ncase "$*" in *'if [ -e "$1/.git" ]'*) kill -KILL $$ ;; esac\nexec /bin/sh "$@"`;
+const DYING_SHELL =
+  `#!/bin/sh\ncase "$*" in *'if [ -e "$1/.git" ]'*) rm "$0"; kill -KILL $$ ;; esac\nexec /bin/sh "$@"`;
 
 Deno.test("setups on a real engine", async (test) => {
   await using web = await startWebCluster({ transport: "udp" });
@@ -78,7 +79,6 @@ Deno.test("setups on a real engine", async (test) => {
   await step("a killed probe for the clone does not repeat the creation script", async () => {
     await shell(api, "shop", `printf %s "$1" | (${KILL_CLONE_PROBES})`, DYING_SHELL);
     assert.match(await retrySetup(api, "shop", "failed"), /check for the repository's clone: the process was killed/);
-    await run("rm /usr/local/bin/sh");
     await retrySetup(api, "shop", "succeeded");
     assert.equal(await run("cat log"), "created\n\n");
   });
