@@ -57,8 +57,8 @@ export function waitCommand(io: Io): Command {
           return describeActivity(activity);
         },
       });
-      const { space: { state, reason, host_state = "reachable" }, operations } = activity;
-      if (json) printJson(io, { state, operations });
+      const { space, operations } = activity, { state, status } = space; // A server before 0.5 sends no `status`.
+      if (json) printJson(io, { state, status, operations });
       if (!isIdle(activity)) {
         throw new CommandFailure(
           printable(`Timed out waiting for space "${name}". ${describeActivity(activity).message}`),
@@ -66,12 +66,15 @@ export function waitCommand(io: Io): Command {
       }
       const relevant = operations.filter(({ kind, is_latest }) => is_latest || followed.has(kind));
       const failures = relevant.filter(({ phase }) => phase !== "done").map(({ message }) => message);
-      if (host_state !== "reachable") failures.push(`Its host is ${host_state}, so its state is unknown`);
-      else if (state === "failed" || (wasStarting && state === "stopped" && failures.length === 0)) {
-        failures.push(`The space is not running. ${reason || "It was stopped by another request"}`);
-      }
+      // A failed update stays on record until the next start or stop, so it is old news after a later snapshot or restore.
+      const isSuperseded = relevant.some(({ kind }) => kind !== "setup");
+      if (failures.length === 0) failures.push(...describeFailedStart(space, { wasStarting, isSuperseded }));
       if (failures.length > 0) throw new CommandFailure(failures.map((line) => printable(`Space "${name}": ${line}`)));
-      if (!json) printLines(io, [...relevant.map(({ message }) => message), `Space "${name}" is ${state}`]);
+      if (json) return;
+      printLines(io, [...relevant.map(({ message }) => message), `Space "${name}" is ${state}`]);
+      if (status?.severity === "warning" || status?.severity === "error") {
+        io.stderr(`Warning: ${printable(`${status.label}. ${status.reason}`)}\n`);
+      }
     });
 }
 
@@ -127,6 +130,18 @@ export function describeActivity({ space: { state, reason, is_updating }, operat
   const operation = operations.find((operation) => !hasEnded(operation));
   if (operation) return { message: operation.message, step: operation.progress ? operation.step : undefined };
   return { message: `The space is ${is_updating ? "being updated" : state}${reason && `: ${reason}`}` };
+}
+
+/** Explains why a space without work in progress is not in the state that was requested last, if it is not. */
+function describeFailedStart(
+  space: SpaceActivity["space"],
+  { wasStarting, isSuperseded }: { wasStarting: boolean; isSuperseded: boolean },
+): string[] {
+  const { state, reason, update_failed, host_state = "reachable" } = space;
+  if (host_state !== "reachable") return [`Its host is ${host_state}, so its state is unknown`];
+  if (update_failed && !isSuperseded) return [`The update failed: ${update_failed}`];
+  const hasFailed = state === "failed" || (wasStarting && state === "stopped");
+  return hasFailed ? [`The space is not running. ${reason || "It was stopped by another request"}`] : [];
 }
 
 function describeCancelled(name: string, { kind, phase, message }: OperationReport): string {

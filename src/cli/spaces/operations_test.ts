@@ -30,10 +30,15 @@ Deno.test("wait follows an operation and the start after it, and fails if either
   assert.match(await fixture.run("wait web --timeout 2s"), /^1 .*Timed out waiting for space "web"/s);
   assert.match(
     await fixture.run("wait web", restoreIn("switching"), { ...restoreIn("done"), wanted }, stateIn("running")),
-    /^0 Restored the files\nSpace "web" is running\n.*Switching volumes\nThe space is starting\n$/s,
+    /^0 Restored the files\nSpace "web" is running\n.*Switching volumes\nThe space is starting\nWarning: Degraded/s,
   );
   await fixture.write(stateIn("failed"));
   assert.match(await fixture.run("wait web"), /^1 .*is not running. no such image/);
+  await fixture.write({
+    wanted: { ...wanted, request: "2", renew: true },
+    state: { server: "", request: "2", phase: "running", update_failed: "no such image" },
+  });
+  assert.match(await fixture.run("wait web"), /^1 .*The update failed: no such image/);
   assert.match(await fixture.run("wait web --timeout soon"), /^2 .*such as 90s/);
 });
 
