@@ -94,7 +94,9 @@ async function startFixture(): Promise<ConnectFixture> {
 }
 
 async function isRejected(attempt: () => unknown): Promise<boolean> {
-  const outcome = await Promise.try(attempt).catch((error) => error.rejection ?? error.cause ?? Promise.reject(error));
+  const outcome = await Promise.try(attempt).catch((error) =>
+    error.rejection ?? (error.apiCode ? { code: error.apiCode } : Promise.reject(error))
+  );
   return Object(outcome).code === "operation_conflict";
 }
 
