@@ -38,6 +38,8 @@ export const ERROR_CODES = {
   version_expired: "The server no longer has the version in `If-Match`; read the record again",
   concurrent_updates: "The record kept changing during the update; retry",
   idempotency_key_reused: "The `Idempotency-Key` was used with another body",
+  record_deleted: "The record is deleted, and must be undeleted first",
+  confirmation_required: "The revert changes access; repeat it with the `current_version` of its preview",
   in_use: "Other records still use this one",
   quota_exceeded: "The owner's quota of spaces, compute units or storage units would be exceeded",
   limit_reached: "A fixed limit on the number of such objects is reached",
@@ -66,6 +68,9 @@ export const ERROR_CODES = {
   wrong_server: "Another server must handle the request; see `Knot-Server`",
   space_unreachable: "The space's host, its container engine or its agent does not respond; retry",
   connection_refused: "Nothing listens on that port of the space",
+  command_failed: "The command exited with an error; see `exit_code`",
+  command_timeout: "The command was stopped at its timeout",
+  output_too_large: "The command was stopped because of its output; use the `exec` route",
   rejected_by_space: "The command or file operation cannot be done in the space; a retry fails again",
 
   // Servers

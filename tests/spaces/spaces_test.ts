@@ -63,7 +63,7 @@ async function exerciseCli(api: ApiClient): Promise<void> {
     assert.equal(await piped("$KNOT spaces exec web-shop -- yes | head -n 1", { url, token }), "y\n");
     const endless = { command: "sh", args: ["-c", "sleep 4321 & sleep 4321"], timeout: 1 };
     const { body } = await api.request("POST", "/api/spaces/web-shop/run-command", endless);
-    assert.equal(body.error, "The command timed out after 1 s");
+    assert.deepEqual([body.error, body.code], ["The command timed out after 1 s", "command_timeout"]);
     await until("abandoned commands have exited", STATE_MS_MAX, async () => {
       const { stdout } = await run("exec", "web-shop", "--", "ps");
       return stdout.includes("PID") && !/yes|4321/.test(stdout);

@@ -162,7 +162,11 @@ export class History {
     if (loaded.kind !== "done") return loaded;
     const { id, name, timeline, missing_servers } = loaded.value, record = collection.record(id);
     if (timeline.current === undefined || record === undefined) {
-      return { kind: "wrong_state", reason: `The ${kind.one} "${name}" is deleted. Undelete it first` };
+      return {
+        kind: "wrong_state",
+        code: "record_deleted",
+        reason: `The ${kind.one} "${name}" is deleted. Undelete it first`,
+      };
     }
     const version = selectVersion(loaded.value, prefix);
     if (!("state" in version)) return version;
@@ -302,7 +306,7 @@ function rejectUnconfirmed({ changes, current_version }: RevertPlan, seen: strin
   if (access.length === 0) return undefined;
   const list = access.map(({ label, summary }) => `${label}: ${summary}`).join("; ");
   const reason = `This revert changes access (${list}). To confirm it, send "current_version": "${current_version}"`;
-  return { kind: "wrong_state", reason };
+  return { kind: "wrong_state", code: "confirmation_required", reason };
 }
 
 function revertNotes({ current, wanted }: Readonly<Record<"current" | "wanted", Contents>>): string[] {

@@ -1,9 +1,18 @@
-import type { Clock } from "../../base/mod.ts";
+import type { Clock, ErrorCode } from "../../base/mod.ts";
 import { awaitExit, feedInput, NoAnswerError } from "../drivers/mod.ts";
 import type { ExecRequest, SpaceOperations } from "./connection.ts";
 
 /** The result is held in memory. Larger output needs the streaming `exec`. */
 const OUTPUT_BYTES_MAX = 1024 * 1024;
+
+/** The error code for each way in which a command can end without an exit code. */
+const ENDING_CODES: Readonly<Record<NoAnswerError["ending"], ErrorCode>> = {
+  timed_out: "command_timeout",
+  too_much_output: "output_too_large",
+  cancelled: "outcome_unknown",
+  disconnected: "outcome_unknown",
+  killed: "outcome_unknown",
+};
 
 /** Outcome of {@link runCommand}. */
 export interface CommandResult {
@@ -12,6 +21,10 @@ export interface CommandResult {
   readonly output: string;
   /** Empty on success. */
   readonly error: string;
+  /** Absent on success. */
+  readonly code?: ErrorCode;
+  /** Present if the code is `command_failed`. */
+  readonly exit_code?: number;
 }
 
 /** Runs a command without input and collects its output. Hangs up on a timeout, on `signal` or on excess output. */
@@ -33,10 +46,12 @@ export async function runCommand(
         output += decoders[stream].decode(bytes, { stream: true });
       }
     });
-    return { success: exitCode === 0, output, error: exitCode === 0 ? "" : `The command exited with code ${exitCode}` };
+    if (exitCode === 0) return { success: true, output, error: "" };
+    const error = `The command exited with code ${exitCode}`;
+    return { success: false, output, error, code: "command_failed", exit_code: exitCode };
   } catch (error) {
-    if (error instanceof NoAnswerError) return { success: false, output, error: `The command ${error.phrase}` };
-    throw error;
+    if (!(error instanceof NoAnswerError)) throw error;
+    return { success: false, output, error: `The command ${error.phrase}`, code: ENDING_CODES[error.ending] };
   }
 }
 

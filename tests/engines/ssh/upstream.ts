@@ -75,7 +75,11 @@ export const UPSTREAM_REQUESTS: Readonly<Record<string, (api: ApiClient) => Prom
     assert.equal((await post("files/delete", { path: "link/", recursive: true })).removed, 1);
     assert.match((await post("files/delete", { path: "dir" })).error, /not empty/);
     assert.deepEqual(await post("files/delete", { path: "dir", recursive: true }), { success: true, removed: 2 });
-    assert.equal((await post("files/read", { path })).success, false);
+    const { success, code } = await post("files/read", { path });
+    assert.deepEqual([success, code], [false, "file_not_found"]);
+    const failed = await post("run-command", { command: "exit 3" });
+    assert.deepEqual([failed.code, failed.exit_code], ["command_failed", 3]);
+    assert.equal((await api.request("GET", "/api/spaces/box/files?path=/missing")).body.code, "file_not_found");
   },
 
   async "MessagePack file contents need not be UTF-8"(api) {

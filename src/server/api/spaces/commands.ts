@@ -64,7 +64,13 @@ export function commandRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       access: run,
       summary: "Run a command and wait for it to exit",
       body: RunRequest,
-      response: z.object({ success: z.boolean(), output: z.string(), error: z.string() }),
+      response: z.object({
+        success: z.boolean(),
+        output: z.string(),
+        error: z.string(),
+        code: z.string().optional().describe("The error code, if the command failed"),
+        exit_code: z.number().optional().describe("Present if the code is command_failed"),
+      }),
     }, (c) => postRunCommand(c, deps)),
     route("POST /api/spaces/:id/exec", {
       access: run,
