@@ -131,7 +131,7 @@ Deno.test("every route handles authentication, permissions, names, MessagePack a
     if ("permission" in access) assert.equal(await statusOf({ as: nobody }), 403, `${route} without the permission`);
     for (const variant of [{}, { by: "name" }, { isPacked: true }] as const) {
       const status = await statusOf({ as: await root(), ...variant });
-      const isHandled = status < 300 || (isForEngines(path) && [400, 404, 409, 421, 423].includes(status));
+      const isHandled = status < 300 || (isForEngines(path) && [400, 404, 409, 423, 503].includes(status));
       assert.ok(isHandled, `${route} ${JSON.stringify(variant)}: ${status}`);
     }
     const described = fixture.api.routes.find(({ name }) => name === route)!;
