@@ -5,7 +5,7 @@
  */
 import { posix } from "node:path";
 import { createTarDecoder, packTar, type TarHeader } from "modern-tar";
-import { TOOLS_VOLUME } from "../driver.ts";
+import { DriverError, TOOLS_VOLUME } from "../driver.ts";
 import { runScript } from "../script.ts";
 import type { ContainerDetails, Engine } from "./engine.ts";
 import { isRunner } from "./runner/container.ts";
@@ -89,8 +89,11 @@ export async function resolveUser(
   const [user, group] = container.user.split(":");
   if (["", "0", "root"].includes(user)) return undefined;
   const lookUp = async (path: string, key: string) => {
-    const lines = (await readText(engine, container.id, path).catch(() => "")).split("\n");
-    return lines.map((line) => line.split(":")).find(([name, , id]) => name === key || id === key);
+    // An image need not have the file, but an engine that does not respond says nothing about it.
+    const text = await readText(engine, container.id, path).catch((error) =>
+      error instanceof DriverError && error.kind === "unavailable" ? Promise.reject(error) : ""
+    );
+    return text.split("\n").map((line) => line.split(":")).find(([name, , id]) => name === key || id === key);
   };
   const account = await lookUp("/etc/passwd", user);
   const uid = Number(account?.[2] ?? user);
