@@ -65,7 +65,7 @@ const CommonBody = z.object({
   is_pending: yesNo,
   has_terminal: yesNo,
   has_state: yesNo,
-  healthy: yesNo.describe("The container runs, and its health check is not failing. See also `status`"),
+  healthy: yesNo.describe("The container runs, and neither its health check, its setup nor a service is failing"),
   health_known: yesNo,
   started_at: text,
   idle_stop_at: text.nullable(),
@@ -125,6 +125,9 @@ export const SpaceBody = CommonBody.extend({
   node_id: text,
 });
 
+/** The statuses of a running container that clients which read only `healthy` must not take for working. */
+const BROKEN_STATUSES: readonly DerivedStatus["code"][] = ["setup_failed", "rebuild_failed", "degraded"];
+
 /** Returns the flags from which upstream clients derive a space's state. */
 function flagsOf(space: Space) {
   const status = statusOf(space);
@@ -154,7 +157,7 @@ function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof Comm
   const hostState = hostStateOf(node, space), isReached = hostState === "reachable";
   const idleStopAtMs = idleStatusOf(node, space)?.stopAtMs;
   const lastUseMs = lastUseOf(space);
-  const isRunning = statusOf(space) === "running";
+  const isRunning = statusOf(space) === "running", status = statusReader(node)(space);
   const has = (feature: string) => template[feature] === true;
   return {
     space_id: space.space_id,
@@ -182,7 +185,7 @@ function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof Comm
     started_at: formatRfc3339(space.state?.phase === "running" ? space.state.since_ms : 0),
     idle_stop_at: idleStopAtMs === undefined ? null : formatRfc3339(idleStopAtMs),
     icon_url: space.icon_url,
-    healthy: isRunning && space.state?.health !== "unhealthy",
+    healthy: isRunning && space.state?.health !== "unhealthy" && !BROKEN_STATUSES.includes(status.code),
     health_known: isRunning && ["healthy", "unhealthy"].includes(space.state?.health ?? ""),
     node_hostname: member?.metadata?.hostname ?? formerHostnameOf(node, space.node_id) ?? "",
     stack: "",
@@ -195,7 +198,7 @@ function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof Comm
     devcontainer: devContainerOf(space) ?? null,
     custom_fields: space.custom_fields,
     /** Extensions to upstream's response. */
-    status: statusReader(node)(space),
+    status,
     state: statusOf(space, isReached),
     reason: (!isReached && removedHostAdvice(node, space)) || currentReasonOf(node, space) ||
       (isReached ? "" : "The space's server is unreachable."),

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { type ApiFixture, apiFixture } from "../../../../tests/support/in_process/api_fixture.ts";
+import type { Value } from "../../../cluster/node/mod.ts";
+import { findSpace } from "../../../model/spaces/mod.ts";
 
 /** Creates the admin's spaces, with their names as IDs, and returns the admin's token. */
 async function createSpaces(fixture: ApiFixture, names: readonly string[]): Promise<string> {
@@ -33,4 +35,22 @@ Deno.test("If-Match merges edits of different fields of a space, and rejects edi
   assert.deepEqual([await put({ note: "three" }), await put({ note: "four" }, '"0000000000000000"')], [412, 412]);
   const { note, description } = (await fixture.send("GET", path, { as })).body;
   assert.deepEqual([note, description], ["one", "two"]);
+});
+
+Deno.test("a running space whose setup has failed keeps its state, and is not healthy", async () => {
+  await using fixture = await apiFixture();
+  const as = await createSpaces(fixture, ["web"]), node_id = fixture.node.status().nodeId;
+  const read = async (fields: Record<string, Value>) => {
+    await fixture.node.write([{ op: "update", kind: "space", id: "web", fields }]);
+    const { state, healthy, status } = (await fixture.send("GET", "/api/spaces/web", { as })).body;
+    return [state, healthy, status.code];
+  };
+  const state = { server: node_id, request: "1", phase: "running", container_id: "c", since_ms: 1 };
+  assert.deepEqual(await read({ node_id, wanted: { run: true, request: "1", restart: false, renew: false }, state }), [
+    "running",
+    true,
+    "running",
+  ]);
+  const setup = { ...findSpace(fixture.node, "web")!.setup, status: "failed", error: "no image", start: "c@1" };
+  assert.deepEqual(await read({ setup }), ["running", false, "setup_failed"]);
 });
