@@ -10,6 +10,7 @@ import type { OidcConfig } from "../../../src/config/mod.ts";
 import { type Ui, uiRoutes } from "../../../src/server/ui/mod.ts";
 import { SESSION_COOKIE } from "../../../src/server/http/mod.ts";
 import { type AccountsFixture, accountsFixture } from "./accounts_fixture.ts";
+import { ConnectError } from "../../../src/runtime/connect/mod.ts";
 import { idleSpaces } from "../../fakes/idle_spaces.ts";
 import { SimulatedEngine } from "../../fakes/simulated_engine.ts";
 
@@ -60,6 +61,8 @@ export async function uiFixture(
     ...fixture,
     accounts: fixture.accounts,
     engines: runsSpaces ? [engine] : [],
+    // Other members act like knot 0.2, which has no links.
+    remote: () => Promise.reject(new ConnectError("misdirected", "The space runs on another server")),
     announce(runtimes) {
       const self = memberStatus("au", { self: true, id: node.status().nodeId, roundTripMs: 0 });
       node.setStatus({ clustered: true, members: [{ ...self, metadata: { ...self.metadata!, runtimes } }] });

@@ -101,7 +101,7 @@ function routesOf(fixture: ApiFixture): Route[] {
 }
 
 /** Uses IDs of existing records, so that a 404 cannot hide a missing access check. */
-async function pathOf(fixture: ApiFixture, route: Route): Promise<string> {
+async function pathOf(fixture: ApiFixture, route: Route, as?: string): Promise<string> {
   if (!route.path.includes(":id")) return route.path;
   const ids: Record<string, () => Promise<string> | string> = {
     users: () => fixture.resources.users.get(OPERATOR, "somebody")!.id,
@@ -118,7 +118,11 @@ async function pathOf(fixture: ApiFixture, route: Route): Promise<string> {
         : fixture.node.list("space")[0].id,
   };
   const collection = /^\/(logs|space-io)\//.test(route.path) ? "spaces" : route.path.split("/")[2];
-  return route.path.replace(":id", await ids[collection]()).replace(":name", "branch").replace(":port", "8080");
+  const id = await ids[collection]();
+  const path = route.path.replace(":id", id).replace(":name", "branch").replace(":port", "8080");
+  if (!path.endsWith("/:version")) return path;
+  const history = await fixture.send("GET", path.replace("/:version", ""), { as });
+  return path.replace(":version", history.body.events?.[0].version ?? "any");
 }
 
 async function populated(): Promise<ApiFixture> {
@@ -195,7 +199,7 @@ Deno.test("a route rejects a user who has every permission except the required o
 
 /** Sends a request to a route, with the id of a record that exists. */
 async function callRoute(fixture: ApiFixture, as: string, route: Route): Promise<{ status: number; text: string }> {
-  const path = `${await pathOf(fixture, route)}${route.path.endsWith("has-permission") ? "?permission=0" : ""}`;
+  const path = `${await pathOf(fixture, route, as)}${route.path.endsWith("has-permission") ? "?permission=0" : ""}`;
   const changes = { name: "changed", value: "changed", job: "image: changed" };
   if (route.path !== "/api/events") {
     return await fixture.send(route.method, path, { as, body: /^P/.test(route.method) ? changes : undefined });
@@ -244,7 +248,7 @@ Deno.test("a read-scoped token can use every GET route, but cannot write or read
     assert.equal(stored(fixture), before, `${name} changed something`);
     assert.doesNotMatch(text, /SECRET|scrypt/, name);
     const isReading = name.startsWith("GET ") && !WHOLE.includes(name);
-    const isElsewhere = status === 421; // The space is on no server here.
+    const isElsewhere = text.includes(`"code":"space_unreachable"`); // The space is on no server here.
     const success = /:id\/(move|snapshot|restore|drain)$/.test(name) ? 404 : 200; // None was ever requested.
     assert.equal(isElsewhere ? 200 : status, isReading ? success : 403, `${name}: ${text}`);
   }
@@ -260,10 +264,10 @@ Deno.test("a scoped token can access its scope and its owner's identity", async 
   const everywhere = ["GET /api/members", "GET /api/ping", "GET /api/server-info", "GET /api/users/whoami"];
   const parts: Record<string, string> = {
     users: "/api/users",
-    groups: "/api/groups",
-    roles: "/api/roles",
-    templates: "/api/templates",
-    variables: "/api/templatevars",
+    groups: "/api/(deleted/)?groups",
+    roles: "/api/(deleted/)?roles",
+    templates: "/api/(deleted/)?templates",
+    variables: "/api/(deleted/)?templatevars",
     metrics: "/metrics",
     spaces: "/(api/(recoverable-)?spaces|api/volumes|api/ssh|logs|space-io)",
     mcp: "nothing",
