@@ -117,7 +117,7 @@ export function isRestoreCommitted(space: SnapshotFields & VolumeFields): boolea
 }
 
 /** Returns the seed of a fork or recovered space that does not have its files yet. */
-export function pendingSeedOf({ seed, is_seeded }: SnapshotFields): SnapshotFields["seed"] {
+export function pendingSeedOf({ seed, is_seeded }: Pick<SnapshotFields, "seed" | "is_seeded">): SnapshotFields["seed"] {
   return is_seeded ? undefined : seed;
 }
 
@@ -128,11 +128,15 @@ export function isSeeding(space: SnapshotFields): boolean {
 
 /** Returns why a restore keeps a space from running, if it does. */
 export function blockedByRestore(space: SnapshotFields): string | undefined {
-  if (pendingSeedOf(space) === undefined) {
+  const seed = pendingSeedOf(space);
+  if (seed === undefined) {
     return space.restore_state?.phase === "switching" ? "The space is being restored from a snapshot." : undefined;
   }
   if (isRestoring(space)) return undefined;
-  return `The space has no files yet. ${space.restore_state?.reason}. Restore one of its snapshots to retry.`;
+  const cause = space.restore_cancelled === space.restore?.id
+    ? `The ${seed.is_recovery ? "recovery" : "fork"} was cancelled`
+    : space.restore_state?.reason;
+  return `The space has no files yet. ${cause}. Restore one of its snapshots to retry.`;
 }
 
 /** Checks whether a space that still exists has taken this one's place. */

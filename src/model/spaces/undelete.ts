@@ -1,10 +1,10 @@
 import { created, type CreateOutcome, OPERATOR, type Principal } from "../accounts/mod.ts";
-import type { WriteOptions } from "../../cluster/node/mod.ts";
+import type { Value, WriteOptions } from "../../cluster/node/mod.ts";
 import { recordId } from "../../cluster/records/mod.ts";
 import { checkCapacity } from "./admission.ts";
 import type { DeletedSpace } from "./deleted_spaces.ts";
-import { auditSpace, type ChangeDeps } from "./change.ts";
-import { encodeState, NEVER_STARTED, stoppedWithFiles } from "./space.ts";
+import { auditSpace, type ChangeDeps, newRequestId } from "./change.ts";
+import { encodeState, NEVER_STARTED, type Space, stoppedWithFiles } from "./space.ts";
 
 /** Bounds the record of a space that is undeleted again and again. */
 const FORMER_IDS_MAX = 16;
@@ -35,7 +35,9 @@ export async function undeleteSpace(
     wanted: { ...NEVER_STARTED },
     volume_data,
     ...kept.loss && { volume_loss: kept.loss },
-    state: encodeState(stoppedWithFiles(nodeId, clock.wallMs())),
+    ...kept.pending_seed
+      ? withoutFiles(kept.pending_seed, newRequestId(entropy))
+      : { state: encodeState(stoppedWithFiles(nodeId, clock.wallMs())) },
   };
   const outcome = created(
     newId,
@@ -43,4 +45,13 @@ export async function undeleteSpace(
   );
   if (outcome.kind === "created") auditSpace(deps, principal, "Undelete", { space_id: newId, name });
   return outcome;
+}
+
+/** Returns the fields of a failed fork or recovery, which cannot start until one of its source's snapshots is restored. */
+function withoutFiles(seed: NonNullable<Space["seed"]>, id: string): Record<string, Value> {
+  return {
+    seed,
+    restore: { id, action: { kind: "snapshot", snapshot_id: "" } },
+    restore_state: { id, phase: "failed", reason: "The space was deleted before its files were copied" },
+  };
 }

@@ -4,7 +4,14 @@ import type { Driver, DriverInstance, DriverName, Instance } from "../drivers/mo
 import type { Node, Write } from "../../cluster/node/mod.ts";
 import { OwnerIndex } from "../../model/accounts/mod.ts";
 import type { RecordView } from "../../cluster/records/mod.ts";
-import { type DeletedSpaces, RETENTION_MS, shortHash, type Space, volumeLossOf } from "../../model/spaces/mod.ts";
+import {
+  type DeletedSpaces,
+  pendingSeedOf,
+  RETENTION_MS,
+  shortHash,
+  type Space,
+  volumeLossOf,
+} from "../../model/spaces/mod.ts";
 import type { JobVolume, Mount } from "../../model/templates/mod.ts";
 import { bindingOf, holds, identifyVolumes, latestMovedCopy, resolveVolume } from "./bindings.ts";
 import {
@@ -141,7 +148,9 @@ export class VolumeLedger implements DeletedSpaces {
     await this.#mutex.run(async () => {
       const known = this.get(space.space_id);
       const isNew = known?.engine !== engine;
-      const fields = EntryFields.parse(isNew ? { ...NEW_ENTRY, space, engine, origins: known?.origins } : known);
+      const fields = EntryFields.parse(
+        isNew ? { ...NEW_ENTRY, space, engine, origins: known?.origins, pending_seed: pendingSeedOf(space) } : known,
+      );
       const inherited = isNew ? Object.entries(space.volume_data).map(([rendered, { id }]) => [rendered, id]) : [];
       fields.adopted.push(...inherited.map(([, name]) => name));
       for (const [rendered, name] of [...inherited, ...found.map((name) => [name, name])]) {

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { DRIVER_NAMES, type Instance } from "../drivers/mod.ts";
-import { RestorableFields, type Space, VolumeLoss, volumeLossOf } from "../../model/spaces/mod.ts";
+import { RestorableFields, SnapshotFields, type Space, VolumeLoss, volumeLossOf } from "../../model/spaces/mod.ts";
 import { bindingOf, holds } from "./bindings.ts";
 import { PROTECTIONS } from "./plan.ts";
 
@@ -76,6 +76,8 @@ export const EntryFields = z.object({
   replacement_id: z.string().catch(""),
   /** A copy of the space's report of lost volumes, so that the report returns if the space is undeleted. */
   loss: VolumeLoss.nullable().catch(null),
+  /** The `seed` of a fork or recovered space until it has its files, so that an undelete does not start it empty. */
+  pending_seed: SnapshotFields.shape.seed.nullable().transform((seed) => seed ?? null),
 });
 
 /** The fields in which a new entry differs from one of an earlier release. */
@@ -103,7 +105,7 @@ export interface LedgerEntry extends z.output<typeof EntryFields> {
 }
 
 /** The part of a space that an entry is created from. */
-export type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data">;
+export type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data" | "seed" | "is_seeded">;
 
 /** The origin of the volumes that a move or restore has produced for a space. */
 export interface Provenance {
@@ -130,7 +132,7 @@ export function extendLineage(attemptId: string, earlier: readonly string[] = []
 export function isTracked(entry: LedgerEntry | undefined, space: Space, instances: readonly Instance[]): boolean {
   if (entry === undefined) return instances.length === 0;
   if (entry.has_departed || entry.deleted_ms > 0) return false; // A move or a rollback has brought the space back.
-  if (entry.loss?.id !== volumeLossOf(space)?.id) return false;
+  if (entry.loss?.id !== volumeLossOf(space)?.id || (entry.pending_seed && space.is_seeded)) return false;
   return Object.entries(entry.space).every(([name, value]) => isDeepStrictEqual(value, space[name as keyof Space])) &&
     instances.every(({ requestId, volumes = [] }) =>
       requestId in entry.origins &&
@@ -148,6 +150,7 @@ export function setSpace(entry: LedgerEntry, space: LedgerSpace): void {
   }
   entry.space = RestorableFields.parse(space);
   entry.has_departed = false;
+  if (space.is_seeded) entry.pending_seed = null;
 }
 
 /**
@@ -169,6 +172,7 @@ export function bindVolumes(
   names: Readonly<Record<string, string>>,
   { lineage, unmounted, replacementId }: Provenance,
 ): void {
+  entry.pending_seed = null;
   entry.replacement_id = replacementId || entry.replacement_id;
   for (const [binding, name] of Object.entries(names)) {
     const replaced = entry.bindings[binding] ?? name;
