@@ -136,8 +136,43 @@ Deno.test("a fork is cancelled while it waits for its source's snapshot, and nev
   await cluster.until(() => operationOf(cluster, "fork", "copy").phase === "cancelled");
   assert.ok(isOngoing(operationOf(cluster, "snapshot")));
   await cluster.settle();
-  assert.match(cluster.space("copy").state!.reason, /no files yet.*cancelled/);
+  assert.match(cluster.space("copy").state!.reason, /no files yet. The fork was cancelled/);
   assert.equal((await contentsOf(cluster)).volumes, 1);
+});
+
+Deno.test("a fork that is deleted before it has its files does not start empty after an undelete", async () => {
+  using cluster = await SnapshotCluster.start();
+  const { service, snapshots: { requests } } = cluster.hosts[0].spaces!, snapshot_id = await cluster.save("saved");
+  const deleteAndUndelete = async () => {
+    const { space_id } = cluster.space("copy");
+    await cluster.settle(service.delete(OPERATOR, space_id, { force: true }));
+    await cluster.settle(service.undelete(OPERATOR, space_id));
+  };
+  const start = () => cluster.during(service.act(OPERATOR, cluster.space("copy").space_id, "start"));
+  await cluster.settle();
+  await cluster.during(requests.fork(OPERATOR, cluster.space(), { name: "copy", snapshot_id }));
+  await cluster.until(() => cluster.space("copy").restore_state?.filling !== undefined);
+  await deleteAndUndelete();
+  assert.match(JSON.stringify(await start()), /no files yet. The space was deleted before its files were copied/);
+
+  await cluster.settle(requests.restore(OPERATOR, cluster.space("copy"), { snapshot_id }));
+  await deleteAndUndelete();
+  await cluster.settle(start());
+  assert.equal(cluster.read("copy"), "saved");
+});
+
+Deno.test("a space that had no volumes is saved as soon as a start has created one", async () => {
+  using cluster = await SnapshotCluster.start();
+  const { service, snapshots: { status } } = cluster.entry, { space_id } = cluster.space();
+  const state = { at_ms: cluster.clock.wallMs(), error: "", failures: 0, saved_stop_ms: 0, subjects: [] };
+  await cluster.edit("space", space_id, { snapshot_state: state });
+  await cluster.pass(1_000);
+  assert.match(status.summary(cluster.space()).snapshot_warning, /has no volumes/);
+  const { length: before } = await cluster.snapshots();
+  await cluster.settle(service.act(OPERATOR, space_id, "restart"));
+  await cluster.pass(120_000);
+  assert.equal(status.summary(cluster.space()).snapshot_warning, "");
+  assert.equal((await cluster.snapshots()).length, before + 1);
 });
 
 Deno.test("cancelling needs the permission to request, and a host that can honor it", async () => {

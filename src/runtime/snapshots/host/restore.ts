@@ -152,6 +152,7 @@ async function restorePath(
     signal.throwIfAborted();
     return prepareUndo(current, undo);
   });
+  task.report("restoring");
   await download(deps, task, { worker, part, paths: [path], mode: action.mode });
 }
 

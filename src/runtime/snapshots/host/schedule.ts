@@ -52,6 +52,9 @@ export function dueTrigger(space: Space, coverage: Coverage, { nowMs, intervalMs
     // The delay counts from the space's creation. If it counted from the last start, a space that keeps restarting
     // would never get a snapshot.
     if (last === undefined) return nowMs - space.created_at_ms >= firstDelayMs ? "schedule" : undefined;
+    // The last attempt found no volumes, but the space has started since, and that may have created its first ones.
+    const hasStartedSince = last.at_ms < state.since_ms && state.since_ms <= nowMs && statusOf(space) === "running";
+    if (last.subjects?.length === 0 && hasStartedSince) return "schedule";
     const jitter = JITTER * parseInt(shortHash(space.space_id).slice(0, 2), 16) / 256;
     return elapsedMs >= (last.error ? retryDelayMs(last.failures, intervalMs) : intervalMs * (1 - jitter))
       ? "schedule"
