@@ -4,6 +4,7 @@ import type { WithServer } from "../admin/connection.ts";
 import { CommandFailure } from "../failure.ts";
 import { generateKey } from "../server/genkey.ts";
 import type { Io } from "../io/io.ts";
+import { poll } from "../spaces/progress.ts";
 
 /** How long to wait for members to confirm the new key. Live members need a second or two. */
 const PROGRESS_MS_MAX = 15_000;
@@ -52,18 +53,18 @@ async function rotate(io: Io, admin: Admin): Promise<string> {
 /** Prints each member as it confirms the key, and returns those that did not. */
 async function showProgress(io: Io, admin: Admin, clusterKeyId: string): Promise<Member[]> {
   const reported = new Set<string>();
-  for (const untilMs = io.nowMs() + PROGRESS_MS_MAX;;) {
-    const { members } = await admin.members();
-    const has = (member: Member) => member.metadata?.clusterKeyId === clusterKeyId;
+  const has = (member: Member) => member.metadata?.clusterKeyId === clusterKeyId;
+  const options = { intervalMs: PROGRESS_POLL_MS, timeoutMs: PROGRESS_MS_MAX, isTransient: () => false };
+  let waiting: Member[] = [];
+  for await (const { members } of poll(io, () => admin.members(), options)) {
     for (const member of members.filter((one) => has(one) && !reported.has(one.id))) {
       reported.add(member.id);
       io.stdout(`${nameOf(member)} has the new key\n`);
     }
-    const waiting = members.filter((member) => !has(member));
-    const isOver = waiting.every(({ state }) => state !== "alive" && state !== "suspect") || io.nowMs() >= untilMs;
-    if (isOver) return waiting;
-    await new Promise((resolve) => setTimeout(resolve, PROGRESS_POLL_MS));
+    waiting = members.filter((member) => !has(member));
+    if (waiting.every(({ state }) => state !== "alive" && state !== "suspect")) break;
   }
+  return waiting;
 }
 
 function nameOf({ label, metadata }: Member): string {

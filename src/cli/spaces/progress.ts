@@ -53,7 +53,7 @@ export interface FollowOptions<T> extends PollOptions {
  * the last value, which after a timeout is one that has not ended.
  */
 export async function follow<T>(io: Io, { read, isEnded, describe, ...options }: FollowOptions<T>): Promise<T> {
-  let last: T | undefined, shown: string | undefined;
+  let last: T | undefined, shown: Progress | undefined;
   const clearLine = (): void => {
     if (!io.stdoutIsTerminal || shown === undefined) return;
     io.stderr(CLEAR_LINE);
@@ -63,11 +63,12 @@ export async function follow<T>(io: Io, { read, isEnded, describe, ...options }:
     for await (last of poll(io, read, options)) {
       clearLine();
       if (isEnded(last)) break;
-      const progress = describe?.(last), step = progress?.step || progress?.message;
-      if (progress === undefined || step === shown) continue;
+      const progress = describe?.(last);
+      if (progress === undefined || progress.message === shown?.message) continue;
+      if (progress.step && progress.step === shown?.step) continue;
       const line = printable(progress.message);
       io.stderr(io.stdoutIsTerminal ? line.slice(0, (io.columns ?? 80) - 1) : `${line}\n`);
-      shown = step;
+      shown = progress;
     }
   } finally {
     clearLine();

@@ -83,11 +83,11 @@ export async function followSetup(
 ): Promise<string> {
   const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
   const waitWhile = async (status: string) => {
-    const { setup } = await follow(io, {
+    const { state, setup } = await follow(io, {
       read: () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix }),
       isEnded: ({ state, setup }) => setup?.status !== status || !["starting", "running"].includes(state),
     });
-    return setup ?? { status: "none" }; // Servers that run 0.2 report no setup.
+    return { state, ...setup ?? { status: "none" } }; // Servers that run 0.2 report no setup.
   };
   const { status: first } = await waitWhile("pending");
   if (first === "none" || first === "pending") return first;
@@ -105,12 +105,14 @@ export async function followSetup(
     if (!(error instanceof CommandFailure)) throw error;
     io.stderr(`knot: warning: ${error.message}\n`);
   }
-  const { status, error, first_error, step, devcontainer_step } = await waitWhile("running");
+  const { state, status, error, first_error, step, devcontainer_step } = await waitWhile("running");
   if (status !== "failed") return status;
   throw new CommandFailure([
     printable(`Setup of space "${name}" failed: ${error}`),
     ...first_error ? [printable(`The first attempt: ${first_error}`)] : [],
-    ...remediesFor(name, devcontainer_step ?? step),
+    ...state === "running"
+      ? remediesFor(name, devcontainer_step ?? step)
+      : [`The space is ${state}. The steps that have not completed run at its next start`],
   ]);
 }
 

@@ -27,9 +27,10 @@ Deno.test("a failed setup names the remedy for its step", async () => {
     [{ step: "clone" }, /--retry\n.*knot spaces edit web --repo URL\n$/],
     [{ step: "create" }, /knot spaces setup web --retry\n$/],
     [{ step: "create", devcontainer_step: "rebuild" }, /then run knot spaces rebuild web\n$/],
+    [{ step: "create" }, /It failed\n.*The space is stopped. .* at its next start\n$/, "stopped"],
   ] as const;
-  for (const [step, remedy] of cases) {
-    const space = { state: "running", setup: { ...step, status: "failed", error: "It failed" } };
+  for (const [step, remedy, state = "running"] of cases) {
+    const space = { state, setup: { ...step, status: "failed", error: "It failed" } };
     const fetch = (url: string) => Promise.resolve(url.includes("/logs") ? new Response("") : Response.json(space));
     assert.match((await ann.run(["spaces", "setup", "web"], "", { fetch })).stderr, remedy);
   }
