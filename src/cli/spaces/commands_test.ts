@@ -165,3 +165,18 @@ Deno.test("list qualifies the names of shared spaces, and show reports health an
   const shown = await ann.run(["spaces", "show", "web"], "", { fetch: responding(own) });
   assert.match(shown.stdout, /health: +unhealthy\nupdate: +available: run knot spaces update web/);
 });
+
+Deno.test("create --start --no-wait requests the start and returns", async () => {
+  await using ann = await cliFixture();
+  const requests: string[] = [];
+  const fetch = (url: string, { method = "GET" }: { method?: string }) => {
+    requests.push(`${method} ${new URL(url).pathname}`);
+    const templates = [{ template_id: "t", name: "box" }];
+    return Promise.resolve(Response.json({ ...templates[0], templates, space_id: "s" }));
+  };
+  const { stdout } = await ann.run("spaces create web --template box --zone au --start --no-wait".split(" "), "", {
+    fetch,
+  });
+  assert.equal(stdout, 'Created space "web". Follow its start with knot spaces wait web\n');
+  assert.equal(requests.at(-1), "POST /api/spaces/s/start");
+});

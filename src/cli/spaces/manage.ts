@@ -20,6 +20,7 @@ interface CreateOptions {
   readonly branch?: string;
   readonly set?: readonly string[];
   readonly start?: true;
+  readonly wait: boolean;
 }
 
 interface EditOptions {
@@ -43,9 +44,10 @@ export function createCommand(io: Io): Command {
     .option("--repo <URL>", "Git repository to clone; for private ones, see git-key and git-credentials")
     .option("--branch <NAME>", "branch or tag to check out")
     .option("--start", "start the space and wait until it is running")
+    .option("--no-wait", "with --start, return without waiting for the start and the setup")
     .option("--json", "print the ID as JSON")
     .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set size=large --start")
-    .action(async (name: string, { template, set = [], start, json, ...given }: CreateOptions) => {
+    .action(async (name: string, { template, set = [], start, wait, json, ...given }: CreateOptions) => {
       const remote = remoteOf(io);
       const errorPrefix = `Cannot create space "${name}"`;
       const fields = {
@@ -56,20 +58,22 @@ export function createCommand(io: Io): Command {
         custom_fields: set.map((text) => parseCustomField(text)),
       };
       const { space_id } = await remote.request("POST /api/spaces", { json: fields, errorPrefix });
-      if (start) await startNewSpace(remote, io, { id: space_id, name });
+      if (start) await startNewSpace(remote, io, { id: space_id, name, wait });
       if (json) printJson(io, { space_id });
-      if (start) await followSetup(remote, io, { name, print: io.stderr });
-      if (!json) {
-        io.stdout(
-          start ? `Space "${name}" is running\n` : `Created space "${name}". ${startHint(name)}\n`,
-        );
-      }
+      if (start && wait) await followSetup(remote, io, { name, print: io.stderr });
+      if (json) return;
+      const hint = start ? `Follow its start with knot spaces wait ${name}` : startHint(name);
+      io.stdout(start && wait ? `Space "${name}" is running\n` : `Created space "${name}". ${hint}\n`);
     });
 }
 
-async function startNewSpace(remote: Remote, io: Io, { id, name }: { id: string; name: string }): Promise<void> {
+async function startNewSpace(
+  remote: Remote,
+  io: Io,
+  { id, name, wait }: { id: string; name: string; wait: boolean },
+): Promise<void> {
   try {
-    await act(remote, io, { name: id, shown: name, action: "start" });
+    await act(remote, io, { name: id, shown: name, action: "start", wait });
   } catch (error) {
     if (!(error instanceof CommandFailure)) throw error;
     throw new CommandFailure([error.message, `The space was created. Retry with knot spaces start ${name}`]);
