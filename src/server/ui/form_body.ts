@@ -6,6 +6,9 @@ import { FormTooLargeError, readFormData } from "./form_bytes.ts";
 /** Longer values are hashed in the hidden base, so a form does not carry them twice. Sets are kept for merging. */
 const BASE_VALUE_CHARACTERS_MAX = 1_024;
 
+/** SSH keys are kept for merging too, up to this length. It fits about 20 RSA keys of 4,096 bits. */
+const BASE_SSH_KEYS_CHARACTERS_MAX = 16 * 1_024;
+
 /** Fits the largest valid base: 1,000 groups, 256 zones and the short fields. */
 const BASE_CHARACTERS_MAX = 128 * 1_024;
 /** More elements than any set of a record may get. */
@@ -88,7 +91,7 @@ export function encodeBase(input: Input): string {
     Object.fromEntries(
       Object.entries(input).map(([name, value]) => [
         name,
-        isLong(value) ? hashed(value) : value,
+        isLong(name, value) ? hashed(value) : value,
       ]),
     ),
   );
@@ -111,8 +114,9 @@ export function rebased(encoded: string, current: Input, names: readonly string[
 }
 
 /** Whether the base has only the value's hash. */
-function isLong(value: unknown): boolean {
-  if (typeof value === "string") return value.length > BASE_VALUE_CHARACTERS_MAX;
+function isLong(name: string, value: unknown): boolean {
+  const charactersMax = name === "ssh_public_key" ? BASE_SSH_KEYS_CHARACTERS_MAX : BASE_VALUE_CHARACTERS_MAX;
+  if (typeof value === "string") return value.length > charactersMax;
   return typeof value === "object" && !isSet(value) && JSON.stringify(value).length > BASE_VALUE_CHARACTERS_MAX;
 }
 
@@ -120,20 +124,21 @@ function isSet(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((element) => typeof element === "string");
 }
 
-function decodeBase(encoded: string): Input {
+/** Decodes the hidden `base` field. An invalid base is empty. */
+export function decodeBase(encoded: string): Input {
   if (encoded.length > BASE_CHARACTERS_MAX) return {};
   try {
     const base: unknown = JSON.parse(encoded);
     if (typeof base !== "object" || base === null || Array.isArray(base)) return {};
-    return Object.values(base).every(isShort) ? base as Input : {};
+    return Object.entries(base).every(isShort) ? base as Input : {};
   } catch {
     return {};
   }
 }
 
 /** Checks that a base value is within the limits of {@link encodeBase}. */
-function isShort(value: unknown): boolean {
-  return isSet(value) ? value.length <= BASE_SET_ELEMENTS_MAX : !isLong(value);
+function isShort([name, value]: [string, unknown]): boolean {
+  return isSet(value) ? value.length <= BASE_SET_ELEMENTS_MAX : !isLong(name, value);
 }
 
 function isSame(sent: unknown, read: unknown): boolean {

@@ -128,7 +128,7 @@ export function recordPages<Item extends ResourceMetadata>(
     if (isCheck(form)) return again({ formErrors: await checked(c, sent, changes) });
     const outcome = await collection.update(c.var.principal, item.id, changes, { read: seen, write: SHOWN_COPIES });
     if (outcome.kind === "contested") {
-      return again(contested({ names: outcome.names, encoded, now: given(find(c) ?? item) }));
+      return again(contested({ names: outcome.names, sent, encoded, now: given(find(c) ?? item) }));
     }
     if (outcome.kind !== "updated") {
       return again({ values: { ...given(item), ...sent }, formErrors: formErrorsFor(outcome) });

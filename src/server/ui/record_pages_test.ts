@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { OPERATOR } from "../../model/accounts/mod.ts";
+import { sshKey } from "../../../tests/fakes/ssh_key.ts";
+import { OPERATOR, Permission } from "../../model/accounts/mod.ts";
 import { formFields, uiFixture } from "../../../tests/support/in_process/ui_fixture.ts";
 
 Deno.test("create, edit and delete redirect to the list with a flash message", async () => {
@@ -84,6 +85,35 @@ Deno.test("a conflicting edit warns first, and overwrites when resubmitted", asy
   const { value, restricted, zones } = fixture.resources.variables.get(OPERATOR, id)!;
   assert.deepEqual([value, restricted], ["from B", true], "untouched fields keep the concurrent edit");
   assert.deepEqual(zones.toSorted(), ["au", "gb", "us"]);
+});
+
+Deno.test("resubmitting a conflicting form does not restore a permission or SSH key that was removed", async () => {
+  await using fixture = await uiFixture();
+  const { roles, users } = fixture.resources, root = await fixture.visitor("root");
+  const saveTwice = async (path: string, otherEdit: () => Promise<unknown>, edit: object) => {
+    const asRead = formFields(await (await root.get(path)).text());
+    await otherEdit();
+    const html = await (await root.post(path, { ...asRead, ...edit })).text();
+    assert.match(html, /Check the combined result/);
+    assert.equal((await root.post(path, formFields(html))).status, 303);
+  };
+  const { ManageTemplates, UseSpaces, UseWebTerminal, ShareSpaces, ViewLogs } = Permission;
+  const role = await fixture.role("ops", [ManageTemplates, UseSpaces, ShareSpaces]);
+  await saveTwice(
+    `/roles/${role}/edit`,
+    () => roles.update(OPERATOR, role, { permissions: [UseSpaces, ShareSpaces, UseWebTerminal] }),
+    { permissions: [ManageTemplates, UseSpaces, ViewLogs].map(String) },
+  );
+  assert.deepEqual(roles.get(OPERATOR, role)!.permissions, [UseSpaces, UseWebTerminal, ViewLogs]);
+
+  const keys = (...seeds: number[]) => seeds.map((seed) => `${sshKey(seed)} ${"c".repeat(600)}`).join("\n");
+  const ann = await fixture.user("ann", { ssh_public_key: keys(1, 2) });
+  await saveTwice(
+    `/users/${ann}/edit`,
+    () => users.update(OPERATOR, ann, { ssh_public_key: keys(2) }),
+    { ssh_public_key: keys(1, 2, 3) },
+  );
+  assert.equal(users.get(OPERATOR, ann)!.ssh_public_key, keys(2, 3));
 });
 
 Deno.test("one of two simultaneous edits of a field gets a conflict", async () => {

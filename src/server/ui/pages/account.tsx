@@ -72,8 +72,7 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
       const now = userInput(user);
       return accountPage(c, site, {
         form: "profile",
-        values: sent,
-        ...contested({ names: outcome.names, encoded, now }),
+        ...contested({ names: outcome.names, sent, encoded, now }),
       });
     }
     return accountPage(c, site, {

@@ -54,7 +54,7 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
   const { changes, read } = applyBase(values, base);
   const now = inputOf(site, space);
   const names = conflictingFields({ changes, read, now, sets: new Set() });
-  if (names.length > 0) return await formPage(c, site, space, { values, ...contested({ names, encoded: base, now }) });
+  if (names.length > 0) return await formPage(c, site, space, contested({ names, sent: values, encoded: base, now }));
   const outcome = await service.update(principal, space.space_id, changes, { version: space.version });
   if (outcome.kind === "changed") return await saveSpace(c, site, space); // Retry after a concurrent write.
   if (outcome.kind !== "updated") {
