@@ -13,7 +13,7 @@ import { isRepairTimestamp } from "./timestamp.ts";
 import { readRegister } from "./value.ts";
 
 /** A hash that no password matches. An empty one would enable the password that was imported from upstream knot. */
-const NO_PASSWORD = "!";
+export const NO_PASSWORD = "!";
 /** The end of a salted hash is random, and so identifies it. */
 const HASH_END_LENGTH = 16;
 

@@ -11,7 +11,7 @@
  */
 import { ACCESS_FIELDS, grantListOf, namesField } from "./access_fields.ts";
 import type { GrantList } from "./grant_lists.ts";
-import { correctedByReset } from "./password_epoch.ts";
+import { correctedByReset, NO_PASSWORD } from "./password_epoch.ts";
 import type { RecordState, RecordView, SetElement, Timestamp, Value } from "./record.ts";
 import { isRepairTimestamp, repairTimestamp, timestampMs } from "./timestamp.ts";
 import { encodeValue, readRegister } from "./value.ts";
@@ -82,11 +82,13 @@ export function repairRevocations(state: RecordState): RecordState {
 
 /** Returns a log entry for each edit in a merged record that {@link repairRevocations} overrides. */
 export function revocationWarnings(state: RecordState): Array<[message: string, fields: Record<string, unknown>]> {
-  return correctionsOf(state).flatMap(({ field, revoked }): Array<[string, Record<string, unknown>]> => {
+  return correctionsOf(state).flatMap(({ field, value, revoked }): Array<[string, Record<string, unknown>]> => {
     const name = readRegister(state, "username") ?? readRegister(state, "name");
     const record = { recordKind: state.kind, id: state.id, name };
     if (field === "password_hash" || field === "oidc_key") {
-      return [["Discarded a change that used a password which an admin had reset", { ...record, field }]];
+      // A reset through knot 0.4 keeps no copy of its hash, so the change has overwritten it.
+      const remedy = value === NO_PASSWORD && { wayOut: "the user has no valid password: reset it again" };
+      return [["Discarded a change that used a password which an admin had reset", { ...record, field, ...remedy }]];
     }
     if (revoked.length === 0) return [];
     const message = wasRecorded(state, field)

@@ -133,6 +133,30 @@ Deno.test("a reset, and the user's change after it, beat a later change that use
   assert(await signsIn(fixture, "chosen by Ann again"));
 });
 
+Deno.test("a token and a sign-in session from behind a partition are not listed after a reset", async () => {
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann"), { users, tokens } = fixture.resources;
+  const listed = () => [tokens.owned(OPERATOR, id).length, fixture.accounts.sessions.list(OPERATOR, id).length];
+  await partitioned(fixture, () => users.update(OPERATOR, id, { password: "temporary one" }), async () => {
+    await tokens.create((await fixture.signIn("ann")).principal, { name: "stolen" });
+    assert.deepEqual(listed(), [1, 1]);
+  });
+  assert.deepEqual(listed(), [0, 0]);
+});
+
+Deno.test("a reset through 0.4 that a later change overwrote leaves no valid password until it is repeated", async () => {
+  await using fixture = await accountsFixture();
+  const id = await fixture.user("ann"), { password_hash } = fixture.node.get("user", id)!.fields;
+  await partitioned(
+    fixture,
+    () => writeAsOld(fixture, "user", id, { password_hash, ssh_key_epoch: "reset", access_epoch: "reset" }),
+    () => changePassword(fixture, PASSWORD, "chosen by a thief"),
+  );
+  assert(!await signsIn(fixture, "chosen by a thief"));
+  await fixture.resources.users.update(OPERATOR, id, { password: "temporary one" });
+  assert(await signsIn(fixture, "temporary one"));
+});
+
 Deno.test("a two-factor reset does not undo a concurrent password change", async () => {
   await using fixture = await accountsFixture();
   const id = await fixture.user("ann");

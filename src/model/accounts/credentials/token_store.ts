@@ -69,9 +69,14 @@ export class TokenStore {
       this.#node.findByName("api_token", "token_hash", secretHash(id) ?? "");
   }
 
-  /** Lists a user's tokens, oldest first, including expired ones. */
+  /**
+   * Lists a user's tokens, oldest first, including expired ones. It omits those that an admin's reset revoked without
+   * deleting them, because they were created on a server that had not received the reset.
+   */
   recordsOf(userId: string): RecordView[] {
-    return this.#owned.of(userId).map((id) => this.#node.get("api_token", id)).filter((record) => record !== undefined);
+    const user = this.#node.get("user", userId);
+    return this.#owned.of(userId).flatMap((id) => this.#node.get("api_token", id) ?? [])
+      .filter((record) => user === undefined || readToken(record).epoch === accessEpochOf(user));
   }
 
   /** Records a use and extends the expiry in the background. On failure, the next request retries. */

@@ -1,12 +1,11 @@
 import type { Node } from "../../../cluster/node/mod.ts";
-import type { RecordView } from "../../../cluster/records/mod.ts";
 import { accessEpochOf, isActive, principalOf } from "../access/permission_set.ts";
 import type { Principal } from "../access/principal.ts";
 import { isPrincipalStale } from "../access/stale_access.ts";
 import type { Caller } from "../contract.ts";
 import { secretHash } from "../credentials/secret.ts";
 import type { TokenStore } from "../credentials/token_store.ts";
-import type { SignInSessionStore, StoredSignInSession } from "./session_store.ts";
+import { isSessionValid, type SignInSessionStore } from "./session_store.ts";
 import type { SignInAge } from "./sign_in_age.ts";
 
 /** Dependencies of {@link Authenticator}. */
@@ -92,11 +91,4 @@ export class Authenticator {
     sessions.renew(session);
     return principalOf(node, user, { kind: "session", id: session.id });
   }
-}
-
-/** Checks that the session matches the user's current password and credential epoch. */
-function isSessionValid(session: StoredSignInSession, user: RecordView): boolean {
-  const { passwordTimestamp } = session;
-  return passwordTimestamp !== "" && user.timestampOf("password_hash").startsWith(passwordTimestamp) &&
-    session.epoch === accessEpochOf(user);
 }

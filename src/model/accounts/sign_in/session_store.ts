@@ -112,13 +112,15 @@ export class SignInSessionStore {
     return session && this.#isOpen(session) ? session : undefined;
   }
 
-  /** Lists a user's unexpired sessions, newest first. */
+  /** Lists a user's sessions that have neither expired nor ended with a password change or reset, newest first. */
   of(userId: string): StoredSignInSession[] {
     const stored = this.#owned.of(userId).map((id) => this.#node.get("session", id)).filter((record) =>
       record !== undefined
     );
     const local = [...this.#local.values()].filter((session) => session.userId === userId);
-    return [...stored.map(readSession), ...local].reverse().filter((session) => this.#isOpen(session));
+    const user = this.#node.get("user", userId);
+    return [...stored.map(readSession), ...local].reverse()
+      .filter((session) => this.#isOpen(session) && user !== undefined && isSessionValid(session, user));
   }
 
   /** Extends the session's expiry in the background. On failure, the next request retries. */
@@ -174,6 +176,13 @@ export class SignInSessionStore {
     for (const hash of hashes) this.#local.delete(hash);
     return hashes.length > 0;
   }
+}
+
+/** Checks that the session matches the user's current password and credential epoch. */
+export function isSessionValid(session: StoredSignInSession, user: RecordView): boolean {
+  const { passwordTimestamp } = session;
+  return passwordTimestamp !== "" && user.timestampOf("password_hash").startsWith(passwordTimestamp) &&
+    session.epoch === accessEpochOf(user);
 }
 
 /** Checks the absolute session lifetime, using the creation time in the ID. */
