@@ -35,6 +35,9 @@ function illFormed(value: unknown, path = ""): string | undefined {
   }
 }
 
+/** Longest part of an unknown key that an error repeats. */
+const KEY_CHARACTERS_MAX = 64;
+
 function explain(issue: z.core.$ZodRawIssue): string | undefined {
   switch (issue.code) {
     case "invalid_type":
@@ -52,6 +55,8 @@ function explain(issue: z.core.$ZodRawIssue): string | undefined {
         : `must be ${issue.maximum} or less`;
     case "invalid_value":
       return `must be one of ${issue.values.join(", ")}`;
+    case "unrecognized_keys":
+      return `has the unknown field ${JSON.stringify(issue.keys[0].slice(0, KEY_CHARACTERS_MAX))}`;
     default:
       return undefined;
   }

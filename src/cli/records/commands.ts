@@ -60,6 +60,11 @@ function listCommand(io: Io, kind: Kind): Command {
         const hint = `See knot ${command} history ${row[kind.idName]}`;
         io.stderr(`${printable(`Warning: an edit of "${row[nameField]}" lost a merge. ${hint}`)}\n`);
       }
+      for (const row of rows.filter(({ withheld_grants }) => withheld_grants)) {
+        const warning = `Warning: an edit of "${row[nameField]}" through an older server included revoked access, ` +
+          `which stays revoked. See withheld_grants in knot ${command} show ${row[kind.idName]}`;
+        io.stderr(`${printable(warning)}\n`);
+      }
     });
 }
 

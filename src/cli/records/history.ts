@@ -184,7 +184,8 @@ function undeleteCommand(io: Io, kind: Kind): Command {
       const relinked = describeDependents(plan.relinked, Infinity);
       const regain = relinked.length > 0 ? [`These get the ${one} back:`, ...indented(relinked)] : [];
       if (!json) io.stdout(linesOf([...plan.access.flatMap(changeLines), ...regain]));
-      const asks = regain.length > 0 && !dryRun && !yes && !json && io.stdinIsTerminal;
+      io.stderr(linesOf(plan.warnings.map((warning) => `Warning: ${warning}`)));
+      const asks = regain.length + plan.warnings.length > 0 && !dryRun && !yes && !json && io.stdinIsTerminal;
       if (asks && !await confirm(io, `Undelete ${one} "${plan.name}"?`)) {
         throw new CommandFailure(`The ${one} was not undeleted`);
       }
@@ -226,7 +227,10 @@ async function request<T extends object>(io: Io, { command }: Kind, call: Call):
 }
 
 function eventLines({ event, version, previous_version, at, author, server, ...rest }: HistoryEvent): string[] {
-  const marks = [rest.is_current && "current", rest.lost_fields.length > 0 && `lost a merge: ${rest.lost_fields}`];
+  const marks = [
+    rest.is_current && "current",
+    rest.lost_fields.length > 0 && `lost a merge: ${rest.lost_fields.join(", ")}`,
+  ];
   const heading = [
     version ?? "-".repeat(previous_version?.length ?? 1),
     timeCell(at),

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type CliFixture, cliFixture } from "../../../tests/support/in_process/cli_records_fixture.ts";
 import { loseEdit } from "../../../tests/support/in_process/concurrent_edit.ts";
+import { writeAsOld } from "../../../tests/fakes/old_member.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 
 const terminal = (answer: string) => ({ stdinIsTerminal: true, readLine: () => Promise.resolve(answer) });
@@ -108,6 +109,7 @@ Deno.test("deleting a group in use asks only on a terminal, and undelete gives i
   assert.match((await knot(cli, "groups deleted")).stdout, new RegExp(`\ndevs .* ann .* ${id}\n`));
   assert.match((await knot(cli, "groups history devs")).stdout, /^-{12} .* deleted by ann/);
   await cli.server.group("devs");
+  assert.match((await knot(cli, "groups undelete devs --dry-run")).stderr, /Warning: Another group has the name/);
   assert.match((await cli.run(["groups", "undelete", "devs"])).stderr, /name is taken.*--name/);
   const undeleted = await knot(cli, "groups undelete devs --name developers");
   assert.match(undeleted.stdout, /1 user: bob\n {2}1 template: debian\nUndeleted group "developers"/);
@@ -116,4 +118,13 @@ Deno.test("deleting a group in use asks only on a terminal, and undelete gives i
   assert.match((await knot(cli, `groups undelete ${id}`)).stdout, /^Already undeleted/);
   assert.equal((await knot(cli, "groups deleted --json")).stdout, "[]\n");
   assert.match((await knot(cli, "groups history developers")).stdout, /undeleted by ann[^]*deleted by ann[^]*created/);
+});
+
+Deno.test("a withheld grant is flagged in list and show", async () => {
+  await using cli = await cliFixture();
+  const id = await cli.server.role("ops", [1, 7]);
+  await cli.server.resources.roles.update(OPERATOR, id, { permissions: [7] });
+  await writeAsOld(cli.server, "role", id, { permissions: [1, 7] });
+  assert.match((await knot(cli, "roles list")).stderr, /"ops" .* stays revoked.*knot roles show/);
+  assert.match((await knot(cli, "roles show ops")).stdout, /withheld_grants:\n.*field: permissions/);
 });

@@ -45,8 +45,8 @@ export const VersionContents = HistoryEvent.omit({ changes: true }).extend({
 });
 export type VersionContents = z.infer<typeof VersionContents>;
 
-/** A request to revert a record. */
-export const RevertRequest = z.object({
+/** A request to revert a record. Unknown keys are errors, because ignoring a misspelled `dry_run` would apply it. */
+export const RevertRequest = z.strictObject({
   version: z.string().min(VERSION_PREFIX_MIN).describe("A version from the history, or a unique prefix of one"),
   fields: z.array(z.string()).min(1).optional().describe("Restores only these fields"),
   dry_run: z.boolean().optional().describe("Returns the changes without applying them"),
@@ -56,7 +56,7 @@ export const RevertRequest = z.object({
 });
 
 /** A request to mark lost edits as reviewed. */
-export const ReviewRequest = z.object({
+export const ReviewRequest = z.strictObject({
   lost_edit_ids: z.array(z.string()).optional().describe("By default, all lost edits of the record"),
 });
 

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { type AccountsFixture, accountsFixture } from "../../../tests/support/in_process/accounts_fixture.ts";
 import { loseEdit } from "../../../tests/support/in_process/concurrent_edit.ts";
+import { writeAsOld } from "../../../tests/fakes/old_member.ts";
+import { memberStatus } from "../../../tests/support/in_process/ui_fixture.ts";
 import { applyWrite } from "../../cluster/records/mod.ts";
 import { OPERATOR, Permission, type Principal } from "../accounts/mod.ts";
 import { type Collection, hasHistory } from "../resources/mod.ts";
@@ -244,4 +246,48 @@ Deno.test("a merge is listed if it brought changes, and is folded into the winni
     const { count, events } = await groups.list(id);
     assert.deepEqual([count, events[0].is_current], [events.length, true]);
   }
+});
+
+Deno.test("a request with a misspelled option changes nothing", async () => {
+  await using fixture = await accountsFixture();
+  const groups = on(fixture, fixture.resources.groups), id = await groups.create({ name: "first" });
+  await groups.update(id, { name: "second" });
+  const { version } = (await groups.list(id)).events[1];
+  const invalid = { kind: "invalid", fields: { body: 'has the unknown field "dryrun"' } };
+  assert.deepEqual(await groups.history.revert(OPERATOR, id, { input: { version, dryrun: true } }), invalid);
+  assert.deepEqual(await groups.history.review(OPERATOR, id, { input: { dryrun: true } }), invalid);
+  await groups.delete("second");
+  assert.deepEqual(await groups.undelete("second", { dryrun: true }), invalid);
+});
+
+Deno.test("a template that fails today's validation can be undeleted", async () => {
+  await using fixture = await accountsFixture();
+  const { templates } = fixture.resources, records = on(fixture, templates);
+  const id = await records.create({ name: "debian", platform: "docker", job: "image: debian" });
+  const job = "image: debian\nbuild: .";
+  assert.equal((await templates.update(OPERATOR, id, { job })).kind, "invalid");
+  await writeAsOld(fixture, "template", id, { job, health_check_type: "tcp", schedule_enabled: true });
+  await records.delete(id);
+  done(await records.undelete("debian"));
+  assert.equal(templates.get(OPERATOR, "debian")!.job, job);
+});
+
+Deno.test("an undelete warns of a taken name, and of servers whose revocations it cannot know", async () => {
+  await using fixture = await accountsFixture();
+  const roles = on(fixture, fixture.resources.roles);
+  const warnings = async (more = {}) => done(await roles.undelete("ops", { dry_run: true, ...more })).warnings.join();
+  await roles.delete(await roles.create({ name: "ops" }));
+  assert.equal(await warnings(), "");
+  await roles.create({ name: "ops" });
+  assert.match(await warnings(), /^Another role has the name "ops"/);
+  fixture.node.setStatus({ members: [memberStatus("knot2", { state: "dead" })] });
+  assert.match(await warnings({ name: "free" }), /^This server cannot reach .*the undelete grants it again/);
+});
+
+Deno.test("an edit through 0.4 that was repaired is not attributed to the repair's zero node ID", async () => {
+  await using fixture = await accountsFixture();
+  const roles = on(fixture, fixture.resources.roles), id = await roles.create({ name: "ops", permissions: [1, 7] });
+  await roles.update(id, { permissions: [7] });
+  await writeAsOld(fixture, "role", id, { permissions: [1, 7, 14] });
+  assert.equal((await roles.list(id)).events[0].server, "an unknown server");
 });

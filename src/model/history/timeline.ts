@@ -6,6 +6,7 @@ import {
   editsOf,
   findLostEdit,
   type HistoryEntry,
+  isRepairTimestamp,
   mergeRecords,
   parseTimestamp,
   type PastVersion,
@@ -124,7 +125,10 @@ export class Timeline {
 export function originOf(node: Node, timestamp: Timestamp, editor: string | undefined): Origin {
   const { ms, node: writer } = parseTimestamp(timestamp);
   const member = node.status().members.find(({ id }) => id.replaceAll("-", "") === writer);
-  const id = writer.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  // A repair of an edit through knot 0.4 replaces the only timestamp that named the edit's server.
+  const id = isRepairTimestamp(timestamp)
+    ? "an unknown server"
+    : writer.replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
   return { at: formatRfc3339(ms), author: editor ?? null, server: member?.metadata?.hostname || id };
 }
 

@@ -26,7 +26,7 @@ export const DeletedRecords = z.object({
 export type DeletedRecords = z.infer<typeof DeletedRecords>;
 
 /** A request to undelete a record. */
-export const UndeleteRequest = z.object({
+export const UndeleteRequest = z.strictObject({
   name: z.string().optional().describe("A new name, if another record has taken the old one"),
   dry_run: z.boolean().optional().describe("Returns the effects without applying them"),
 });
@@ -39,6 +39,7 @@ export const UndeletePlan = z.object({
   exists: z.boolean().describe("The record was undeleted before, so at most relinking remains"),
   access: z.array(FieldDifference).describe("The record's permissions and restrictions"),
   relinked: Dependents.describe("The users and templates that regain the group or role"),
+  warnings: z.array(z.string()).describe("What to consider before the undelete, such as a name that is taken"),
   missing_servers: z.array(MissingHistory),
 });
 export type UndeletePlan = z.infer<typeof UndeletePlan>;
@@ -108,6 +109,7 @@ export class Undeleter {
       exists: contents === undefined,
       access: access?.filter(({ affects_access }) => affects_access) ?? [],
       relinked: nameDependents(this.#deps, principal, holders),
+      warnings: this.#warnings(target, name),
       missing_servers,
     };
     const edit = contents && inputOf(contents, Object.keys(kind.fields));
@@ -149,6 +151,23 @@ export class Undeleter {
       contents: restoredContents({ collection, node }, last),
       missing_servers,
     };
+  }
+
+  #warnings({ kind, contents }: Target, name: string): string[] {
+    const { node } = this.#deps, { one } = this.#collection.kind;
+    // An undelete grants access under a new ID, which a revocation of the old ID does not affect.
+    const unreachable = isLocalKind(kind)
+      ? []
+      : node.status().members.filter(({ self, state }) => !self && state !== "alive");
+    const servers = unreachable.map(({ id, metadata }) => metadata?.hostname || id).join(", ");
+    // Variables can share a name, depending on their zones.
+    const isTaken = contents && kind !== "template_variable" && node.findByName(kind, "name", name) !== undefined;
+    return [
+      isTaken && `Another ${one} has the name "${name}", so this one needs a new name.`,
+      servers !== "" &&
+      `This server cannot reach ${servers}. If access to this ${one} was revoked there meanwhile, the undelete ` +
+        "grants it again. Wait for the connection, or check the result afterwards.",
+    ].filter((warning) => typeof warning === "string");
   }
 
   #rejectRelinking(principal: Principal, holders: ReturnType<typeof holdersOf>): Rejection | undefined {

@@ -11,6 +11,8 @@ export interface Change<Given extends object = Values> {
   readonly id: string;
   /** The existing record, or undefined on creation. */
   readonly record: RecordView | undefined;
+  /** The creation brings back a deleted record, so its values have been stored before. */
+  readonly isUndeletion?: boolean;
   /** Validated values that differ from the caller's base. */
   readonly given: Partial<Given>;
   /** Names of all fields that an update sent, including unchanged ones. */

@@ -153,8 +153,9 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
     const { clock, entropy } = this.deps;
     const id = requestedId ?? recordId(clock.wallMs(), entropy(16));
     const given = { ...this.#defaults, ...definedIn(checked.value) };
-    const change: Change = { task: "create", principal, id, record: undefined, given, sets: {} };
-    const stored = await this.#stored(change, { keepsDeletedReferences: formerIds !== undefined });
+    const isUndeletion = formerIds !== undefined;
+    const change: Change = { task: "create", principal, id, record: undefined, isUndeletion, given, sets: {} };
+    const stored = await this.#stored(change, { keepsDeletedReferences: isUndeletion });
     if (isRejection(stored)) return stored;
     const { recordKind: kind = this.kind.records[0], secret } = stored;
     const values = { ...stored.values, former_ids: formerIds && [...formerIds] };

@@ -180,10 +180,10 @@ export const template = defineKind({
   example: { name: "debian", create: "--set platform=docker --file debian.yaml", edit: "--set zones=au,gb" },
   rules({ node, zone, yaml }) {
     return {
-      validate({ task, id, record, given }) {
+      validate({ task, id, record, given, isUndeletion }) {
         if (task !== "delete") {
-          return checkHealthTarget(record, given) ?? checkSchedule(record, given) ??
-            checkSetupSupport(node, given.on_create_script, given.on_start_script) ??
+          const invalid = isUndeletion ? undefined : checkHealthTarget(record, given) ?? checkSchedule(record, given);
+          return invalid ?? checkSetupSupport(node, given.on_create_script, given.on_start_script) ??
             checkRolloutSupport(node, record, given);
         }
         const spaces = node.list("space").filter(({ fields }) => fields.template_id === id).length;
@@ -203,8 +203,11 @@ export const template = defineKind({
         const isIn = (id: string) => principal.groups.includes(id) && node.get("group", id) !== undefined;
         return active && zoneAllowed(zones, zone) && (groups.length === 0 || groups.some(isIn));
       },
-      async store({ principal, record, given, sent = Object.keys(given) }): Promise<Stored | Rejection> {
-        const rejection = await checkSpecification(record, given, { yaml, userId: principal.userId });
+      async store({ principal, record, given, isUndeletion, sent = Object.keys(given) }): Promise<Stored | Rejection> {
+        // A deleted template cannot be edited, so it returns even with a job that today's validation rejects.
+        const rejection = isUndeletion
+          ? undefined
+          : await checkSpecification(record, given, { yaml, userId: principal.userId });
         if (rejection !== undefined) return rejection;
         const savesSwitches = sent.some((name) => ACCESS_SWITCHES.includes(name));
         const startsEnforcing = savesSwitches && record?.fields.run_command_enforced !== true;

@@ -61,6 +61,11 @@ export function undeletePage(
   const text = plan && (
     <>
       <MissingServers what="Versions" servers={plan.missing_servers} />
+      {!isFinished && plan.warnings.map((warning) => (
+        <div class="notice warn" role="note">
+          <p>{warning}</p>
+        </div>
+      ))}
       {plan.exists ? <p>{`This ${one} has already been undeleted.`}</p> : (
         <>
           <p>{`The ${one} returns as it was when it was deleted, with a new ID.`}</p>
