@@ -2,11 +2,13 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { tempDirectory } from "../../../tests/fakes/temp_directory.ts";
-import { systemEntropy } from "../../base/mod.ts";
-import { CLUSTER_ID_KEY, schedulerScope } from "../../cluster/node/mod.ts";
-import { applyWrite, packRecord } from "../../cluster/records/mod.ts";
+import { accountsFixture } from "../../../tests/support/in_process/accounts_fixture.ts";
+import { loseEdit } from "../../../tests/support/in_process/concurrent_edit.ts";
+import { silentLogger, systemEntropy } from "../../base/mod.ts";
+import { CLUSTER_ID_KEY, historyRow, HistoryTable, schedulerScope } from "../../cluster/node/mod.ts";
+import { applyWrite, packRecord, unpackRecord } from "../../cluster/records/mod.ts";
 import { openKvStore } from "../../cluster/storage/mod.ts";
-import { createSealer } from "../../model/accounts/mod.ts";
+import { createSealer, OPERATOR } from "../../model/accounts/mod.ts";
 import { encodeArchive } from "./archive.ts";
 import { restoreBackup, type RestoreOptions, saveBackup } from "./mod.ts";
 
@@ -120,5 +122,40 @@ Deno.test("a new cluster has a new ID, and keeps the scheduler scope only if it 
     const id = new TextDecoder().decode(await store.get(CLUSTER_ID_KEY));
     assert.notEqual(id, formerId);
     assert.equal(schedulerScope(id) === schedulerScope(formerId), adoptWorkloads);
+  }
+});
+
+Deno.test("both kinds of restore keep revocations, password resets, history and lost edits", async () => {
+  using directory = tempDirectory();
+  await using fixture = await accountsFixture();
+  const { node, resources: { roles, users } } = fixture;
+  const role = await fixture.role("ops", [1, 7]), ann = await fixture.user("ann");
+  await users.update(OPERATOR, ann, { password: "temporary one" });
+  await roles.update(OPERATOR, role, { permissions: [7] });
+  const rename = () => roles.update(OPERATOR, role, { name: "lost" });
+  await loseEdit(fixture, { kind: "role", id: role, fields: { name: "won" } }, rename);
+  const states = [
+    node.state("role", role)!,
+    node.state("user", ann)!,
+    node.state("lost_edit", node.ids("lost_edit")[0])!,
+  ];
+  assert(states[0].sets.has("revoked") && states[1].fields.has("password_reset"));
+  const entries = await node.history.entries();
+  const rows = [
+    ...states.map((state) => ({ key: ["record", state.kind, state.id], value: packRecord(state) })),
+    ...await Promise.all(entries.map(async (entry) => historyRow((await node.history.read(entry))!))),
+  ];
+  const file = Buffer.concat(await Array.fromAsync(encodeArchive(HEADER, rows)));
+  for (const mode of [{ kind: "replace" }, { kind: "new_cluster", clusterKey: "key" }] as const) {
+    const dataDir = `${directory.path}/${mode.kind}`;
+    assert.doesNotMatch(JSON.stringify((await restore(file, dataDir, { mode })).notes), /damaged/);
+    await using store = await openKvStore({ dataDir });
+    for (const state of states) {
+      const restored = unpackRecord((await store.get(["record", state.kind, state.id]))!);
+      assert.deepEqual(packRecord(restored), packRecord(state));
+    }
+    const history = await new HistoryTable(store, silentLogger).entries();
+    assert.deepEqual(history.map(({ version }) => version).sort(), entries.map(({ version }) => version).sort());
+    assert.deepEqual(history.flatMap(({ lost }) => lost?.id ?? []), [states[2].id]);
   }
 });
