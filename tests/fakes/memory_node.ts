@@ -24,6 +24,7 @@ import {
   uniqueNames,
   viewRecord,
 } from "../../src/cluster/records/mod.ts";
+import { assertClassified } from "./classified_fields.ts";
 import { memoryStore } from "./memory_store.ts";
 
 /** A node with the real record logic but no disk or network, for tests of higher layers. */
@@ -108,6 +109,7 @@ export class MemoryNode implements Node {
   }
 
   async write(writes: readonly Write[], options?: WriteOptions): Promise<WriteOutcome> {
+    assertClassified(writes, MemoryNode.prototype.write);
     await Promise.resolve();
     const failure = this.failures.shift();
     if (failure) return failure;

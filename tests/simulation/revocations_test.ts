@@ -8,7 +8,6 @@ import { ACCESS_FIELDS, namesField } from "../../src/cluster/records/access_fiel
 import { edit } from "../../src/cluster/records/edit.ts";
 import {
   applyWrite,
-  isEditMetadata,
   isSpent,
   kindDefinition,
   mergeRecords,
@@ -23,7 +22,6 @@ import {
 import type { RecordState, Value } from "../../src/cluster/records/mod.ts";
 import { timestampAfter } from "../../src/cluster/records/timestamp.ts";
 import { readRegister } from "../../src/cluster/records/value.ts";
-import { REVOCATION_FIELDS } from "../../src/cluster/records/revocations.ts";
 import { OPERATOR } from "../../src/model/accounts/mod.ts";
 import { KINDS } from "../../src/model/resources/mod.ts";
 import { MoveFields } from "../../src/model/spaces/move.ts";
@@ -31,6 +29,7 @@ import { SnapshotFields } from "../../src/model/spaces/snapshot_state.ts";
 import { SpaceFields, spaceOf } from "../../src/model/spaces/space.ts";
 import { VolumeFields } from "../../src/model/spaces/volume_state.ts";
 import { repositoryOf } from "../../src/runtime/snapshots/repository.ts";
+import { isClassified } from "../fakes/classified_fields.ts";
 import { sshKey } from "../fakes/ssh_key.ts";
 import { accountsFixture, PASSWORD } from "../support/in_process/accounts_fixture.ts";
 
@@ -333,9 +332,8 @@ async function storedFields(): Promise<string[]> {
 
 Deno.test("every field of every replicated kind is classified once, as granting access or not", async () => {
   const wrong = [...new Set([...declaredFields(), ...await storedFields()])].filter((name) => {
-    const [kind, field] = name.split("."), { lists = {}, ...classes } = ACCESS_FIELDS[kind];
-    if (REVOCATION_FIELDS.includes(field) || isEditMetadata(field)) return false;
-    return [...Object.keys(lists), ...Object.values(classes)].filter((names) => namesField(names, field)).length !== 1;
+    const [kind, field] = name.split(".");
+    return !isClassified(kind, field);
   });
   assert.deepEqual(wrong, [], `Classify these fields in src/cluster/records/access_fields.ts: ${wrong.join(", ")}`);
 });

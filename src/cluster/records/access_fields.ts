@@ -72,7 +72,11 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
     epochs: "epoch",
     other: "name last_used_at",
   },
-  cluster: { sets: "members", values: "key secret proposal_*", other: "was_enabled" },
+  cluster: {
+    sets: "members",
+    values: "key secret proposal_*",
+    other: "was_enabled resealed_key loss_accepted_at is_cordoned hostname",
+  },
   space: {
     lists: { port_visibility: PORT_VISIBILITY_MAP, custom_fields: CUSTOM_FIELD_LIST, repo: REPOSITORY_URL },
     sets: "shares",
