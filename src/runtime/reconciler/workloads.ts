@@ -211,12 +211,21 @@ export class Workloads {
     const entry = ledger.get(space.space_id);
     const origin = entry?.origins[instance.requestId];
     const isMounted = (name: string) => instance.volumes?.some((volume) => volume.name === name) ?? true;
+    const currentSource = sourceHash(space, template);
+    let isOutdated = instance.specHash !== currentSpec;
+    if (origin?.job_hash && currentJob !== undefined) isOutdated = origin.job_hash !== currentJob;
+    // A job that cannot be rendered, as on a server with the wrong `encrypt`, is no evidence of a change. The last
+    // result therefore holds until the job's source is edited.
+    const last = space.details;
+    if (currentJob === undefined && last?.container_id === instance.id && last.source_hash === currentSource) {
+      isOutdated = last.update_available;
+    }
     return {
       container_id: instance.id,
       user_id: origin?.user_id ?? space.user_id,
       spec_hash: currentSpec,
-      source_hash: sourceHash(space, template),
-      update_available: origin?.job_hash ? origin.job_hash !== currentJob : instance.specHash !== currentSpec,
+      source_hash: currentSource,
+      update_available: isOutdated,
       has_user_volumes: Object.entries(entry?.bindings ?? {})
         .some(([binding, name]) => parseBinding(binding).owner === "user" && isMounted(name)),
       timezone: this.#deps.server.timezone,

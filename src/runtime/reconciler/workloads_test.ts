@@ -36,9 +36,21 @@ Deno.test("an update is offered exactly while the rendered job differs, and a tr
   await service.act(OPERATOR, "s", "start");
   await eventually("the space runs", () => space().state?.phase === "running");
   await change("template", "t", { with_ssh: true, job: `# A comment\n${JOB}` }, false);
-  await change("template_variable", "v", { value: "b" }, true);
+  // A variable that cannot be decrypted changes nothing. The edit of a switch shows when the host has compared again.
+  const compareWithUnreadableVariable = async (with_ssh: boolean) => {
+    const before = detailsOf(space())!.spec_hash;
+    await node.write([
+      { op: "update", kind: "template_variable", id: "v", fields: { protected_value: "sealed:1:unreadable" } },
+      { op: "update", kind: "template", id: "t", fields: { with_ssh } },
+    ]);
+    await eventually("the host compares the job", () => detailsOf(space())!.spec_hash !== before);
+    return service.isOutdated(space());
+  };
+  assert.equal(await compareWithUnreadableVariable(false), false);
+  await change("template_variable", "v", { value: "b", protected_value: "" }, true);
+  assert.equal(await compareWithUnreadableVariable(true), true);
   await change("space", "s", { name: "renamed" }, true);
-  await change("template_variable", "v", { value: "a" }, false);
+  await change("template_variable", "v", { value: "a", protected_value: "" }, false);
   await change("user", userId, { email: "new@example.com" }, true);
 
   const [before] = await engine.containers({});
