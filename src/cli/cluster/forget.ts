@@ -58,6 +58,7 @@ async function removeStolen(
       : `Revoked ${outcome.endedSessions} sessions and API tokens`,
     'Set server.cluster.key on each server to the output of "knot cluster key"',
     'Replace server.encrypt before you replace the secrets above: "knot admin reseal --help" lists the steps',
+    "Take a new backup of each server: one that is restored from an older backup trusts the stolen server again",
   ].join("\n");
 }
 
@@ -76,7 +77,9 @@ function describeRollout(stillTrusting: Removed["stillTrusting"]): string[] {
 }
 
 /** Lists each exposed secret with its remedy. */
-function exposed({ passwords, oneTimeCodes, servicePasswords, variables }: Removed["exposure"]): string[] {
+function exposed(
+  { passwords, oneTimeCodes, servicePasswords, gitSecrets, snapshotPasswords, variables }: Removed["exposure"],
+): string[] {
   return [
     "The stolen disk exposes:",
     `  ${passwords} password hashes: ask users to change weak passwords`,
@@ -84,6 +87,8 @@ function exposed({ passwords, oneTimeCodes, servicePasswords, variables }: Remov
     ...(servicePasswords > 0
       ? [`  ${servicePasswords} service passwords: ask users to run knot users service-password --generate`]
       : []),
+    ...(gitSecrets ? [`  ${gitSecrets} Git keys and credentials: ask users to revoke them at their Git hosts`] : []),
+    ...(snapshotPasswords ? [`  ${snapshotPasswords} snapshot passwords: replace the storage's credentials`] : []),
     ...(variables.length > 0 ? [`  ${variables.length} template variables: ${variables.join(", ")}`] : []),
     "  the configuration, including server.encrypt and the TLS private key",
     "  the keys by which clients recognize the cluster: ask users to run knot connect and knot ssh-config update",

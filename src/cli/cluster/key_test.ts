@@ -48,14 +48,29 @@ Deno.test("knot cluster forget --stolen rotates the key and lists the exposed se
     removeStolen({ key, ...options }) {
       calls.push(options);
       assert.match(key, /^[A-Za-z0-9]{32}$/);
-      const exposure = { passwords: 12, oneTimeCodes: 3, servicePasswords: 0, variables: ["db", "smtp"] };
+      const exposure = {
+        passwords: 12,
+        oneTimeCodes: 3,
+        servicePasswords: 0,
+        gitSecrets: 5,
+        snapshotPasswords: 4,
+        variables: ["db", "smtp"],
+      };
       const removed = { kind: "removed", nodeId: "n1", address: "a:3100", exposure } as const;
       return Promise.resolve(options.endSessions ? { ...removed, endedSessions: 40 } : removed);
     },
   });
   const { stdout } = await runIn({ admin }, "cluster", "forget", "gb", "--stolen");
   for (
-    const line of [/Removed a:3100, id n1/, /12 password hashes/, /3 TOTP/, /2 template variables: db, smtp/]
+    const line of [
+      /Removed a:3100, id n1/,
+      /12 password hashes/,
+      /3 TOTP/,
+      /5 Git keys/,
+      /4 snapshot passwords/,
+      /new backup/,
+      /2 template variables: db, smtp/,
+    ]
   ) {
     assert.match(stdout, line);
   }

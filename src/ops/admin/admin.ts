@@ -98,7 +98,15 @@ export const CALLS = {
       resultSchema("removed", {
         nodeId: text,
         address: text,
-        exposure: z.object({ passwords: number, oneTimeCodes: number, servicePasswords: number, variables: texts }),
+        exposure: z.object({
+          passwords: number,
+          oneTimeCodes: number,
+          servicePasswords: number,
+          variables: texts,
+          /** Both are absent when the server runs knot 0.4. */
+          gitSecrets: number.optional(),
+          snapshotPasswords: number.optional(),
+        }),
         endedSessions: number.optional(),
         /** Members that have not confirmed the new key. Absent when the server runs knot 0.2. */
         stillTrusting: z.array(z.object({ nodeId: text, label: text, address: text, state: text })).optional(),

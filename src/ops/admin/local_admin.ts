@@ -175,8 +175,7 @@ export function localAdmin({ node, accounts, resources, check, cluster, maintena
     },
     async reseal({ encrypt, acceptLoss }): Promise<Outcome<"reseal">> {
       const outcome = await rejectOnSecretError(async () => {
-        if (acceptLoss) {
-          await resealer.acceptLoss();
+        if (acceptLoss && await resealer.acceptLoss()) {
           note("Secrets Reseal", "Accepted the loss of the secrets that no server can decrypt", {});
         }
         return { kind: "progress", ...await resealer.step(encrypt) } as const;

@@ -19,7 +19,7 @@ export function secretStatesOf(
 ): Array<SealedValue & { readonly state: SecretState }> {
   const lostBefore = encryption?.timestampOf("loss_accepted_at") ?? "";
   return sealedValuesOf(record).map((value) => {
-    const protection = keyring.protectionOf(value.stored);
+    const protection = value.isPlaintext ? "plaintext" : keyring.protectionOf(value.stored);
     const isLost = protection === "unreadable" && record.timestampOf(value.register) < lostBefore;
     return { ...value, state: isLost ? "lost" : protection };
   });

@@ -104,9 +104,11 @@ export class Resealer {
    * Declares that the key of today's unreadable secrets is lost. They stay stored and still fail whatever uses them, but
    * no longer count as evidence of a wrong key, so that users can replace them.
    *
+   * @returns false if every server can decrypt every secret. Nothing is recorded then, because a server that later gets a
+   * wrong key would count all of today's secrets as lost, and not notice its mistake.
    * @throws {SecretError} if another member may have that key
    */
-  async acceptLoss(): Promise<void> {
+  async acceptLoss(): Promise<boolean> {
     this.#assertReady();
     const status = this.#node.status(), own = this.#sealer.keyring.digests(status.clusterId!);
     const holders = otherMembers(status)
@@ -117,7 +119,10 @@ export class Resealer {
           "same keys first",
       );
     }
-    await this.#record({ loss_accepted_at: this.#node.agreedWallMs() });
+    const hasLoss = this.#sealer.census.all("unreadable") > 0 ||
+      otherMembers(status).some((member) => settingsOf(member)!.unreadable > 0);
+    if (hasLoss) await this.#record({ loss_accepted_at: this.#node.agreedWallMs() });
+    return hasLoss;
   }
 
   #assertReady(): void {
@@ -141,15 +146,16 @@ export class Resealer {
   /** A record that is edited or deleted meanwhile counts as 0. The next step reads it again. */
   async #resealRecord(kind: RecordKind, id: string): Promise<number> {
     const record = this.#node.get(kind, id);
-    const fields = (record ? sealedValuesOf(record) : []).flatMap(({ register, stored, replacedBy }) => {
-      const resealed = this.#sealer.keyring.reseal(stored);
-      return resealed === undefined ? [] : [[register, replacedBy(resealed)] as const];
+    const { keyring } = this.#sealer;
+    const changes = (record ? sealedValuesOf(record) : []).flatMap(({ stored, isPlaintext, replacedBy }) => {
+      const resealed = isPlaintext ? keyring.seal(stored) : keyring.reseal(stored);
+      return resealed === undefined ? [] : [replacedBy(resealed)];
     });
-    if (record === undefined || fields.length === 0) return 0;
-    const { version } = record;
-    const outcome = await this.#node.write([{ op: "repair", kind, id, fields: Object.fromEntries(fields), version }]);
+    if (record === undefined || changes.length === 0) return 0;
+    const { version } = record, fields = Object.fromEntries(changes.flatMap((change) => Object.entries(change)));
+    const outcome = await this.#node.write([{ op: "repair", kind, id, fields, version }]);
     if ("reason" in outcome) throw new SecretError(`the ${kind} record ${id} cannot be saved: ${outcome.reason}`);
-    return outcome.kind === "committed" ? fields.length : 0;
+    return outcome.kind === "committed" ? changes.length : 0;
   }
 
   async #record(fields: Readonly<Record<string, Value>>): Promise<void> {

@@ -6,6 +6,7 @@ import { systemEntropy } from "../../../base/mod.ts";
 import { RECORD_KINDS } from "../../../cluster/records/mod.ts";
 import { OPERATOR } from "../access/principal.ts";
 import { Keyring } from "./sealer.ts";
+import { exposureOf } from "./stolen_server.ts";
 
 const [OLD, NEW, OTHER] = ["o", "n", "x"].map((letter) => letter.repeat(32));
 const keyring = (encrypt: string, ...encryptPrevious: string[]) =>
@@ -150,4 +151,33 @@ Deno.test("a reseal is rejected if the server has not been restarted since the k
   await using server = await serverWith(OLD, [NEW]);
   await assert.rejects(server.accounts.resealer.step(NEW), /runs with another server.encrypt/);
   assert.equal((await server.accounts.resealer.step(OLD)).remaining, 0);
+});
+
+Deno.test("a reseal removes plaintext that a merge left in a protected variable, and keeps the value in use", async () => {
+  await using server = await serverWith(OLD, []);
+  const { node, accounts: { resealer, sealer }, resources } = server;
+  await resources.variables.create(OPERATOR, { name: "empty", protected: true });
+  for (const name of ["one", "empty"]) {
+    const id = resources.variables.idOf(name)!;
+    await node.write([{ op: "update", kind: "template_variable", id, fields: { value: "leftover" } }]);
+  }
+  const before = resources.variableValues();
+  assert.equal(sealer.census.all("plaintext"), 2);
+  assert.deepEqual(await resealer.step(), { resealed: 2, remaining: 0, unreadable: 0, waitingFor: [] });
+  assert.doesNotMatch(JSON.stringify(node.list("template_variable")), /leftover/);
+  assert.deepEqual(resources.variableValues(), before);
+});
+
+Deno.test("the exposure of a stolen server includes Git keys and Git credentials", async () => {
+  await using server = await serverWith(OLD, []);
+  assert.equal(exposureOf(server.node).gitSecrets, 2);
+});
+
+Deno.test("accepting a loss while nothing is lost does not hide a wrong key later", async () => {
+  await using server = await serverWith(OLD, []);
+  await server.clock.advance(60_000);
+  await server.accounts.resealer.acceptLoss();
+  await using wrong = await accountsFixture({ config: { encrypt: OTHER } });
+  wrong.node.accept(server.node.states.values());
+  assert.equal(wrong.accounts.sealer.hasWrongKey, true);
 });

@@ -36,8 +36,10 @@ export interface SealedValue {
   readonly register: string;
   /** The ciphertext, or plaintext if the secret was stored without `server.encrypt`. */
   readonly stored: string;
-  /** Returns the register's value with another ciphertext. */
-  replacedBy(stored: string): Value;
+  /** The register never holds ciphertext, so `stored` is plaintext even if it looks like ciphertext. */
+  readonly isPlaintext?: true;
+  /** Returns the registers to write in order to store another ciphertext. */
+  replacedBy(stored: string): Readonly<Record<string, Value>>;
 }
 
 /** Lists the secrets that a record stores. An empty field holds none. */
@@ -47,11 +49,26 @@ export function sealedValuesOf({ kind, fields }: RecordView): SealedValue[] {
     const registers = pattern.endsWith("*")
       ? Object.keys(fields).filter((name) => name.startsWith(pattern.slice(0, -1)))
       : [pattern];
-    return registers.flatMap((register) => {
+    return registers.flatMap((register): SealedValue[] => {
       const value = fields[register];
       const stored: unknown = property === undefined ? value : Object(value)[property];
-      const replacedBy = (text: string) => property === undefined ? text : { ...Object(value), [property]: text };
+      const replacedBy = (text: string) => ({
+        [register]: property === undefined ? text : { ...Object(value), [property]: text },
+      });
       return typeof stored === "string" && stored !== "" ? [{ field, register, stored, replacedBy }] : [];
-    });
+    }).concat(leftoverPlaintext(field, fields));
   });
+}
+
+/**
+ * Finds plaintext in the `value` of a protected variable, which is left when one server protects the variable while
+ * another edits its value. Templates use it only if there is no protected value. A reseal therefore encrypts it in that
+ * case, and otherwise only clears it.
+ */
+function leftoverPlaintext(field: SealedField, fields: RecordView["fields"]): SealedValue[] {
+  const { value: stored } = fields;
+  if (field.register !== "protected_value" || fields.protected !== true) return [];
+  if (typeof stored !== "string" || stored === "") return [];
+  const replacedBy = (text: string) => ({ value: "", ...(!fields.protected_value && { protected_value: text }) });
+  return [{ field, register: "value", stored, isPlaintext: true, replacedBy }];
 }

@@ -9,6 +9,7 @@ const CALLS: Record<string, string[][]> = {
   "model/accounts/credentials/service_password.ts": [["service passwords"]],
   "model/accounts/secrets/cluster_key.ts": [["cluster key"]],
   "model/accounts/secrets/new_cluster_secrets.ts": [["cluster key"]],
+  "model/accounts/secrets/resealer.ts": [["protected variables", "local variables"]],
   "model/accounts/sign_in/second_factor.ts": [["TOTP secrets"]],
   "model/resources/git_credentials.ts": [["Git credentials"]],
   "model/resources/git_keys.ts": [["Git keys"]],

@@ -1,6 +1,7 @@
 import type { Node, Write } from "../../../cluster/node/mod.ts";
 import { readFields, type RecordKind } from "../../../cluster/records/mod.ts";
 import { passwordHashOf } from "../credentials/imported_password.ts";
+import { sealedValuesOf } from "./sealed_fields.ts";
 
 /** Deletion batch size, within the store's commit limit. */
 const DELETE_BATCH_SIZE = 500;
@@ -13,6 +14,10 @@ export interface Exposure {
   readonly oneTimeCodes: number;
   /** Number of service passwords. */
   readonly servicePasswords: number;
+  /** Number of users' Git keys and Git credentials. */
+  readonly gitSecrets: number;
+  /** Number of snapshot repositories, each with its own password. */
+  readonly snapshotPasswords: number;
   /** Names of exposed template variables. */
   readonly variables: readonly string[];
 }
@@ -26,6 +31,8 @@ export function exposureOf(node: Node): Exposure {
     passwords: users.filter((user) => passwordHashOf(user) !== "").length,
     oneTimeCodes: countUsersWith("totp_secret"),
     servicePasswords: countUsersWith("service_password"),
+    gitSecrets: users.flatMap(sealedValuesOf).filter(({ field }) => field.label.startsWith("Git ")).length,
+    snapshotPasswords: node.list("snapshot_repository").flatMap(sealedValuesOf).length,
     variables: node.list("template_variable").map((variable) => readFields(variable, { name: "" }).name).sort(),
   };
 }

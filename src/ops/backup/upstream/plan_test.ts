@@ -15,9 +15,9 @@ import { planUpstreamImport } from "./plan.ts";
 const sample = upstreamBackup();
 const [deletedUser, , ann, bob] = sample.Users;
 
-async function importBackup(backup: object, encrypt = UPSTREAM_SERVER_KEY) {
+async function importBackup(backup: object, encrypt = UPSTREAM_SERVER_KEY, encryptPrevious: string[] = []) {
   const sealer = createSealer(encrypt, systemEntropy);
-  const server = { dataDir: "", encrypt, zone: "au", totp: { enabled: true, window: 1, issuer: "" } };
+  const server = { dataDir: "", encrypt, encryptPrevious, zone: "au", totp: { enabled: true, window: 1, issuer: "" } };
   const target = { server, sealer, entropy: systemEntropy, nowMs: Date.UTC(2026, 11, 26) };
   const { rows, notes } = await planUpstreamImport(
     parseUpstreamBackup(Buffer.from(JSON.stringify(backup)), undefined),
@@ -114,6 +114,8 @@ Deno.test("encrypted upstream fields open with server.encrypt, and are reported 
   backup.TemplateVars[0].value = ann.User.ssh_private_key;
   const { find, open } = await importBackup(backup);
   assert.match(open(find("template_variable", "db_password").fields.protected_value), /PRIVATE KEY/);
+  const rotated = await importBackup(backup, "n".repeat(32), [UPSTREAM_SERVER_KEY]);
+  assert.match(rotated.open(rotated.find("template_variable", "db_password").fields.protected_value), /PRIVATE KEY/);
   assert.match(
     (await importBackup(backup, "")).report,
     /private key of user "ann": cannot be decrypted.*"db_password".*looks encrypted/s,
