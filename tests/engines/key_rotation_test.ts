@@ -79,7 +79,7 @@ Deno.test("server.encrypt is replaced under writes, with one server offline at f
     await configure(host, NEW_KEY, OLD_KEY);
     for (const { code, stdout, stderr } of await Promise.all([store, late].map((at) => runOn(at, "admin reseal")))) {
       assert.equal(code, 0, stderr);
-      assert.match(stdout, /You can remove server.encrypt_previous now/);
+      assert.match(stdout, /can remove server.encrypt_previous/);
     }
   });
 

@@ -415,3 +415,16 @@ Deno.test("knot admin check works offline, and reports each problem with a remed
   assert.match(empty.stderr, /^knot: No data found in "\/empty"/);
   assert.ok(!log.includes("check /empty"));
 });
+
+Deno.test("knot admin reseal warns that the keys may not be swapped yet if it found nothing to do", async () => {
+  const output = async (resealed: number, ...flags: string[]) => {
+    const { admins } = connector({
+      reseal: () => Promise.resolve({ kind: "progress", resealed, remaining: 0, unreadable: 0, waitingFor: [] }),
+    });
+    return (await runIn({ admin: admins }, "admin", "reseal", "--encrypt", "a".repeat(32), ...flags)).stdout;
+  };
+  const previous = ["--encrypt-previous", "b".repeat(32)];
+  assert.match(await output(0, ...previous), /swap the two on every server/);
+  assert.match(await output(3, ...previous), /You can remove server.encrypt_previous now/);
+  assert.doesNotMatch(await output(3), /encrypt_previous/);
+});

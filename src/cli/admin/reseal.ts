@@ -21,6 +21,10 @@ The command also encrypts secrets that were stored before server.encrypt was set
 const LOSS_ACCEPTED = "Servers store secrets again. Each lost secret keeps failing until it is replaced; " +
   '"knot admin check" counts them.\n';
 
+const MAYBE_NOT_SWAPPED = "If the new key is still in server.encrypt_previous, the old key protects every secret: " +
+  "swap the two on every server, and run this command again.\n" +
+  "If server.encrypt is the new key, you can remove server.encrypt_previous. Keep the old key for older backups.";
+
 interface Flags {
   readonly timeout: number;
   readonly acceptLoss?: true;
@@ -33,8 +37,13 @@ export function adminResealCommand(io: Io, withAdmin: WithAdmin): Command {
     .option("--timeout <SECONDS>", "time to wait for other servers", parseSeconds, DEFAULT_TIMEOUT_SECONDS)
     .option("--accept-loss", "a key is lost: let users replace the secrets that no server can decrypt")
     .addHelpText("after", HELP);
+  // Without `encrypt`, the command was not given the server's configuration, and cannot know its previous keys.
   return command.action((flags: Flags) =>
-    withAdmin(command, (admin, { server }) => reseal(io, admin, { ...flags, encrypt: server.encrypt }))
+    withAdmin(
+      command,
+      (admin, { server: { encrypt, encryptPrevious } }) =>
+        reseal(io, admin, { ...flags, encrypt, mayHavePreviousKeys: encrypt === "" || encryptPrevious.length > 0 }),
+    )
   );
 }
 
@@ -42,7 +51,7 @@ export function adminResealCommand(io: Io, withAdmin: WithAdmin): Command {
 async function reseal(
   io: Io,
   admin: Admin,
-  { timeout, acceptLoss, encrypt }: Flags & { encrypt: string },
+  { timeout, acceptLoss, encrypt, mayHavePreviousKeys }: Flags & { encrypt: string; mayHavePreviousKeys: boolean },
 ): Promise<string> {
   let total = 0, shown = "", changedMs = systemClock.monotonicMs();
   for (let isFirst = true;; isFirst = false) {
@@ -51,7 +60,7 @@ async function reseal(
     const { resealed, remaining, unreadable } = outcome, waitingFor = outcome.waitingFor.map((line) => printable(line));
     total += resealed;
     if (remaining === 0 && waitingFor.length === 0) {
-      return (acceptLoss ? LOSS_ACCEPTED : "") + conclude({ total, unreadable });
+      return (acceptLoss ? LOSS_ACCEPTED : "") + conclude({ total, unreadable, mayHavePreviousKeys });
     }
     const progress = waitingFor.length > 0
       ? waitingFor.map((line) => `Waiting: ${line}\n`).join("")
@@ -68,11 +77,18 @@ async function reseal(
   }
 }
 
-function conclude({ total, unreadable }: { total: number; unreadable: number }): string {
+function conclude(
+  { total, unreadable, mayHavePreviousKeys }: { total: number; unreadable: number; mayHavePreviousKeys: boolean },
+): string {
   const done = `Re-encrypted ${total} replicated ${
     total === 1 ? "secret" : "secrets"
   }, and every server has re-encrypted its local ones`;
   if (unreadable === 0) {
+    if (!mayHavePreviousKeys) {
+      return `${done}.\nTake a new backup: older ones keep the encryption that they were taken with.`;
+    }
+    // A reseal before the swap finds nothing to do, and looks the same as a repeated one after the swap.
+    if (total === 0) return `${done}.\n${MAYBE_NOT_SWAPPED}`;
     return `${done}.\nYou can remove server.encrypt_previous now. Take a new backup: older ones need the old key.`;
   }
   throw new CommandFailure([
