@@ -67,6 +67,7 @@ Deno.test("knot audit lists actors and events", async () => {
     'knot: Cannot show the audit log: --limit must be a whole number, not "all"\n',
   ]);
   assert.equal(entry.event, "Group Create");
+  assert.match((await ann.run(["audit", "--event", "Login Success"])).stdout, /ann signed in \(from \S+\)/);
 });
 
 Deno.test("knot events prints changes until the stream ends", async () => {

@@ -62,9 +62,13 @@ export function auditCommand(io: Io): Command {
     );
 }
 
-/** Appends the old and new values of an edit to its details. `--json` also has those of creations and deletions. */
+/**
+ * Appends the old and new values of an edit, or the address of a sign-in, to an entry's details. `--json` also has the
+ * values of creations and deletions.
+ */
 function withChanges(item: Fields): Fields {
   const properties = Object(item.properties), changes = properties.changed ? describeChanges(properties) : [];
-  const text = changes.join("; ") || properties.changed;
+  const hasUnnamedAddress = properties.ip && !String(item.details).includes(properties.ip);
+  const text = changes.join("; ") || properties.changed || (hasUnnamedAddress && `from ${properties.ip}`);
   return text ? { ...item, details: `${item.details} (${text})` } : item;
 }
