@@ -25,7 +25,7 @@ export const PROBLEM_KINDS = {
   member_replaced: {
     severity: "warning",
     headline: "is down, and another server uses its address",
-    remedy: 'If the other server replaces it, remove it with "knot cluster forget".',
+    remedy: "If both servers are needed, give each its own server.cluster.advertise_addr.",
   },
   connection_failed: {
     severity: "warning",
