@@ -52,7 +52,7 @@ Deno.test("a space moves between Docker and Podman with its files", async (t) =>
     await page.getByRole("heading", { name: "Will not move" }).waitFor();
     assert.deepEqual(await accessibilityProblems(page), []);
     await page.getByRole("button", { name: "Move space" }).click();
-    assert.equal(await page.getByText(/Moved to|The move .* failed/).textContent(), "Moved to knot1 in zone au");
+    assert.equal(await page.getByText(/Moved to|The move .* failed/).textContent(), "Moved to knot1 in zone au.");
     assert.deepEqual(await accessibilityProblems(page), []);
     await untilRunning(api);
     assert.equal(await manifest(api), edited);
