@@ -198,3 +198,21 @@ Deno.test("the warning about failing snapshots keeps the first error", async () 
   const { snapshot_warning } = cluster.entry.snapshots.status.summary(cluster.space());
   assert.match(snapshot_warning, /The first failure was: .*exceed their limit/);
 });
+
+for (const outcome of ["done", "cancelled"]) {
+  Deno.test(`an interrupted snapshot ends as ${outcome} if the engine starts later than its rebooted host`, async () => {
+    using cluster = await SnapshotCluster.start();
+    const [host] = cluster.hosts, [engine] = host.engines;
+    await cluster.during(cluster.entry.snapshots.requests.snapshot(OPERATOR, cluster.space()));
+    await cluster.until(() => engine.runningSpecs().some(({ name }) => name.startsWith("knot-snapshot")));
+    cluster.setAlive(0, false);
+    if (outcome === "cancelled") await cancel(cluster, "snapshot");
+    host.unreachableEngines.add(engine.name);
+    cluster.setAlive(0, true);
+    await cluster.pass(20_000);
+    assert.ok(isOngoing(operationOf(cluster, "snapshot")));
+    host.unreachableEngines.clear();
+    await cluster.settle();
+    assert.deepEqual([operationOf(cluster, "snapshot").phase, (await contentsOf(cluster)).workers], [outcome, 0]);
+  });
+}

@@ -143,7 +143,8 @@ export class SnapshotController {
 
   #dueTask(space: Space): Trigger | undefined {
     const { node, config: { intervalMs } } = this.#deps;
-    if (isUnfinished(space.restore_state)) return this.#awaitsEngine(space) ? undefined : "restore";
+    if (this.#awaitsEngine(space)) return undefined;
+    if (isUnfinished(space.restore_state)) return "restore";
     if (isSnapshotCancelled(space) || isPendingRestoreCancelled(space)) return undefined;
     if (restorePhaseOf(space) === "pending") {
       if (this.#awaitsSource(space) || isInProgress(space.move_state)) return undefined;
@@ -152,7 +153,7 @@ export class SnapshotController {
     return dueTrigger(space, coverageOf(this.#deps, space), { nowMs: node.agreedWallMs(), intervalMs });
   }
 
-  /** After a reboot, the engine can start later than this server. Cleaning up after a restore needs it. */
+  /** After a reboot, the engine can start later than this server. Every task needs it, and so does every cleanup. */
   #awaitsEngine({ space_id }: Space): boolean {
     const { ledger, drivers, clock } = this.#deps, engine = ledger.get(space_id)?.engine;
     return engine !== undefined && !drivers.available.some(({ name }) => name === engine) &&
@@ -193,7 +194,7 @@ export class SnapshotController {
 
   async #endCancelled(spaceId: string): Promise<void> {
     const space = this.#hosted(spaceId);
-    if (space === undefined) return;
+    if (space === undefined || this.#awaitsEngine(space)) return;
     // The snapshot may have been running when this server crashed.
     if (isSnapshotCancelled(space) && !this.#active.has(spaceId) && !isUnfinished(space.restore_state)) {
       await this.#deps.replacements.cleanUpAfterCrash(space);
