@@ -81,14 +81,17 @@ const PARTICIPLES = { move: "moved", restore: "restored", fork: "forked", recove
  *
  * An operation that was cancelled before its commit point conflicts with nothing, even if its host has yet to end it.
  * Otherwise a lost host would block the space forever.
+ *
+ * @param ownId the ID of the operation that makes the access, which does not conflict with itself
  */
 export function conflictOf(
   node: Pick<Node, "get" | "list" | "inConflict">,
   space: Space,
   access: Access,
+  ownId?: string,
 ): Conflict | undefined {
   const rejects = (row: keyof typeof CONFLICTS): boolean => (CONFLICTS[row] as readonly Access[]).includes(access);
-  const own = operationsInProgress(node, space).find((operation) => rejects(rowOf(space, operation)));
+  const own = operationsInProgress(node, space).find((one) => one.id !== ownId && rejects(rowOf(space, one)));
   if (own !== undefined) return conflict(space, own, "");
   if (!rejects("sibling_move") && !rejects("sibling_restore")) return undefined;
   for (const sibling of siblingsOf(node, space)) {

@@ -101,7 +101,7 @@ export class OutgoingMove {
 
   /** Aborts the move if the space's record no longer allows it. */
   checkRecord(): void {
-    const obstacle = obstacleTo(this.#move, findSpace(this.#deps.node, this.#spaceId));
+    const { node } = this.#deps, obstacle = obstacleTo(node, this.#move, findSpace(node, this.#spaceId));
     if (obstacle) this.abort(obstacle);
   }
 

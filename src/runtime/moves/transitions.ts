@@ -1,10 +1,10 @@
 /** The writes to a space's record with which its host advances a move. Pure. */
 
 import type { DriverName } from "../drivers/mod.ts";
-import type { Value } from "../../cluster/node/mod.ts";
+import type { Node, Value } from "../../cluster/node/mod.ts";
 import {
+  conflictOf,
   encodeState,
-  isRestoring,
   type MoveRequest,
   type MoveState,
   type Space,
@@ -17,13 +17,13 @@ const ABORTED_MAX = 8;
 type Fields = Record<string, Value>;
 
 /** Returns why the host must not begin or continue a move, if anything stands in its way. */
-export function obstacleTo(move: MoveRequest, space: Space | undefined): string | undefined {
+export function obstacleTo(node: Node, move: MoveRequest, space: Space | undefined): string | undefined {
   if (!space) return "The space was deleted";
   if (space.move_cancelled === move.id) return "The move was cancelled";
   if (space.node_id !== move.from) return "The space had already moved to another server";
   if (space.move?.id !== move.id) return "A later request replaced the move";
-  if (isRestoring(space)) return "The space is being restored from a snapshot";
-  return undefined;
+  // Another server may have accepted a restore before it learned of the move.
+  return conflictOf(node, space, "move", move.id)?.reason;
 }
 
 /** Accepts a request. */

@@ -216,3 +216,14 @@ for (const outcome of ["done", "cancelled"]) {
     assert.deepEqual([operationOf(cluster, "snapshot").phase, (await contentsOf(cluster)).workers], [outcome, 0]);
   });
 }
+
+Deno.test("a host rejects a move that was requested concurrently with a restore", async () => {
+  using cluster = await SnapshotCluster.start();
+  const snapshot_id = await cluster.save("saved"), space = cluster.space();
+  cluster.write("newer");
+  await cluster.during(cluster.entry.moves.request(OPERATOR, space, { zone: "gb" }));
+  await cluster.edit("space", space.space_id, { restore: { id: "1", action: { kind: "snapshot", snapshot_id } } });
+  await cluster.settle();
+  assert.match(operationOf(cluster, "move").reason, /^Space "shop" is being restored/);
+  assert.deepEqual([cluster.space().zone, cluster.read()], ["au", "saved"]);
+});
