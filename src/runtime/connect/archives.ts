@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { createTarDecoder, createTarPacker, type TarHeader } from "modern-tar";
 import { ConnectError, type LocalSpace, type WriteTarget } from "./connection.ts";
 import { asSpaceUser } from "./space_user.ts";
-import { NoAnswerError, runScript } from "../drivers/mod.ts";
+import { DriverError, NoAnswerError, runScript } from "../drivers/mod.ts";
 import { isCacheVolume, isServicePath } from "../../model/templates/mod.ts";
 
 type Target = Pick<LocalSpace, "driver" | "instance">;
@@ -78,15 +78,20 @@ async function ownerFor({ driver, instance }: Target, directory: string): Promis
   const output = await runScript((command) => driver.exec(instance, command), asSpaceUser(OWNER_SCRIPT), {
     operation: "identify the space's user",
     args: [directory],
-  }).then(({ stdout }) => stdout.toString(), (error) => error instanceof NoAnswerError ? Promise.reject(error) : "");
-  const ids = /^(\d+) (\d+)\s*$/.exec(output);
+  }).then(({ stdout }) => stdout.toString(), throwIfUnanswered);
+  const ids = /^(\d+) (\d+)\s*$/.exec(output ?? "");
   if (ids !== null) return { uid: Number(ids[1]), gid: Number(ids[2]) };
   const user = await driver.files.userOf?.(instance); // The space is stopped or has no shell.
   if (user !== undefined) return { uid: user.uid, gid: user.gid };
   // The first header of the directory's archive names its owner.
-  const archive = await driver.files.read(instance, directory).catch(() => undefined);
+  const archive = await driver.files.read(instance, directory).catch(throwIfUnanswered);
   for await (const { header: { uid, gid } } of archive?.pipeThrough(createTarDecoder()) ?? []) return { uid, gid };
   return { uid: 0, gid: 0 };
+}
+
+/** A probe that the runtime rejects leaves the owner to the next one. Without any answer, root must not get the files. */
+function throwIfUnanswered(error: unknown): undefined {
+  if (error instanceof NoAnswerError || (error instanceof DriverError && error.kind === "unavailable")) throw error;
 }
 
 function concatArchives(sources: () => AsyncIterable<Source>): ReadableStream<Uint8Array> {

@@ -3,7 +3,7 @@ import { packTar, type TarHeader, unpackTar } from "modern-tar";
 import { containerSpec } from "../../../tests/fakes/container_spec.ts";
 import { simulatedEngine } from "../../../tests/fakes/running_space.ts";
 import { systemClock } from "../../base/mod.ts";
-import { DockerDriver } from "../drivers/mod.ts";
+import { DockerDriver, DriverError } from "../drivers/mod.ts";
 import { exportVolumes, writeFiles } from "./archives.ts";
 
 async function containerWith(...directories: string[]) {
@@ -55,6 +55,16 @@ Deno.test("files copied into a stopped space get the directory's owner, also if 
     1000,
     100,
   ]]);
+});
+
+Deno.test("a copy fails if the runtime is unreachable while the owner of the files is determined", async () => {
+  for (const method of ["exec", "read"]) {
+    const { target } = await containerWith();
+    const outage = () => Promise.reject(new DriverError("unavailable", "connection reset"));
+    Object.assign(method === "exec" ? target.driver : target.driver.files, { [method]: outage });
+    const copy = writeFiles(target, { directory: "/home", owner: "user" }, await archiveOf({ name: "a" }));
+    await assert.rejects(copy, /connection reset/);
+  }
 });
 
 Deno.test("exporting a space without volumes is rejected", async () => {
