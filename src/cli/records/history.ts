@@ -1,19 +1,14 @@
 import { Command } from "commander";
 import { printable } from "../../base/mod.ts";
 import {
-  type DeletedRecords,
-  type Dependents,
   describeDependents,
   type FieldDifference,
   type HistoryEvent,
-  type MissingHistory,
   type RecordHistory,
   RETENTION_DAYS,
-  type RevertPlan,
-  type UndeletePlan,
-  type VersionContents,
 } from "../../model/history/mod.ts";
-import { type Call, hasCode, isUnknownRoute, remoteOf } from "../client/remote.ts";
+import type { ApiResponses } from "../../server/api/mod.ts";
+import { hasCode, isUnknownRoute, remoteOf, type ResponseOf, type RouteCall } from "../client/remote.ts";
 import { collect } from "../collect.ts";
 import { CommandFailure } from "../failure.ts";
 import { confirm } from "../io/confirm.ts";
@@ -44,8 +39,9 @@ export async function confirmDeletion(
   kind: Kind,
   { id, name, errorPrefix }: { id: string; name: string; errorPrefix: string },
 ): Promise<void> {
-  const dependents = await remoteOf(io).read<{ dependents: Dependents }>({
-    path: pathOf(kind, id, "dependents"),
+  const dependents = await remoteOf(io).request("GET /api/:kind/:id/dependents", {
+    kind: segmentOf(kind),
+    id,
     errorPrefix,
   }).then(({ dependents }) => dependents, (error) => {
     if (isUnknownRoute(error)) return undefined;
@@ -74,16 +70,14 @@ function historyCommand(io: Io, kind: Kind): Command {
       `\nExamples:\n  knot ${command} history ${example.name}\n  knot ${command} history ${example.name} --version 3f9a1c`,
     )
     .action(async (name: string, { version, limit, json }: Options & { version?: string; limit: string }) => {
-      const errorPrefix = `Cannot show the history of ${one} "${name}"`;
+      const call = callFor(kind, name, `Cannot show the history of ${one} "${name}"`);
       if (version !== undefined) {
-        const path = pathOf(kind, name, `history/${encodeURIComponent(version)}`);
-        const contents = await request<VersionContents>(io, kind, { path, errorPrefix });
+        const contents = await request(io, "GET /api/:kind/:id/history/:version", { ...call, version });
         if (json) return printJson(io, contents);
         const text = yamlOf(await editable(kind, contents.fields, new Names(remoteOf(io))));
         return io.stdout(io.stdoutIsTerminal ? text.split("\n").map(printable).join("\n") : text);
       }
-      const path = `${pathOf(kind, name, "history")}?${new URLSearchParams({ limit })}`;
-      const history = await request<RecordHistory>(io, kind, { path, errorPrefix });
+      const history = await request(io, "GET /api/:kind/:id/history", { ...call, query: { limit } });
       if (json) return printJson(io, history);
       io.stdout(history.events.map((event) => linesOf(eventLines(event))).join("\n"));
       io.stderr(linesOf(historyHints(kind, history)));
@@ -104,12 +98,8 @@ function revertCommand(io: Io, kind: Kind): Command {
     .action(async (name: string, options: Options & { version: string; field?: string[] }) => {
       const { version, field: fields, dryRun, yes, json } = options;
       const errorPrefix = `Cannot revert ${one} "${name}"`;
-      const call = { method: "POST", errorPrefix } as const;
-      const plan = await request<RevertPlan>(io, kind, {
-        ...call,
-        path: pathOf(kind, name, "revert"),
-        json: { version, fields, dry_run: true },
-      });
+      const route = "POST /api/:kind/:id/revert", call = callFor(kind, name, errorPrefix);
+      const plan = await request(io, route, { ...call, json: { version, fields, dry_run: true } });
       const access = plan.changes.filter(({ affects_access }) => affects_access).map(({ label }) => label);
       if (!json) io.stdout(linesOf([...plan.changes.flatMap(changeLines), ...plan.notes]));
       if (!dryRun && !yes && access.length > 0) {
@@ -119,7 +109,7 @@ function revertCommand(io: Io, kind: Kind): Command {
       }
       if (!dryRun) {
         const body = { version: plan.target.version, fields, current_version: plan.current_version };
-        await remoteOf(io).read({ ...call, path: pathOf(kind, plan.id, "revert"), json: body });
+        await remoteOf(io).request(route, { ...call, id: plan.id, json: body });
       }
       if (json) return printJson(io, plan);
       const result = plan.changes.length === 0 ? "Nothing to change: " : dryRun ? "Would revert " : "Reverted ";
@@ -136,8 +126,8 @@ function reviewCommand(io: Io, kind: Kind): Command {
     .option("--json", "print the number of edits as JSON")
     .addHelpText("after", `\nExample:\n  knot ${command} review ${example.name}`)
     .action(async (name: string, { json }: Options) => {
-      const call = { path: pathOf(kind, name, "review"), json: {}, errorPrefix: `Cannot review ${one} "${name}"` };
-      const result = await request<{ reviewed: number }>(io, kind, { ...call, method: "POST" });
+      const call = callFor(kind, name, `Cannot review ${one} "${name}"`);
+      const result = await request(io, "POST /api/:kind/:id/review", { ...call, json: {} });
       if (json) return printJson(io, result);
       const edits = result.reviewed === 1 ? "1 lost edit" : `${result.reviewed} lost edits`;
       io.stdout(linesOf([`Marked ${edits} of ${one} "${name}" as reviewed`]));
@@ -151,9 +141,8 @@ function deletedCommand(io: Io, kind: Kind): Command {
     .option("--json", "print as a JSON array")
     .addHelpText("after", `\nExample:\n  knot ${command} deleted`)
     .action(async ({ json }: Options) => {
-      const path = kind.path.replace("/api", "/api/deleted");
-      const { items } = await request<DeletedRecords>(io, kind, {
-        path,
+      const { items } = await request(io, "GET /api/deleted/:kind", {
+        kind: segmentOf(kind),
         errorPrefix: `Cannot list deleted ${command}`,
       });
       if (json) return printJson(io, items);
@@ -174,13 +163,12 @@ function undeleteCommand(io: Io, kind: Kind): Command {
     .option("--json", "print the effects as JSON")
     .addHelpText("after", `\nExample:\n  knot ${command} undelete ${example.name}`)
     .action(async (idOrName: string, { name, dryRun, yes, json }: Options & { name?: string }) => {
-      const call = { method: "POST", errorPrefix: `Cannot undelete ${one} "${idOrName}"` } as const;
-      let plan = await request<UndeletePlan>(io, kind, {
-        ...call,
-        path: pathOf(kind, idOrName, "undelete"),
-        json: { name, dry_run: true },
+      const route = "POST /api/:kind/:id/undelete";
+      const call = {
+        ...callFor(kind, idOrName, `Cannot undelete ${one} "${idOrName}"`),
         notFoundHint: `See knot ${command} deleted`,
-      });
+      };
+      let plan = await request(io, route, { ...call, json: { name, dry_run: true } });
       const relinked = describeDependents(plan.relinked, Infinity);
       const regain = relinked.length > 0 ? [`These get the ${one} back:`, ...indented(relinked)] : [];
       if (!json) io.stdout(linesOf([...plan.access.flatMap(changeLines), ...regain]));
@@ -190,8 +178,7 @@ function undeleteCommand(io: Io, kind: Kind): Command {
         throw new CommandFailure(`The ${one} was not undeleted`);
       }
       if (!dryRun) {
-        const path = pathOf(kind, plan.deleted_id, "undelete");
-        plan = await remoteOf(io).read<UndeletePlan>({ ...call, path, json: { name } }).catch((error) => {
+        plan = await remoteOf(io).request(route, { ...call, id: plan.deleted_id, json: { name } }).catch((error) => {
           throw hasCode(error, "name_taken")
             ? new CommandFailure(`${error.message}. Choose another with --name`)
             : error;
@@ -207,21 +194,28 @@ function undeleteCommand(io: Io, kind: Kind): Command {
     });
 }
 
-function pathOf({ path }: Kind, idOrName: string, action: string): string {
-  return `${path}/${encodeURIComponent(idOrName)}/${action}`;
+/** Returns a kind's segment in the paths of the API, such as `groups`. */
+function segmentOf({ path }: Kind): string {
+  return path.slice("/api/".length);
+}
+
+/** Returns the options that the requests about one record share. */
+function callFor(kind: Kind, id: string, errorPrefix: string) {
+  const notFoundHint = `See knot ${kind.command} list and knot ${kind.command} deleted`;
+  return { kind: segmentOf(kind), id, errorPrefix, notFoundHint };
 }
 
 /** Calls a route of the history, and warns of the servers whose versions are missing from the response. */
-async function request<T extends object>(io: Io, { command }: Kind, call: Call): Promise<T> {
-  const notFoundHint = `See knot ${command} list and knot ${command} deleted`;
-  const body = await remoteOf(io).read<T & { missing_servers?: MissingHistory[] }>({ notFoundHint, ...call })
-    .catch((error) => {
-      if (!isUnknownRoute(error)) throw error;
-      throw new CommandFailure(
-        `${call.errorPrefix}: the server keeps no history. Connect to one with knot 0.5 or later`,
-      );
-    });
-  const missing = body.missing_servers ?? [];
+async function request<Name extends keyof ApiResponses>(
+  io: Io,
+  name: Name,
+  call: RouteCall<Name>,
+): Promise<ResponseOf<Name>> {
+  const body = await remoteOf(io).request(name, call).catch((error) => {
+    if (!isUnknownRoute(error)) throw error;
+    throw new CommandFailure(`${call.errorPrefix}: the server keeps no history. Connect to one with knot 0.5 or later`);
+  });
+  const { missing_servers: missing = [] } = body as Partial<RecordHistory>;
   io.stderr(linesOf(missing.map(({ server, reason }) => `Warning: versions from ${server} are missing. ${reason}`)));
   return body;
 }

@@ -22,7 +22,7 @@ import { readBody } from "../request/body.ts";
 import { WRITE_QUERY, writeOptions } from "../request/write_options.ts";
 import { rejectionError } from "../response/rejection_error.ts";
 import { setCopiesHeader } from "../response/respond.ts";
-import { type Route, route } from "../route.ts";
+import { route } from "../route.ts";
 import { limitOf } from "./collection_routes.ts";
 
 /** Versions in a history without `?limit=`. */
@@ -33,7 +33,8 @@ export function historyRoutes(collection: Collection, deps: ApiDeps) {
   const { kind } = collection, { one, many, permission = 0 } = kind;
   const access = createAuthMiddleware(deps, permission).permit(permission);
   const history = new History(deps, collection), undeleter = new Undeleter(deps, collection);
-  const record = `/api/${apiPath(kind)}/:id` as const;
+  // To the compiler, the kind is a path parameter. `ApiResponses` thus has one `GET /api/:kind/:id/history` for all kinds.
+  const segment = apiPath(kind) as ":kind", record = `/api/${segment}/:id` as const;
   const idIn = (c: Context) => c.req.param("id") ?? "";
   const change = async (c: Context) => ({ write: writeOptions(c), input: await readBody(c) });
   const respond = <T>(c: Context, outcome: Outcome<T>) => {
@@ -42,7 +43,6 @@ export function historyRoutes(collection: Collection, deps: ApiDeps) {
     if (copies !== undefined && members !== undefined) setCopiesHeader(c, { copies, members });
     return outcome.value;
   };
-  // The names are hidden from `ApiResponses`, as those of `collectionRoutes()` are.
   return [
     route(`GET ${record}/history`, {
       access,
@@ -95,10 +95,10 @@ export function historyRoutes(collection: Collection, deps: ApiDeps) {
       return { dependents: found ? dependentsOf(deps, c.var.principal, found) : [] };
     }),
     // Not below the kind's path, where "deleted" is a valid name.
-    route(`GET /api/deleted/${apiPath(kind)}`, {
+    route(`GET /api/deleted/${segment}`, {
       access,
       summary: `List the deleted ${many} that can be undeleted`,
       response: DeletedRecords,
     }, async (c) => respond(c, await undeleter.list(c.var.principal))),
-  ] as Route<never, never>[];
+  ];
 }
