@@ -68,3 +68,11 @@ Deno.test("cancel waits for the host, and fails if the operation finishes first 
   await fixture.write(restoreIn("restoring"));
   assert.match(await fixture.run("cancel web", restoreIn("done")), /^1 .*ended first. Restored the files/s);
 });
+
+Deno.test("restore promises to keep the current volumes only if the space has received its files", async () => {
+  const seed = { source_id: "other", is_recovery: false, subjects: [] };
+  await using fixture = await startFixture({ seed, restore: RESTORE, ...restoreIn("failed", "The disk is full") });
+  assert.doesNotMatch(await fixture.run("restore web --snapshot latest"), /kept for --undo/);
+  await fixture.write({ is_seeded: true, ...restoreIn("done") });
+  assert.match(await fixture.run("restore web --snapshot latest"), /kept for --undo/);
+});

@@ -1,7 +1,7 @@
 import { Command, Option } from "commander";
 import { printable } from "../../../base/mod.ts";
 import type { RestoreReport } from "../../../runtime/snapshots/mod.ts";
-import { remoteOf } from "../../client/remote.ts";
+import { isUnknownRoute, remoteOf } from "../../client/remote.ts";
 import { CommandFailure } from "../../failure.ts";
 import { confirm } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
@@ -67,7 +67,7 @@ async function restore(
       "usage",
     );
   }
-  if (!undo && path === undefined) {
+  if (!undo && path === undefined && !await lacksFiles(io, name, errorPrefix)) {
     io.stderr(CONSEQUENCES);
     if (!yes && io.stdinIsTerminal && !await confirm(io, `Restore space "${name}"?`)) {
       throw new CommandFailure("The space was not restored");
@@ -87,6 +87,13 @@ async function restore(
     throw new CommandFailure(`${errorPrefix}: another request replaced the restore`);
   }
   return report;
+}
+
+/** Checks whether a space is a fork or recovered space that never received its files, and so has nothing to lose. */
+async function lacksFiles(io: Io, id: string, errorPrefix: string): Promise<boolean> {
+  const { operations } = await remoteOf(io).request("GET /api/spaces/:id/operations", { id, errorPrefix })
+    .catch((error) => isUnknownRoute(error) ? { operations: [] } : Promise.reject(error));
+  return operations.some(({ kind, phase }) => (kind === "fork" || kind === "recovery") && phase !== "done");
 }
 
 /** Shows progress until a space has its files and, if it is meant to run, until it runs. Throws if either fails. */

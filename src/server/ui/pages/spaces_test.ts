@@ -316,3 +316,15 @@ Deno.test("a create link for a dev container creates nothing until the repositor
   assert.equal(fixture.node.list("space").length, 0);
   assert.equal((await ana.post("/spaces/create", { ...form, trusted: "true" })).status, 303);
 });
+
+Deno.test("the restore page promises to keep the current volumes only if the space has received its files", async () => {
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const { node, resources } = fixture, root = await fixture.visitor("root"), id = crypto.randomUUID();
+  const seed = { source_id: "other", is_recovery: false, subjects: [] };
+  const fields = { name: "copy", user_id: resources.users.idOf("root")!, seed };
+  const text = async () => await (await root.get(`/spaces/${id}/restore?snapshot_id=3fa85f64`)).text();
+  await node.write([{ op: "create", kind: "space", id, fields }]);
+  assert.match(await text(), /has no files yet. It receives those of snapshot/);
+  await node.write([{ op: "update", kind: "space", id, fields: { is_seeded: true } }]);
+  assert.match(await text(), /The current ones are kept/);
+});

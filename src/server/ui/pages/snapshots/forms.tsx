@@ -3,7 +3,7 @@
 import type { Context } from "hono";
 import type { Child } from "hono/jsx";
 import { relativeTime } from "../../../../../static/relative_time.js";
-import type { Space } from "../../../../model/spaces/mod.ts";
+import { pendingSeedOf, type Space } from "../../../../model/spaces/mod.ts";
 import type { SnapshotInfo } from "../../../../runtime/snapshots/mod.ts";
 import { asSentence, type FormErrors } from "../../form_errors.ts";
 import { confirmationPage } from "../../parts/confirmation_page.tsx";
@@ -26,7 +26,13 @@ const RECREATION = "The container is recreated, so running programs end and file
 /** Confirms the restore of a snapshot or of one path. */
 export const restorePage: FormPage = (c, site, state) => {
   const { snapshot_id, path } = state.values;
-  const text = path === undefined
+  const text = path === undefined && pendingSeedOf(state.space)
+    ? (
+      <p>
+        The space has no files yet. It receives those of snapshot <code>{snapshot_id}</code>.
+      </p>
+    )
+    : path === undefined
     ? (
       <>
         <p>
