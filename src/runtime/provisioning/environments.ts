@@ -4,8 +4,7 @@ import type { PersistentDirectories } from "../reconciler/mod.ts";
 import { repositoryName, splitRepositoryUrl } from "../../model/resources/mod.ts";
 import { devContainerOf, shortHash, type Space, startId } from "../../model/spaces/mod.ts";
 import { type GitFiles, type GitFilesDeps, gitFilesOf } from "./git_files.ts";
-import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES } from "./scripts.ts";
-import { hasClone, outerShell, removeFormerOwners, runForPath } from "./shell.ts";
+import { chooseDirectory, hasClone, installGitFiles, outerShell, removeFormerOwners } from "./shell.ts";
 
 /** The environment that every shell and command of a space starts with. */
 export interface SpaceEnvironment {
@@ -70,14 +69,10 @@ export class Environments {
     this.#prepared.delete(spaceId);
   }
 
-  async #prepare(local: LocalSpace, { identity, secrets }: GitFiles): Promise<SpaceEnvironment> {
+  async #prepare(local: LocalSpace, git: GitFiles): Promise<SpaceEnvironment> {
     const { space_id, repo, branch } = local.space, shell = outerShell(local);
     await removeFormerOwners(shell, local.space);
-    const runtimeDirectory = await runForPath(shell, INSTALL_GIT_FILES, {
-      operation: "install the Git configuration",
-      args: [space_id, identity],
-      input: [new TextEncoder().encode(secrets)],
-    });
+    const runtimeDirectory = await installGitFiles(shell, space_id, git);
     const directory = repo === "" ? undefined : await this.#repositoryDirectory(local);
     const variables = Object.entries({
       KNOT_SPACE_ID: space_id,
@@ -96,11 +91,6 @@ export class Environments {
     const mounts = await this.#deps.directoriesOf(local.space);
     const isPersistent = [...mounts.private, ...mounts.shared].some((mount) => directory.startsWith(`${mount}/`));
     if (isPersistent && posix.basename(directory) === name && await hasClone(shell, directory)) return directory;
-    const chooseOn = (mountPoints: readonly string[]) =>
-      runForPath(shell, CHOOSE_DIRECTORY, {
-        operation: "choose the repository's directory",
-        args: [name, ...mountPoints],
-      });
-    return await chooseOn(mounts.private) ?? await chooseOn(mounts.shared);
+    return await chooseDirectory(shell, name, mounts.private) ?? await chooseDirectory(shell, name, mounts.shared);
   }
 }

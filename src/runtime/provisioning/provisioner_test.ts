@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { SingleHost } from "../../../tests/simulation/spaces/single_host.ts";
+import { EchoShell } from "../../../tests/fakes/echo_shell.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import { operationsOf, retrySetup, statusReader } from "../../model/spaces/mod.ts";
+import { CHOOSE_DIRECTORY } from "./scripts.ts";
 
 /** Starts a space whose creation script is `script`. */
 async function startWith(script: string) {
@@ -82,4 +84,16 @@ Deno.test("a killed probe for the clone fails the setup, and the creation script
   engine.interpret = interpret;
   await retry("true");
   assert.deepEqual([status().code, cluster.scripts.steps.slice(before)], ["running", []]);
+});
+
+Deno.test("a failed probe for the repository's directory does not count as a volume that is not writable", async () => {
+  const { server: { host }, id, status, retry } = await startWith("true");
+  const [engine] = host.engines, { interpret } = engine;
+  engine.interpret = (request) =>
+    request.command.includes(CHOOSE_DIRECTORY)
+      ? new EchoShell(["sh", "-c", "", "knot", "exit 126"])
+      : interpret?.(request);
+  await host.disk.write([{ op: "update", kind: "space", id, fields: { repo: "https://git.test/shop.git" } }]);
+  await retry("true");
+  assert.match(status().reason, /Cannot choose the repository's directory/);
 });

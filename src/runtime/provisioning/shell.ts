@@ -2,7 +2,8 @@
 import { type DevContainer, DevContainerRegister, type Space } from "../../model/spaces/mod.ts";
 import { launch, type LocalSpace } from "../connect/mod.ts";
 import { devContainerScript, runScript, type ScriptOptions, scriptOutput, scriptTest } from "../drivers/mod.ts";
-import { REMOVE_FORMER_OWNERS } from "./scripts.ts";
+import type { GitFiles } from "./git_files.ts";
+import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES, REMOVE_FORMER_OWNERS } from "./scripts.ts";
 
 /** A space controls the output of its scripts, so only a plausible path is accepted. */
 const PATH = /^\/\P{C}{1,1024}$/u;
@@ -28,10 +29,33 @@ export function outerShell({ driver, instance }: LocalSpace, environment: readon
 /** The limits of a probe, which the caller can cancel. */
 type ProbeOptions = Pick<ScriptOptions, "signal">;
 
-/** Runs a script that prints a path, or nothing if there is none. */
-export async function runForPath(shell: Shell, script: string, options: ScriptOptions): Promise<string | undefined> {
-  const { stdout } = await runScript(shell, script, { timeoutMs: HELPER_TIMEOUT_MS, ...options });
+/** Installs a space's Git configuration and secrets, and returns their directory unless no place is writable. */
+export async function installGitFiles(
+  shell: Shell,
+  spaceId: string,
+  { identity, secrets }: GitFiles,
+): Promise<string | undefined> {
+  const { stdout } = await runScript(shell, INSTALL_GIT_FILES, {
+    operation: "install the Git configuration",
+    args: [spaceId, identity],
+    input: [new TextEncoder().encode(secrets)],
+    timeoutMs: HELPER_TIMEOUT_MS,
+  });
   return PATH.exec(stdout.toString().trim())?.[0];
+}
+
+/** Creates the directory for a repository on one of the mount points, and returns it unless none is writable. */
+export async function chooseDirectory(
+  shell: Shell,
+  name: string,
+  mountPoints: readonly string[],
+): Promise<string | undefined> {
+  const output = await scriptOutput(shell, CHOOSE_DIRECTORY, {
+    operation: "choose the repository's directory",
+    args: [name, ...mountPoints],
+    timeoutMs: HELPER_TIMEOUT_MS,
+  });
+  return PATH.exec(output)?.[0];
 }
 
 /** Checks whether a directory holds a Git repository. */
