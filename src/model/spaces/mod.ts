@@ -5,7 +5,6 @@ export {
   authorize,
   canManageFor,
   type ConnectAction,
-  isRunCommandEnforced,
   NAMED_CONNECT_ACTIONS,
   portVisibility,
   type SpaceAction,
@@ -30,7 +29,7 @@ export {
 } from "./server_record.ts";
 export { describeClosedHosts, type Host, hostsFor, type OtherServer, otherServers, schedulerFor } from "./placement.ts";
 export { nextStopOf, RunPolicies, type RunPolicy } from "./policy.ts";
-export { fullDiskWarning, HOST_STATES, type HostState, hostStateOf } from "./host_state.ts";
+export { fullDiskWarning, HOST_STATES, hostStateOf } from "./host_state.ts";
 export { describeVolumeLoss, VolumeLoss, volumeLossOf } from "./volume_state.ts";
 export { limitsOf, usesCompute } from "./quota.ts";
 export { minutesOf } from "./schedule.ts";
@@ -67,8 +66,8 @@ export * from "./operations.ts";
 export { setupRunId } from "./setup_operation.ts";
 export { servicesOf, ServiceStatus } from "./services.ts";
 export { mayHaveFiles, removedHostAdvice } from "./stranded.ts";
-export { BULK_IDS_MAX, BulkRequest, BulkResult } from "./bulk.ts";
-export { FILTER_NAMES, SPACE_STATUSES } from "./filter.ts";
+export { BulkRequest, BulkResult } from "./bulk.ts";
+export { FILTER_NAMES } from "./filter.ts";
 export { lastUseOf, LastUseRecorder } from "./last_use.ts";
 export { ShareIndex } from "./share_index.ts";
 export { checkTemplateAccess, describeLostAccess, receivesTemplateValues } from "./template_access.ts";
