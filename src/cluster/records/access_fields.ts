@@ -75,7 +75,7 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
   cluster: {
     sets: "members",
     values: "key secret proposal_*",
-    other: "was_enabled resealed_key loss_accepted_at is_cordoned hostname",
+    other: "was_enabled resealed_key loss_accepted_at loss_key is_cordoned hostname",
   },
   space: {
     lists: { port_visibility: PORT_VISIBILITY_MAP, custom_fields: CUSTOM_FIELD_LIST, repo: REPOSITORY_URL },

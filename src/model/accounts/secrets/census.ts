@@ -1,13 +1,28 @@
 import type { Node } from "../../../cluster/node/mod.ts";
-import { isLocalKind, type RecordKind, type RecordView } from "../../../cluster/records/mod.ts";
+import { isLocalKind, readFields, type RecordKind, type RecordView } from "../../../cluster/records/mod.ts";
 import { SEALED_KINDS, type SealedValue, sealedValuesOf } from "./sealed_fields.ts";
 import type { Keyring, Protection } from "./sealer.ts";
 
 /**
  * The singleton record of `knot admin reseal`. Its `resealed_key` is the digest of the key that the command last used,
- * and `loss_accepted_at` is set by `--accept-loss`.
+ * and `loss_accepted_at` and `loss_key` are set by `--accept-loss`.
  */
 export const ENCRYPTION_RECORD = { kind: "cluster", id: "encryption" } as const;
+
+/** Returns the `loss_key` of each key. Unlike the digests that members announce, it stays valid after a restore. */
+export function lossKeysOf(keyring: Keyring): string[] {
+  return keyring.digests("accepted loss");
+}
+
+/**
+ * Checks whether an accepted loss applies to a server with these keys. That requires the key that the cluster kept using,
+ * because a server without it cannot tell the lost secrets from those that its own wrong key fails to decrypt.
+ */
+export function isLossAccepted(keyring: Keyring, encryption: RecordView | undefined): boolean {
+  if (encryption?.fields.loss_accepted_at === undefined) return false;
+  const { loss_key } = readFields(encryption, { loss_key: "" });
+  return loss_key === "" || lossKeysOf(keyring).includes(loss_key);
+}
 
 /** A secret's protection. An unreadable secret is `lost` if it is older than the operator's last `--accept-loss`. */
 export type SecretState = Protection | "lost";
@@ -20,7 +35,8 @@ export function secretStatesOf(
   const lostBefore = encryption?.timestampOf("loss_accepted_at") ?? "";
   return sealedValuesOf(record).map((value) => {
     const protection = value.isPlaintext ? "plaintext" : keyring.protectionOf(value.stored);
-    const isLost = protection === "unreadable" && record.timestampOf(value.register) < lostBefore;
+    const isLost = protection === "unreadable" && record.timestampOf(value.register) < lostBefore &&
+      isLossAccepted(keyring, encryption);
     return { ...value, state: isLost ? "lost" : protection };
   });
 }

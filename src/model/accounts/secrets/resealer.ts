@@ -2,7 +2,7 @@ import { Mutex } from "../../../base/mod.ts";
 import { isGone, type MemberStatus, type Node, serverName, settingsOf } from "../../../cluster/node/mod.ts";
 import { isLocalKind, type RecordKind, type Value } from "../../../cluster/records/mod.ts";
 import { otherMembers } from "../settings/members.ts";
-import { ENCRYPTION_RECORD } from "./census.ts";
+import { ENCRYPTION_RECORD, isLossAccepted, lossKeysOf } from "./census.ts";
 import type { ClusterSealer } from "./cluster_sealer.ts";
 import { SEALED_KINDS, sealedValuesOf } from "./sealed_fields.ts";
 import { SecretError } from "./secret_error.ts";
@@ -81,7 +81,11 @@ export class Resealer {
     if (withoutKey.length > 0) return this.#progress(0, withoutKey.map(describeMissingKey));
     const resealed = await this.#resealRecords(SEALED_KINDS.filter((kind) => !isLocalKind(kind)), STEP_SECRETS);
     if (this.#countOutdated("replicated") > 0) return this.#progress(resealed, []);
-    if (!this.#isRequested) await this.#record({ resealed_key: this.#digest });
+    if (!this.#isRequested) {
+      // An accepted loss moves to the new key, because the previous one is about to be removed.
+      const hasLoss = isLossAccepted(sealer.keyring, this.#node.get(ENCRYPTION_RECORD.kind, ENCRYPTION_RECORD.id));
+      await this.#record({ resealed_key: this.#digest, ...hasLoss && { loss_key: this.#lossKey } });
+    }
     await this.resealLocalSecrets();
     const unconfirmed = otherMembers(this.#node.status()).flatMap((member) => this.#describeUnconfirmed(member) ?? []);
     return this.#progress(resealed, this.isDone ? unconfirmed : ["this server is still re-encrypting", ...unconfirmed]);
@@ -104,8 +108,7 @@ export class Resealer {
    * Declares that the key of today's unreadable secrets is lost. They stay stored and still fail whatever uses them, but
    * no longer count as evidence of a wrong key, so that users can replace them.
    *
-   * @returns false if every server can decrypt every secret. Nothing is recorded then, because a server that later gets a
-   * wrong key would count all of today's secrets as lost, and not notice its mistake.
+   * @returns false if every server can decrypt every secret. Nothing is recorded then.
    * @throws {SecretError} if another member may have that key
    */
   async acceptLoss(): Promise<boolean> {
@@ -121,7 +124,7 @@ export class Resealer {
     }
     const hasLoss = this.#sealer.census.all("unreadable") > 0 ||
       otherMembers(status).some((member) => settingsOf(member)!.unreadable > 0);
-    if (hasLoss) await this.#record({ loss_accepted_at: this.#node.agreedWallMs() });
+    if (hasLoss) await this.#record({ loss_accepted_at: this.#node.agreedWallMs(), loss_key: this.#lossKey });
     return hasLoss;
   }
 
@@ -167,6 +170,10 @@ export class Resealer {
 
   get #digest(): string {
     return this.#sealer.keyring.digests(this.#node.status().clusterId ?? "")[0];
+  }
+
+  get #lossKey(): string {
+    return lossKeysOf(this.#sealer.keyring)[0];
   }
 
   get #isRequested(): boolean {

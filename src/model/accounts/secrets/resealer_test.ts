@@ -181,3 +181,24 @@ Deno.test("accepting a loss while nothing is lost does not hide a wrong key late
   wrong.node.accept(server.node.states.values());
   assert.equal(wrong.accounts.sealer.hasWrongKey, true);
 });
+
+Deno.test("an accepted loss survives a rotation, and does not hide a wrong key", async () => {
+  await using server = await serverWith(NEW, []);
+  await server.clock.advance(60_000);
+  await server.accounts.resealer.acceptLoss();
+  const restarted = async (from: AccountsFixture, encrypt: string, ...encryptPrevious: string[]) => {
+    const next = await accountsFixture({ config: { encrypt, encryptPrevious } });
+    next.node.accept(from.node.states.values());
+    return next;
+  };
+  await using wrong = await restarted(server, OTHER);
+  assert.equal(wrong.accounts.sealer.hasWrongKey, true);
+
+  await using rotating = await restarted(server, OTHER, NEW);
+  await rotating.clock.advance(120_000);
+  await rotating.accounts.resealer.step();
+  await using rotated = await restarted(rotating, OTHER);
+  assert.equal(rotated.accounts.sealer.census.all("unreadable"), 0);
+  await using stale = await restarted(rotating, NEW);
+  assert.equal(stale.accounts.sealer.hasWrongKey, true);
+});
