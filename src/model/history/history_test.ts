@@ -264,7 +264,7 @@ Deno.test("a template that fails today's validation can be undeleted", async () 
   await using fixture = await accountsFixture();
   const { templates } = fixture.resources, records = on(fixture, templates);
   const id = await records.create({ name: "debian", platform: "docker", job: "image: debian" });
-  const job = "image: debian\nbuild: .";
+  const job = `image: debian\nbuild: .\n# ${"larger than a request may be ".repeat(10_000)}`;
   assert.equal((await templates.update(OPERATOR, id, { job })).kind, "invalid");
   await writeAsOld(fixture, "template", id, { job, health_check_type: "tcp", schedule_enabled: true });
   await records.delete(id);

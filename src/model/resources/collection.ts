@@ -17,7 +17,7 @@ import { auditedValues } from "./audited_values.ts";
 import { added, type Change, definedIn, type Stored, textsIn, type Values } from "./change.ts";
 import { hasHistory, type Kind, type KindOf, type ResourceMetadata, type Rules } from "./definition.ts";
 import { changedFields, conflictingFields, type EditBase } from "./edit_base.ts";
-import { type InputSchema, inputSchema } from "./input_schema.ts";
+import { type InputSchema, inputSchema, undeletionSchema } from "./input_schema.ts";
 import type { ResourceDeps } from "./deps.ts";
 import { RecordList } from "./record_list.ts";
 
@@ -148,12 +148,12 @@ export class Collection<T extends ResourceMetadata = ResourceMetadata> extends R
   ): Promise<CreateOutcome> {
     const rejected = this.#authorize(principal, "create");
     if (rejected) return rejected;
-    const checked = check(this.#newInput, input);
+    const isUndeletion = formerIds !== undefined;
+    const checked = check(isUndeletion ? undeletionSchema(this.kind) : this.#newInput, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
     const { clock, entropy } = this.deps;
     const id = requestedId ?? recordId(clock.wallMs(), entropy(16));
     const given = { ...this.#defaults, ...definedIn(checked.value) };
-    const isUndeletion = formerIds !== undefined;
     const change: Change = { task: "create", principal, id, record: undefined, isUndeletion, given, sets: {} };
     const stored = await this.#stored(change, { keepsDeletedReferences: isUndeletion });
     if (isRejection(stored)) return stored;

@@ -16,6 +16,15 @@ export function inputSchema(kind: Kind, task: "create" | "edit"): InputSchema {
   return z.object(Object.fromEntries([...fieldsFor(kind, task)].map(([name, field]) => [name, schemaOf(field)])));
 }
 
+/**
+ * Builds the schema for the contents of an undeleted record. Text such as a job has no size limit here: an import can
+ * store a larger one than a request may contain, and a deleted record cannot be edited to fit.
+ */
+export function undeletionSchema(kind: Kind): InputSchema {
+  const texts = [...fieldsFor(kind, "create")].filter(([, { control }]) => control === "code");
+  return inputSchema(kind, "create").extend(Object.fromEntries(texts.map(([name]) => [name, z.string().optional()])));
+}
+
 /** Returns the fields accepted on creation or update, by name. */
 export function fieldsFor({ fields, inputs }: Kind, task: "create" | "edit"): ReadonlyMap<string, Field> {
   const all = Object.entries({ ...fields, ...inputs });
