@@ -72,7 +72,7 @@ Deno.test("an unreadable variable fails every way of using it, and no other temp
   ) {
     assert.match(
       await render(expression),
-      /"broken".*Cannot decrypt the variable \\"secret\\".*server\.encrypt/,
+      /"broken".*Cannot decrypt the variable \\"secret\\": server\.encrypt on /,
       expression,
     );
   }

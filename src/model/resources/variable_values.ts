@@ -17,6 +17,6 @@ export function variableValues(
   return Object.fromEntries(records.map((record) => {
     const { name, value, protected_value } = readFields(record, { name: "", value: "", protected_value: "" });
     if (protected_value === "") return [name, value];
-    return [name, sealer.open(protected_value) ?? SecretError.unreadable(`the variable "${name}"`)];
+    return [name, sealer.open(protected_value) ?? SecretError.unreadableOn(node, `the variable "${name}"`)];
   }));
 }

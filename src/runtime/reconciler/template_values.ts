@@ -49,7 +49,7 @@ export class TemplateValues {
     const { node, server: { wildcardDomain = "", nomad, configured, ...server }, variables, decrypt } = this.#deps;
     const user = readFields(node.get("user", space.user_id) ?? { fields: {} }, USER);
     const service_password = decrypt(user.service_password) ??
-      SecretError.unreadable(`the service password of ${user.username}`);
+      SecretError.unreadableOn(node, `the service password of ${user.username}`);
     return {
       space: {
         id: space.space_id,

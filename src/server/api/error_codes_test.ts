@@ -6,6 +6,7 @@ import { StreamError } from "../../channels/mod.ts";
 import { ADMIN_ROLE_ID } from "../../cluster/records/mod.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import { fromLinkError } from "../../runtime/connect/remote/protocol.ts";
+import { rejectionError } from "./response/rejection_error.ts";
 import { connectionError } from "./spaces/connection.ts";
 
 Deno.test("errors that share a status have different codes", async () => {
@@ -65,4 +66,10 @@ Deno.test("the OpenAPI document lists every error code with its meaning", async 
     (await fixture.send("GET", "/api/openapi.json")).body.components.schemas.Error;
   assert.deepEqual([required, code["x-extensible-enum"]], [["error", "code"], Object.keys(ERROR_CODES)]);
   assert.ok(code.description.includes(`\`space_running\`: ${ERROR_CODES.space_running}`));
+});
+
+Deno.test("a wrong encryption key has no Retry-After, because waiting does not help", () => {
+  const retryAfter = (code?: "wrong_encryption_key") =>
+    rejectionError({ kind: "unavailable", code, reason: "" }, "space").retryAfterSeconds;
+  assert.deepEqual([retryAfter("wrong_encryption_key"), retryAfter()], [undefined, 1]);
 });

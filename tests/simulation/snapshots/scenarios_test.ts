@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import { OPERATOR, Permission, type Principal } from "../../../src/model/accounts/mod.ts";
+import { systemEntropy } from "../../../src/base/mod.ts";
+import { serverName } from "../../../src/cluster/node/mod.ts";
+import { createSealer, OPERATOR, Permission, type Principal } from "../../../src/model/accounts/mod.ts";
 import { statusOf } from "../../../src/model/spaces/mod.ts";
 import { SnapshotError } from "../../../src/runtime/snapshots/mod.ts";
 import { SnapshotCluster } from "./cluster.ts";
@@ -281,4 +283,21 @@ scenario("a transferred space is not saved while it may hold the former owner's 
   await cluster.passHours(1);
   await cluster.edit("space", space_id, { former_owners, setup: { ...setup, start: "" } });
   await assert.rejects(cluster.entry.snapshots.requests.snapshot(OPERATOR, cluster.space()), /Start it once/);
+});
+
+scenario("a snapshot server that cannot decrypt a repository's password is named in the error", async (cluster) => {
+  const snapshot_id = await cluster.save("one");
+  const [{ id }] = cluster.hosts[1].disk.list("snapshot_repository");
+  await cluster.edit("snapshot_repository", id, { password: createSealer("x".repeat(32), systemEntropy).seal("p") });
+  await cluster.settle();
+  const [store] = cluster.hosts[2].disk.status().members.filter(({ self }) => self);
+  const message = new RegExp(`Cannot decrypt the password .*server.encrypt on ${serverName(store)} `);
+  assert.equal(await cluster.save("two"), "");
+  assert.match(JSON.stringify(cluster.space().snapshot_state), message);
+
+  const [path] = cluster.space().details!.directories;
+  const files = cluster.entry.snapshots.browser.files(OPERATOR, cluster.space(), { snapshot_id, path });
+  const rejection = JSON.stringify(await cluster.during(files.catch(SnapshotError.rejectionOf)));
+  assert.match(rejection, /"code":"wrong_encryption_key"/);
+  assert.match(rejection, message);
 });

@@ -1,7 +1,7 @@
 import { type MemberStatus, type Node, settingsOf } from "../../../cluster/node/mod.ts";
 import { otherMembers } from "../settings/members.ts";
 import { SecretCensus } from "./census.ts";
-import { SecretError } from "./secret_error.ts";
+import { describeWrongKey, SecretError } from "./secret_error.ts";
 import type { Keyring, Sealer } from "./sealer.ts";
 
 /**
@@ -32,10 +32,7 @@ export class ClusterSealer implements Sealer {
 
   seal(text: string): string {
     if (text !== "" && this.hasWrongKey) {
-      throw new SecretError(
-        "Cannot store a secret: this server's server.encrypt is not the key that encrypted most stored secrets. Use " +
-          "another server, or ask an operator to correct the setting",
-      );
+      throw new SecretError(`Cannot store a secret: ${describeWrongKey(this.#node, "most stored secrets")}`);
     }
     return this.keyring.seal(text, this.#sealingKeyIndex());
   }

@@ -41,6 +41,7 @@ export class SnapshotError extends Error {
     const { code, message: reason } = error;
     if (code === "not_found") return { kind: "missing", code: "snapshot_not_found", reason };
     if (code === "file_not_found") return { kind: "missing", code, reason };
+    if (code === "wrong_encryption_key") return { kind: "unavailable", code, reason };
     return { kind: "unavailable", ...code === "unreachable" && { code: "server_unreachable" }, reason };
   }
 }

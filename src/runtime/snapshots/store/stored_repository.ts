@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { Mutex } from "../../../base/mod.ts";
 import type { Node } from "../../../cluster/node/mod.ts";
-import type { Sealer } from "../../../model/accounts/mod.ts";
+import { type Sealer, SecretError } from "../../../model/accounts/mod.ts";
 import { damagedError, type RepositoryKey, type RepositoryStore } from "../backend.ts";
 import { CatalogEntry } from "../protocol.ts";
 import { type Repository, REPOSITORY_KIND, repositoryOf } from "../repository.ts";
@@ -54,7 +54,7 @@ export class StoredRepository {
   get key(): RepositoryKey {
     const password = this.#deps.sealer.open(this.record.password);
     if (password) return { id: this.id, password };
-    throw new Error(`The password of snapshot repository ${this.id} was encrypted with a different server.encrypt key`);
+    throw SecretError.unreadableOn(this.#deps.node, `the password of snapshot repository ${this.id}`);
   }
 
   async update(fields: Partial<Omit<Repository, "id">>): Promise<void> {

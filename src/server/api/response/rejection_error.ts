@@ -37,6 +37,8 @@ export function rejectionError(rejection: Rejection, subject: string): ApiError 
     case "rate_limited":
       return new ApiError(429, code, rejection.reason, rejection);
     case "unavailable":
+      // A wrong key lasts until an operator corrects it, so the client is not invited to retry.
+      if (code === "wrong_encryption_key") return new ApiError(503, code, rejection.reason);
       return new ApiError(503, code, rejection.reason, { retryAfterSeconds: RETRY_AFTER_SECONDS });
     case "storage_failed":
       return new ApiError(
