@@ -9,6 +9,12 @@ import type { Space } from "./space.ts";
 import type { Rejection } from "../accounts/mod.ts";
 
 /**
+ * The reasons with which a host records a cancelled restore or snapshot. Its phase is `failed`, because knot 0.4 could not
+ * read another one. Any other reason is a real failure, even if a cancellation arrived afterwards.
+ */
+export const RESTORE_CANCELLED = "The restore was cancelled", SNAPSHOT_CANCELLED = "The snapshot was cancelled";
+
+/**
  * Lists a space's operations, the ongoing ones first. The registers hold only the latest of each of these: move; restore,
  * fork or recovery; requested snapshot; setup or rebuild. Automatic snapshots are not operations.
  */
@@ -70,7 +76,6 @@ function moveOperationOf(space: Space): RecordedOperation | undefined {
     : { id, kind: "move", phase: phase as Operation["phase"], step: "", reason };
 }
 
-/** The registers have no phase for a cancelled restore or snapshot, because knot 0.4 could not read one. */
 function restoreOperationOf(space: Space): RecordedOperation | undefined {
   const { restore, restore_state: state, seed } = space, phase = restorePhaseOf(space);
   if (restore === undefined || phase === undefined) return undefined;
@@ -82,7 +87,7 @@ function restoreOperationOf(space: Space): RecordedOperation | undefined {
   if (phase === "restoring" || phase === "switching") {
     return { ...base, phase: "running", step: phase, reason: "", isCommitted };
   }
-  const isCancelled = phase === "failed" && !isCommitted && space.restore_cancelled === restore.id;
+  const isCancelled = phase === "failed" && !isCommitted && state!.reason === RESTORE_CANCELLED;
   return { ...base, step: "", ...isCancelled ? { phase: "cancelled", reason: "" } : { phase, reason: state!.reason } };
 }
 
@@ -101,7 +106,7 @@ function snapshotOperationOf(space: Space): RecordedOperation | undefined {
   if (handled === undefined) return undefined;
   const base = { id: snapshotOperationId(handled.request), kind: "snapshot", step: "", reason: "" } as const;
   if (handled.error === "") return { ...base, phase: "done" };
-  return space.snapshot_cancelled === base.id
+  return handled.error === SNAPSHOT_CANCELLED
     ? { ...base, phase: "cancelled" }
     : { ...base, phase: "failed", reason: handled.error };
 }

@@ -4,15 +4,14 @@ import type { Value } from "../../../cluster/node/mod.ts";
 import {
   isRestoreCommitted,
   isSnapshotRequested,
+  RESTORE_CANCELLED,
   restorePhaseOf,
+  SNAPSHOT_CANCELLED,
   snapshotOperationId,
   type Space,
 } from "../../../model/spaces/mod.ts";
 import { begin, isUnfinished } from "./restore_transitions.ts";
 import type { Trigger } from "./schedule.ts";
-
-/** The reasons with which cancelled tasks are recorded as failed, because knot 0.4 could not read another phase. */
-export const RESTORE_CANCELLED = "The restore was cancelled", SNAPSHOT_CANCELLED = "The snapshot was cancelled";
 
 /** Checks whether the host has to stop the task that it began for `started`, the space as it was then. */
 export function isTaskCancelled(trigger: Trigger, started: Space, space: Space): boolean {

@@ -11,6 +11,7 @@ import {
   isInProgress,
   isSnapshotRequested,
   pendingSeedOf,
+  RESTORE_CANCELLED,
   restorePhaseOf,
   type RestoreState,
   type Space,
@@ -25,13 +26,7 @@ import { assertRestoreFits } from "./capacity.ts";
 import { dueTrigger, type Trigger } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";
 import type { HostDeps, Task } from "./task.ts";
-import {
-  endCancelled,
-  isPendingRestoreCancelled,
-  isSnapshotCancelled,
-  isTaskCancelled,
-  RESTORE_CANCELLED,
-} from "./cancellation.ts";
+import { endCancelled, isPendingRestoreCancelled, isSnapshotCancelled, isTaskCancelled } from "./cancellation.ts";
 
 const RESYNC_INTERVAL_MS = 30_000;
 /** Lets the drivers and peers of a starting server become available. */

@@ -7,14 +7,15 @@ import {
   hostStateOf,
   isRestoring,
   isSnapshotRequested,
+  RESTORE_CANCELLED,
   restorePhaseOf,
+  SNAPSHOT_CANCELLED,
   type Space,
 } from "../../../model/spaces/mod.ts";
 import { type CoverageDeps, coverageOf, coverageWarning } from "../coverage.ts";
 import { stoppedSinceMs } from "../host/schedule.ts";
 import { PROGRESS_SERVICE, type SnapshotLinks, SnapshotProgress } from "../protocol.ts";
 import { undoActionOf } from "./requests.ts";
-import { RESTORE_CANCELLED, SNAPSHOT_CANCELLED } from "../host/cancellation.ts";
 
 const PROGRESS_TIMEOUT_MS = 1_000;
 const STEP_TITLES = {
