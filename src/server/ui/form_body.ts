@@ -6,8 +6,11 @@ import { FormTooLargeError, readFormData } from "./form_bytes.ts";
 /** Longer values are hashed in the hidden base, so a form does not carry them twice. Sets are kept for merging. */
 const BASE_VALUE_CHARACTERS_MAX = 1_024;
 
-/** SSH keys are kept for merging too, up to this length. It fits about 20 RSA keys of 4,096 bits. */
-const BASE_SSH_KEYS_CHARACTERS_MAX = 16 * 1_024;
+/**
+ * SSH keys are kept for merging too, up to this size in a form's percent-encoding, so that the largest form stays within
+ * its limit. It fits about 20 RSA keys of 4,096 bits.
+ */
+const BASE_SSH_KEYS_BYTES_MAX = 18 * 1_024;
 
 /** Fits the largest valid base: 1,000 groups, 256 zones and the short fields. */
 const BASE_CHARACTERS_MAX = 128 * 1_024;
@@ -115,8 +118,10 @@ export function rebased(encoded: string, current: Input, names: readonly string[
 
 /** Whether the base has only the value's hash. */
 function isLong(name: string, value: unknown): boolean {
-  const charactersMax = name === "ssh_public_key" ? BASE_SSH_KEYS_CHARACTERS_MAX : BASE_VALUE_CHARACTERS_MAX;
-  if (typeof value === "string") return value.length > charactersMax;
+  if (typeof value === "string") {
+    if (name === "ssh_public_key") return encodeURIComponent(value.toWellFormed()).length > BASE_SSH_KEYS_BYTES_MAX;
+    return value.length > BASE_VALUE_CHARACTERS_MAX;
+  }
   return typeof value === "object" && !isSet(value) && JSON.stringify(value).length > BASE_VALUE_CHARACTERS_MAX;
 }
 
