@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { cliFixture } from "../../../tests/support/in_process/cli_records_fixture.ts";
 import type { Value } from "../../cluster/node/mod.ts";
+import { RESTORE_CANCELLED } from "../../model/spaces/mod.ts";
 
 const RESTORE = { id: "1", action: { kind: "snapshot", snapshot_id: "a" } };
 const restoreIn = (phase: string, reason = "") => ({ restore_state: { id: "1", phase, reason } });
@@ -63,7 +64,10 @@ Deno.test("cancel waits for the host, and fails if the operation finishes first 
   await using fixture = await startFixture({ restore: RESTORE, ...restoreIn("restoring") });
   assert.equal(await fixture.run("cancel web --kind move"), '1 knot: Space "web" has no move in progress\n');
   assert.equal(await fixture.run("cancel web --no-wait"), "0 Cancelling the restore\n");
-  assert.match(await fixture.run("cancel web", restoreIn("failed")), /^0 The restore was cancelled\n/);
+  assert.match(
+    await fixture.run("cancel web", restoreIn("failed", RESTORE_CANCELLED)),
+    /^0 The restore was cancelled\n/,
+  );
   assert.equal(await fixture.run("cancel web"), '1 knot: Space "web" has no operation in progress\n');
   await fixture.write(restoreIn("restoring"));
   assert.match(await fixture.run("cancel web", restoreIn("done")), /^1 .*ended first. Restored the files/s);
