@@ -51,9 +51,11 @@ export async function benchRegions(args: readonly string[]): Promise<number> {
     const isIdleMet = await compareIdleTraffic(current, previous, run);
     hasPassed = await compareSteadyWrites(current, previous, run) && isIdleMet;
   }
+  // The writes alternate in this order. A write that directly followed one to a single disk would also measure the
+  // interval between two pushes, which the steady writes already cover.
   const writers = {
-    "knot, one disk": knotWriter(current, 1),
     "knot, two of three": knotWriter(current, 2),
+    "knot, one disk": knotWriter(current, 1),
     "etcd, quorum": await startEtcd(stack, current),
   };
   await compareLatencies(writers, run);
