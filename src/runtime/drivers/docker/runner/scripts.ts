@@ -1,4 +1,9 @@
 import devcontainer from "./scripts/devcontainer.sh" with { type: "text" };
+import cli from "./scripts/devcontainer/cli.sh" with { type: "text" };
+import config from "./scripts/devcontainer/config.sh" with { type: "text" };
+import connect from "./scripts/devcontainer/connect.sh" with { type: "text" };
+import container from "./scripts/devcontainer/container.sh" with { type: "text" };
+import lifecycle from "./scripts/devcontainer/lifecycle.sh" with { type: "text" };
 import docker from "./scripts/docker.sh" with { type: "text" };
 import engine from "./scripts/engine.sh" with { type: "text" };
 import enter from "./scripts/enter.sh" with { type: "text" };
@@ -21,10 +26,14 @@ export const RUNNER_FILES: Readonly<Record<string, string>> = {
   "opt/knot/summary.jq": summary,
 };
 
+/** The files that `devcontainer.sh` sources, by name. */
+const DEVCONTAINER_PARTS: Readonly<Record<string, string>> = { library, cli, config, connect, container, lifecycle };
+
 /**
  * Returns the bash script that manages a runner's dev container, with its arguments. The server sends it for each use,
  * because a runner that was started before an upgrade still has the earlier release's files.
  */
 export function devContainerScript(args: string): string {
-  return devcontainer.replace(". /opt/knot/library.sh", () => `${library}\nset -- ${args}`);
+  const script = devcontainer.replace(/^\. \.\/(?:\w+\/)?(\w+)\.sh$/gm, (_, name) => DEVCONTAINER_PARTS[name]);
+  return script.replace("\n", () => `\nset -- ${args}\n`);
 }
