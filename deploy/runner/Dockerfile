@@ -6,8 +6,8 @@ FROM docker.io/library/debian:13-slim
 # host's root stays unmapped. No program may be setuid, because the container's /proc is not masked.
 RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      ca-certificates curl docker-buildx docker-cli docker-compose docker.io git iproute2 iptables jq less \
-      libcap2-bin nano nodejs openssh-client procps rootlesskit slirp4netns uidmap \
+      ca-certificates curl docker-buildx docker-cli docker-compose docker.io git git-lfs iproute2 iptables jq \
+      less libcap2-bin nano nodejs openssh-client procps rootlesskit slirp4netns uidmap \
  && rm -rf /var/lib/apt/lists/* \
  && useradd --create-home --uid 1000 --shell /bin/bash dev \
  && groupadd --gid 100000 engine \

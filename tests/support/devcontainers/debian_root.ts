@@ -9,13 +9,13 @@ const CACHE = `${homedir()}/.cache/knot-tools/rootfs`;
 /** The image that the runner's Dockerfile starts from. */
 export const RUNNER_BASE_IMAGE = /^FROM (\S+)/m.exec(dockerfile)![1];
 
-/** Returns the directory of a Debian 13 with `packages`. Delete it after changing them. */
+/** Returns the directory of a Debian 13 with `packages`. A cached one that lacks any of them is built again. */
 export async function debianRoot(name: string, packages: readonly string[]): Promise<string> {
   const root = `${CACHE}/${name}`;
   await runShell(
     `mkdir -p "$(dirname "$1")"; exec 9>"$1.lock"; flock 9 # Test files run concurrently.
-    [ ! -d "$1" ] || exit 0
-    rm -rf --one-file-system "$1.partial"; mkdir -p "$1.partial"
+    ! dpkg-query --admindir="$1/var/lib/dpkg" --status $(tr , ' ' <<<"$2") &>/dev/null || exit 0
+    rm -rf --one-file-system "$1" "$1.partial"; mkdir -p "$1.partial"
     mmdebstrap --variant=minbase --dpkgopt={force-unsafe-io,path-exclude=/usr/share/{doc,locale,man}/\\*} \\
       --include="$2" trixie "$1.partial"
     mv "$1.partial" "$1"`,
