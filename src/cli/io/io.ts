@@ -60,7 +60,8 @@ export interface Io {
   readonly exitNow: (code: number) => void;
   /** Milliseconds since the Unix epoch. */
   readonly nowMs: () => number;
-  readonly pause: (delayMs: number) => Promise<void>;
+  /** Waits for the delay, or until `signal` aborts. */
+  readonly pause: (delayMs: number, signal?: AbortSignal) => Promise<void>;
   /** Resolves a hostname with the system resolver. Returns no addresses if it is unknown. */
   readonly addressesOf: (host: string) => Promise<readonly string[]>;
   readonly fetch: (url: string, init: FetchInit) => Promise<Response>;

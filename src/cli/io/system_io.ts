@@ -49,7 +49,7 @@ export function systemIo(): Io {
     onUncaughtError,
     exitNow: (code) => Deno.exit(code),
     nowMs: systemClock.wallMs,
-    pause: (delayMs) => pause(systemClock, delayMs),
+    pause: (delayMs, signal) => pause(systemClock, delayMs, signal),
     addressesOf: async (host) => (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address),
     ...httpClients(),
   };

@@ -2,6 +2,7 @@ import { z } from "zod";
 import { Mutex } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import { MAX_OUTPUT_LENGTH } from "./bounded_text.ts";
+import { replaceText } from "./text_edit.ts";
 import { defineTool, space, type Tool, type ToolContext } from "./tool.ts";
 import { type ResponseOf } from "../client/remote.ts";
 
@@ -60,7 +61,8 @@ export const FILE_TOOLS: readonly Tool[] = [
   }),
   defineTool({
     name: "edit_file",
-    description: "Replace exact text in a file. old_text must occur once, unless replace_all is set.",
+    description: "Replace exact text in a file. old_text must occur once, unless replace_all is set. " +
+      "LF matches CRLF, and the file keeps its line endings.",
     effect: "destructive",
     reach: "space",
     input: { space, path, old_text: z.string().min(1), new_text: z.string(), replace_all: z.boolean().default(false) },
@@ -72,12 +74,12 @@ export const FILE_TOOLS: readonly Tool[] = [
         if (content.includes("\uFFFD")) {
           throw new CommandFailure(`${errorPrefix}: it is not valid UTF-8. Use run_command`);
         }
-        const parts = content.split(old_text), matches = parts.length - 1;
+        const { text, matches } = replaceText(content, old_text, new_text);
         if (matches === 0) throw new CommandFailure(`${errorPrefix}: old_text was not found. Read the file again`);
         if (matches > 1 && !replace_all) {
           throw new CommandFailure(`${errorPrefix}: old_text occurs ${matches} times. Add context, or set replace_all`);
         }
-        await callFiles("write", { ...file, content: parts.join(new_text) }, context);
+        await callFiles("write", { ...file, content: text }, context);
         context.output.append(`Edited ${file.path}`);
       }),
   }),

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { pause } from "../../../src/base/mod.ts";
 import { type Ran, runIn } from "../../../src/cli/run_fixture.ts";
 import type { Io } from "../../../src/cli/io/io.ts";
 import { OPERATOR, Permission } from "../../../src/model/accounts/mod.ts";
@@ -118,7 +119,7 @@ export async function fleetFixture(template: Record<string, unknown> = {}) {
         env: { KNOT_SERVER: URL, KNOT_TOKEN: await tokenOf(user) },
         stdinIsTerminal: answer !== undefined,
         readLine: () => Promise.resolve(answer),
-        pause: (ms) => new Promise((resolve) => clock.after(ms, resolve)),
+        pause: (ms, signal) => pause(clock, ms, signal),
         fetch: (url, { method, headers, body }) => fetchApi(new Request(url, { method, headers, body })),
         ...more,
       };
@@ -131,8 +132,13 @@ export async function fleetFixture(template: Record<string, unknown> = {}) {
   };
 }
 
-/** Calls a tool of `knot mcp`, and returns the result as JSON. */
-export async function callMcpTool(fleet: Awaited<ReturnType<typeof fleetFixture>>, user: string, params: object) {
+/** Calls a tool of `knot mcp`, and returns the result as JSON. Adds the progress that it sends to `notifications`. */
+export async function callMcpTool(
+  fleet: Awaited<ReturnType<typeof fleetFixture>>,
+  user: string,
+  params: object,
+  notifications: unknown[] = [],
+) {
   const hello = { protocolVersion: "2025-06-18", capabilities: {}, clientInfo: { name: "test", version: "1" } };
   const messages = [
     { id: 1, method: "initialize", params: hello },
@@ -146,6 +152,7 @@ export async function callMcpTool(fleet: Awaited<ReturnType<typeof fleetFixture>
   let result = "";
   const writeBytes = (_stream: string, bytes: Uint8Array) => {
     const message = JSON.parse(new TextDecoder().decode(bytes));
+    if (message.method === "notifications/progress") notifications.push(message.params);
     if (message.id !== 2) return;
     result = JSON.stringify(message.result);
     void input.close();
