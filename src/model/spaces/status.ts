@@ -77,8 +77,8 @@ const OPERATION_CODES: Readonly<Partial<Record<RecordedOperation["kind"], Status
 };
 
 /** Returns a function that derives the status of spaces. It reads the cluster's members once, so keep it only briefly. */
-export function statusReader(node: StatusNode): (space: Space) => DerivedStatus {
-  const clusterStatus = node.status(), cluster = { status: () => clusterStatus };
+export function statusReader(node: StatusNode, clusterStatus = node.status()): (space: Space) => DerivedStatus {
+  const cluster = { status: () => clusterStatus };
   return (space) => {
     const [code, reason] = findStatus(node, cluster, space);
     return { code, ...STATUSES[code], reason };

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { formatRfc3339 } from "../../../base/mod.ts";
+import type { NodeStatus } from "../../../cluster/node/mod.ts";
 import {
   currentReasonOf,
   DerivedStatus,
@@ -138,11 +139,15 @@ function flagsOf(space: Space) {
   };
 }
 
-/** Serializes a space for a list response. */
-export function listBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof ListedSpaceBody>> {
+/** Serializes a space for a list response. The caller reads `clusterStatus` once for the whole list. */
+export function listBody(
+  deps: ApiDeps,
+  space: Space,
+  clusterStatus: NodeStatus,
+): Immutable<z.output<typeof ListedSpaceBody>> {
   const template = deps.node.get("template", space.template_id)?.fields ?? {};
   return {
-    ...commonBody(deps, space),
+    ...commonBody(deps, space, clusterStatus),
     template_has_ssh: template.with_ssh === true,
     template_has_terminal: template.with_terminal === true,
     template_has_code_server: template.with_code_server === true,
@@ -150,14 +155,15 @@ export function listBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof
   };
 }
 
-function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof CommonBody>> {
+function commonBody(deps: ApiDeps, space: Space, clusterStatus: NodeStatus): Immutable<z.output<typeof CommonBody>> {
   const { node, resources, spaces, zone } = deps;
   const template = node.get("template", space.template_id)?.fields ?? {};
-  const member = node.status().members.find(({ id }) => id === space.node_id);
-  const hostState = hostStateOf(node, space), isReached = hostState === "reachable";
+  const cluster = { status: () => clusterStatus };
+  const member = clusterStatus.members.find(({ id }) => id === space.node_id);
+  const hostState = hostStateOf(cluster, space), isReached = hostState === "reachable";
   const idleStopAtMs = idleStatusOf(node, space)?.stopAtMs;
   const lastUseMs = lastUseOf(space);
-  const isRunning = statusOf(space) === "running", status = statusReader(node)(space);
+  const isRunning = statusOf(space) === "running", status = statusReader(node, clusterStatus)(space);
   const has = (feature: string) => template[feature] === true;
   return {
     space_id: space.space_id,
@@ -200,7 +206,7 @@ function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof Comm
     /** Extensions to upstream's response. */
     status,
     state: statusOf(space, isReached),
-    reason: (!isReached && removedHostAdvice(node, space)) || currentReasonOf(node, space) ||
+    reason: (!isReached && removedHostAdvice(cluster, space)) || currentReasonOf(node, space) ||
       (isReached ? "" : "The space's server is unreachable."),
     host_state: hostState,
     host_warning: fullDiskWarning(member),
@@ -219,7 +225,7 @@ function commonBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof Comm
 /** Serializes a space for a detail response. */
 export function spaceBody(deps: ApiDeps, space: Space): Immutable<z.output<typeof SpaceBody>> {
   return {
-    ...commonBody(deps, space),
+    ...commonBody(deps, space, deps.node.status()),
     shell: space.shell,
     has_ever_started: space.state?.has_started ?? false,
     volume_data: space.volume_data,

@@ -30,7 +30,8 @@ export function listSpaces(c: Context<SignedIn>, deps: ApiDeps): Promise<Respons
     count: matching.length,
     ...(items.length < remaining.length && { next_cursor: encodeCursor(items.at(-1)!) }),
   };
-  return respondList(c, { name: "spaces", items, shown: (space) => listBody(deps, space), rest });
+  const clusterStatus = deps.node.status();
+  return respondList(c, { name: "spaces", items, shown: (space) => listBody(deps, space, clusterStatus), rest });
 }
 
 /** Keeps the spaces whose name, description or repository contains `text`. */
