@@ -16,6 +16,8 @@ import {
 type Contents = Record<string, string>;
 type WorkerRequest = { readonly upload: Contents } | { readonly resticId: string };
 
+const UPLOAD_ID = "0".repeat(64);
+
 interface MemoryRepository {
   readonly snapshots: Map<string, Contents>;
   catalog?: string;
@@ -76,6 +78,10 @@ export class MemoryRepositories implements RepositoryStore {
     await stream.closed;
   }
 
+  uploadsOf(id: string): Promise<string[]> {
+    return Promise.resolve(this.repositories.get(id)?.inbox ? [UPLOAD_ID] : []);
+  }
+
   async admit({ id }: RepositoryKey): Promise<string> {
     const { inbox, snapshots } = await this.#intact(id), resticId = String(++this.#admitted).padStart(64, "0");
     if (inbox === undefined) throw new Error("The upload contains no new snapshot");
@@ -127,7 +133,7 @@ export function memoryWorkers(volumeContents: Map<string, Uint8Array>): Snapshot
             access.paths.map((path) => [path, volumeContents.get(spec.volumes[path])?.toBase64() ?? ""]),
           );
           await exchange(access, { upload });
-          return { uploadId: "0".repeat(64), files: access.paths.length, bytes: bytesOf(upload), isComplete: true };
+          return { uploadId: UPLOAD_ID, files: access.paths.length, bytes: bytesOf(upload), isComplete: true };
         },
         async restore(access, resticId, mode) {
           const contents = await exchange(access, { resticId });

@@ -66,6 +66,8 @@ export interface RepositoryStore {
    * which lets the worker upload to the repository's inbox.
    */
   serve(id: string, stream: ByteStream, reserve?: ReserveBytes): Promise<void>;
+  /** Returns the IDs of the finished uploads in the inbox. */
+  uploadsOf(id: string): Promise<string[]>;
   /** Verifies a snapshot of the inbox, copies it into the repository and returns its ID there. Empties the inbox. */
   admit(key: RepositoryKey, uploadId: string): Promise<string>;
   discardInbox(id: string): Promise<void>;

@@ -22,17 +22,21 @@ export class StoreClient {
   open(serverId: string, request: StoreRequest, signal?: AbortSignal): Promise<OpenedChannel> {
     const { nodeId, links, local } = this.#deps;
     if (serverId !== nodeId || local === undefined) return links.open(serverId, STORE_SERVICE, request, { signal });
-    return new Promise((resolve, reject) => {
-      const [stream, peer] = streamPair();
-      const accept = (response: unknown) => {
-        resolve({ stream, response });
-        return peer;
-      };
-      local.handle({ request, closed: peer.closed, accept }).catch((error) => {
-        peer.reset(error);
-        reject(StreamError.from(error));
-      });
-    });
+    const { promise, resolve, reject } = Promise.withResolvers<OpenedChannel>(), [stream, peer] = streamPair();
+    const accept = (response: unknown) => {
+      resolve({ stream, response });
+      return peer;
+    };
+    const fail = (error: unknown) => {
+      peer.reset(error);
+      reject(StreamError.from(error));
+    };
+    // As on a link, the signal cancels only the opening.
+    const cancel = () => fail(signal!.reason);
+    signal?.addEventListener("abort", cancel);
+    if (signal?.aborted) cancel();
+    else local.handle({ request, closed: peer.closed, accept }).catch(fail);
+    return promise.finally(() => signal?.removeEventListener("abort", cancel));
   }
 
   async call(serverId: string, request: StoreRequest, signal?: AbortSignal): Promise<unknown> {

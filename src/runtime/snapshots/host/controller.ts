@@ -35,9 +35,14 @@ const ENGINE_WAIT_MS = 2 * 60_000;
 const PREPARE_RETRY_MS = 3_600_000;
 const CLOSE_TIMEOUT_MS = 2_000;
 /**
- * The number of concurrent tasks that users have requested. Scheduled snapshots have their own queue, of one at a time.
+ * The number of concurrent short tasks that users have requested. Scheduled snapshots have their own queue, of one at a
+ * time.
  */
 const FOREGROUND_CONCURRENCY = 2;
+/** A task that has run for this long gives up its place in the queue, so that it holds up no other space. */
+const LONG_TASK_MS = 3_000;
+/** Long tasks keep their places while this many tasks are running, because each has a worker with its own memory. */
+const TASKS_MAX = 8;
 const INTERRUPTED = "The space's host failed or restarted during the restore";
 
 /** Dependencies of {@link SnapshotController}. */
@@ -80,7 +85,7 @@ export class SnapshotController {
     const { clock, log } = this.#deps = deps;
     const onError = (error: unknown, space: string) =>
       log.warn("Cannot record the outcome of a snapshot or restore", { space, error: String(error) });
-    const options = { clock, onError, work: (spaceId: string) => this.#work(spaceId) };
+    const options = { clock, onError, work: (id: string, releaseSlot: () => void) => this.#work(id, releaseSlot) };
     this.#foreground = new WorkQueue({ ...options, concurrency: FOREGROUND_CONCURRENCY });
     this.#background = new WorkQueue({ ...options, concurrency: 1 });
     this.#cancellations = new WorkQueue({ ...options, concurrency: 1, work: (id) => this.#endCancelled(id) });
@@ -164,7 +169,7 @@ export class SnapshotController {
       hostStateOf(node, source) === "reachable";
   }
 
-  async #work(spaceId: string): Promise<void> {
+  async #work(spaceId: string, releaseSlot: () => void): Promise<void> {
     const space = this.#hosted(spaceId), due = space && this.#dueTask(space);
     if (!space || !due || this.#active.has(spaceId)) return;
     const active: ActiveTask = { trigger: due, space, abort: new AbortController(), cancel: new AbortController() };
@@ -177,11 +182,18 @@ export class SnapshotController {
     };
     task.report("preparing");
     this.#active.set(spaceId, active);
+    const releaseLater = (): CancelTimer =>
+      this.#deps.clock.after(LONG_TASK_MS, () => {
+        if (this.#active.size < TASKS_MAX) releaseSlot();
+        else cancelRelease = releaseLater();
+      });
+    let cancelRelease = releaseLater();
     try {
       await (due === "restore" ? this.#restore(task) : takeSnapshot(this.#deps, task, due));
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {
+      cancelRelease();
       this.#active.delete(spaceId);
     }
     this.#enqueue(spaceId);

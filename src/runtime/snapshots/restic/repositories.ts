@@ -95,6 +95,10 @@ export class ResticRepositories implements RepositoryStore {
     await pipe(stream, fromConn(await Deno.connect({ transport: "unix", path: listener.path })));
   }
 
+  uploadsOf(id: string): Promise<string[]> {
+    return Array.fromAsync(this.#inbox.list(`${id}/snapshots`), ({ path }) => basename(path));
+  }
+
   async admit(key: RepositoryKey, uploadId: string): Promise<string> {
     await using cleanup = new AsyncDisposableStack();
     cleanup.defer(() => this.discardInbox(key.id));

@@ -13,6 +13,7 @@ import {
   volumeLossOf,
 } from "../../../model/spaces/mod.ts";
 import type { RepositoryStore } from "../backend.ts";
+import type { CatalogEntry } from "../protocol.ts";
 import { historySubjects, type Repository, REPOSITORY_KIND, spaceIdOf } from "../repository.ts";
 import { expiredEntries } from "./retention.ts";
 import type { StoredRepository } from "./stored_repository.ts";
@@ -40,14 +41,17 @@ export async function maintain(deps: MaintenanceDeps, repository: StoredReposito
   const catalog = await repository.readCatalog().catch((error) => recordDamage(deps, repository, error));
   if (catalog === undefined) return;
   const orphaned_ms = isOrphaned(node, repository.record) ? catalog.orphaned_ms + elapsedMs : 0;
-  if (orphaned_ms >= RETENTION_MS) return await repository.deleteUnlessBeingRead(() => remove(deps, repository));
+  if (orphaned_ms >= RETENTION_MS) {
+    await repository.lock.deleteUnlessBeingRead(() => remove(deps, repository));
+    return;
+  }
   if (orphaned_ms !== catalog.orphaned_ms) await repository.writeCatalog({ ...catalog, orphaned_ms });
   const isDue = (lastMs: number, intervalMs: number) => Math.abs(node.agreedWallMs() - lastMs) >= intervalMs;
   if (isDue(catalog.checked_at_ms, CHECK_INTERVAL_MS)) {
     await check(deps, repository, repository.record.damage ? 100 : CHECK_PERCENT);
   }
   if (isDue(catalog.pruned_at_ms, PRUNE_INTERVAL_MS)) {
-    await repository.deleteUnlessBeingRead(() => prune(deps, repository));
+    await repository.lock.deleteUnlessBeingRead(() => prune(deps, repository));
   }
 }
 
@@ -74,10 +78,8 @@ export async function recordDamage(
   await repository.update({ damage: message });
 }
 
-async function prune(
-  { node, store, config: { keep }, log }: MaintenanceDeps,
-  repository: StoredRepository,
-): Promise<void> {
+async function prune(deps: MaintenanceDeps, repository: StoredRepository): Promise<void> {
+  const { node, config: { keep } } = deps;
   const catalog = await repository.readCatalog();
   const { record } = repository, spaces = spacesUsing(node, record), nowMs = node.agreedWallMs();
   const isNeeded = spaces.some((space) => volumeLossOf(space) || pendingSeedOf(space) || isRestoring(space));
@@ -86,17 +88,30 @@ async function prune(
     state?.undo?.kind === "path" ? [state.undo.snapshot_id] : []
   );
   const expired = expiredEntries(catalog.entries, { keep, pinned, nowMs });
+  await deleteEntries(deps, repository, expired);
+  await repository.writeCatalog({ ...await repository.readCatalog(), pruned_at_ms: nowMs });
+}
+
+/**
+ * Deletes snapshots and frees their data, together with those that an interrupted deletion has left. The caller also
+ * keeps readers out, through the repository's lock.
+ */
+export async function deleteEntries(
+  { store, log }: MaintenanceDeps,
+  repository: StoredRepository,
+  deleted: readonly Pick<CatalogEntry, "restic_id">[],
+): Promise<void> {
+  const catalog = await repository.readCatalog(), { id, name } = repository.record;
   // The entries leave the catalog before their data is deleted, so that a crash never leaves a listed snapshot without
   // data. `expired_ids` lets the next run finish the deletion.
-  const expired_ids = [...catalog.expired_ids, ...expired.map(({ restic_id }) => restic_id)];
-  const pruned = { ...catalog, entries: catalog.entries.filter((entry) => !expired.includes(entry)) };
-  if (expired_ids.length > 0) {
-    await repository.writeCatalog({ ...pruned, expired_ids });
-    await store.prune(repository.key, expired_ids);
-    await repository.update({ bytes: await store.sizeOf(record.id) });
-    log.info("Pruned snapshots", { name: record.name, repository: record.id, count: expired_ids.length });
-  }
-  await repository.writeCatalog({ ...pruned, expired_ids: [], pruned_at_ms: nowMs });
+  const expired_ids = [...catalog.expired_ids, ...deleted.map(({ restic_id }) => restic_id)];
+  if (expired_ids.length === 0) return;
+  const entries = catalog.entries.filter(({ restic_id }) => !expired_ids.includes(restic_id));
+  await repository.writeCatalog({ ...catalog, entries, expired_ids });
+  await store.prune(repository.key, expired_ids);
+  await repository.update({ bytes: await store.sizeOf(id) });
+  await repository.writeCatalog({ ...catalog, entries, expired_ids: [] });
+  log.info("Pruned snapshots", { name, repository: id, count: expired_ids.length });
 }
 
 async function remove(

@@ -21,7 +21,8 @@ const PASSWORD_BYTES = 32;
 const ENTRIES_MAX = 2_000;
 /** Maximum number of concurrent listings and downloads, each of which is a restic process. */
 const BROWSERS_MAX = 16;
-/** The queue's fixed tasks. Any other key is the ID of a repository to check. */
+/** Maximum number of repositories in maintenance at a time, so that one long check does not stop all pruning. */
+const MAINTENANCE_CONCURRENCY = 2;
 const OPEN = "open", MAINTAIN = "maintain";
 
 /** Dependencies of {@link SnapshotServer}. */
@@ -41,13 +42,19 @@ export class SnapshotServer {
   readonly #deps: SnapshotServerDeps;
   readonly #repositories = new Map<string, StoredRepository>();
   readonly #capacity: Capacity;
+  /** Runs the two periodic tasks, `OPEN` and `MAINTAIN`. */
   readonly #queue: WorkQueue;
+  /** The IDs of the repositories that are due for maintenance. */
+  readonly #maintenance: WorkQueue;
+  /** The running time of this server that each repository's next maintenance has to account for. */
+  readonly #elapsedMs = new Map<string, number>();
+  readonly #closing = new AbortController();
   readonly #creation = new Mutex();
   /**
    * The repositories that a worker has reported as damaged since the last maintenance. Each is checked only once in
    * that time, because an untrusted worker could otherwise cause endless checks.
    */
-  readonly #suspected = new Set<string>();
+  readonly #suspected = new Map<string, "unchecked" | "checked">();
   #storageId: string | undefined;
   #maintainedMs: number;
   #browsers = 0;
@@ -59,8 +66,17 @@ export class SnapshotServer {
     this.#queue = new WorkQueue({
       clock,
       concurrency: 1,
-      work: (key) => key === OPEN ? this.#open() : key === MAINTAIN ? this.#maintain() : this.#check(key),
+      work: (key) => key === OPEN ? this.#open() : Promise.resolve(this.#scheduleMaintenance()),
       onError: (error, task) => log.error("Cannot use the snapshot storage", { task, error: String(error) }),
+    });
+    this.#maintenance = new WorkQueue({
+      clock,
+      concurrency: MAINTENANCE_CONCURRENCY,
+      work: (id, releaseSlot) => this.#maintain(id, releaseSlot),
+      onError: (error, id) => {
+        const name = deps.node.get(REPOSITORY_KIND, id)?.fields.name;
+        log.warn("Cannot maintain a snapshot repository", { name, repository: id, error: String(error) });
+      },
     });
   }
 
@@ -68,37 +84,43 @@ export class SnapshotServer {
     this.#queue.add(OPEN);
   }
 
-  close(): Promise<void> {
-    return this.#queue.close(CLOSE_TIMEOUT_MS);
+  async close(): Promise<void> {
+    this.#closing.abort(new StreamError("unreachable", "The snapshot server is shutting down"));
+    await Promise.all([this.#queue.close(CLOSE_TIMEOUT_MS), this.#maintenance.close(CLOSE_TIMEOUT_MS)]);
   }
 
   /** Handles a request of a member, which has authorized its user. */
   async handle(incoming: Incoming): Promise<void> {
     const { request } = incoming, { store } = this.#deps;
     if (this.#storageId === undefined) throw new StreamError("unreachable", "The snapshot storage is not ready");
-    if (request.op === "upload") return await this.#upload(request, incoming);
+    const signal = cancellationOf(incoming);
+    if (request.op === "upload") return await this.#upload(request, incoming, signal);
     const repository = this.#repository(request.repositoryId), { id } = repository;
     const respond = (response?: unknown) => closeStream(incoming.accept(response));
     switch (request.op) {
       case "admit":
-        return await respond(await repository.writeLock.run(() => this.#admit(repository, request)));
+        return await respond(await this.#admitUpload(repository, request, signal));
       case "catalog":
         return await respond((await repository.readCatalog()).entries);
       case "suspect":
         return await respond(await this.#suspect(repository));
       case "read":
-        return await repository.read(() => store.serve(id, incoming.accept(grantOf(repository))));
+        return await repository.lock.read(signal, () => store.serve(id, incoming.accept(grantOf(repository))));
       case "list":
-        return await this.#browse(repository, async () => respond(await store.list(repository.key, request)));
+        return await this.#browse(repository, signal, async () => respond(await store.list(repository.key, request)));
       case "dump":
-        return await this.#browse(repository, () => writeAll(incoming.accept(), store.dump(repository.key, request)));
+        return await this.#browse(
+          repository,
+          signal,
+          () => writeAll(incoming.accept(), store.dump(repository.key, request)),
+        );
     }
   }
 
-  async #upload(request: StoreRequest<"upload">, incoming: Incoming): Promise<void> {
+  async #upload(request: StoreRequest<"upload">, incoming: Incoming, signal: AbortSignal): Promise<void> {
     const { store } = this.#deps;
-    const repository = await this.#creation.run(async () => await this.#find(request) ?? await this.#create(request));
-    await repository.writeLock.run(async () => {
+    const repository = await this.#find(request) ?? await this.#findOrCreate(request, signal);
+    await repository.lock.upload(signal, async () => {
       const { entries } = await repository.readCatalog();
       if (entries.length >= ENTRIES_MAX) {
         throw new StreamError("limit", `The space has ${ENTRIES_MAX} snapshots. Wait until older ones are pruned`);
@@ -108,7 +130,14 @@ export class SnapshotServer {
       await store.serve(repository.id, stream, reserve).catch((error) => stream.reset(error));
       const code = (await stream.closed)?.code;
       if (code === "limit" || code === UPLOAD_DISCARDED) await this.#discardUpload(repository);
+      return (await store.uploadsOf(repository.id)).length > 0;
     });
+  }
+
+  /** Searches again under a lock, so that two spaces with one home volume do not both create its repository. */
+  async #findOrCreate(request: StoreRequest<"upload">, signal: AbortSignal): Promise<StoredRepository> {
+    using _lock = await this.#creation.lock(signal);
+    return await this.#find(request) ?? await this.#create(request);
   }
 
   async #find({ subjects, userId }: StoreRequest<"upload">): Promise<StoredRepository | undefined> {
@@ -141,6 +170,14 @@ export class SnapshotServer {
     return this.#repository(id);
   }
 
+  async #admitUpload(repository: StoredRepository, request: StoreRequest<"admit">, signal: AbortSignal): Promise<void> {
+    // A request that comes too late must not touch the inbox, which may hold the next upload by now.
+    if (!(await this.#deps.store.uploadsOf(repository.id)).includes(request.uploadId)) {
+      throw new Error("The snapshot server no longer has the upload. Take the snapshot again");
+    }
+    await repository.lock.admit(signal, () => this.#admit(repository, request));
+  }
+
   async #admit(repository: StoredRepository, { uploadId, entry, name, ageMs }: StoreRequest<"admit">): Promise<void> {
     const { node, store } = this.#deps, { id } = repository;
     const at_ms = Math.round(node.agreedWallMs() - ageMs);
@@ -160,18 +197,19 @@ export class SnapshotServer {
     this.#capacity.release(id);
   }
 
-  async #browse(repository: StoredRepository, task: () => Promise<void>): Promise<void> {
+  async #browse(repository: StoredRepository, signal: AbortSignal, task: () => Promise<void>): Promise<void> {
     if (this.#browsers >= BROWSERS_MAX) throw new StreamError("limit", "The snapshot server is busy. Try again later");
     this.#browsers++;
-    await repository.read(task).finally(() => this.#browsers--);
+    await repository.lock.read(signal, task).finally(() => this.#browsers--);
   }
 
   async #suspect(repository: StoredRepository): Promise<void> {
     const { id } = repository;
-    await repository.writeLock.run(() => this.#discardUpload(repository)); // The damage may be in the inbox.
+    // The damage may be in the inbox.
+    await repository.lock.write(this.#closing.signal, () => this.#discardUpload(repository));
     if (this.#suspected.has(id) || !this.#owned().some((owned) => owned.id === id)) return;
-    this.#suspected.add(id);
-    this.#queue.add(id);
+    this.#suspected.set(id, "unchecked");
+    this.#maintenance.add(id);
   }
 
   async #open(): Promise<void> {
@@ -182,18 +220,15 @@ export class SnapshotServer {
     this.#queue.addAfter(MAINTAIN, FIRST_MAINTENANCE_DELAY_MS);
   }
 
-  async #maintain(): Promise<void> {
+  #scheduleMaintenance(): void {
     const { node, clock, log } = this.#deps;
     this.#queue.addAfter(MAINTAIN, MAINTENANCE_INTERVAL_MS);
     const elapsedMs = clock.monotonicMs() - this.#maintainedMs;
     this.#maintainedMs += elapsedMs;
-    this.#suspected.clear();
-    for (const { id, name } of this.#owned()) {
-      const repository = this.#repository(id);
-      await repository.writeLock.run(() => maintain(this.#deps, repository, elapsedMs)).catch((error) =>
-        log.warn("Cannot maintain a snapshot repository", { name, repository: id, error: String(error) })
-      );
-      if (node.get(REPOSITORY_KIND, id) === undefined) this.#repositories.delete(id);
+    for (const [id, state] of this.#suspected) if (state === "checked") this.#suspected.delete(id);
+    for (const { id } of this.#owned()) {
+      this.#elapsedMs.set(id, (this.#elapsedMs.get(id) ?? 0) + elapsedMs);
+      this.#maintenance.add(id);
     }
     const repositories = repositoriesWithoutBackup(node).length;
     if (repositories > 0) {
@@ -203,9 +238,19 @@ export class SnapshotServer {
     }
   }
 
-  #check(id: string): Promise<void> {
-    const repository = this.#repository(id);
-    return repository.writeLock.run(() => check(this.#deps, repository, 100));
+  async #maintain(id: string, releaseSlot: () => void): Promise<void> {
+    const repository = this.#repository(id), { lock } = repository;
+    if (lock.isBusy) releaseSlot(); // The other repositories need not wait for this one's upload.
+    await lock.write(this.#closing.signal, async () => {
+      if (this.#suspected.get(id) === "unchecked") {
+        this.#suspected.set(id, "checked");
+        await check(this.#deps, repository, 100);
+      }
+      const elapsedMs = this.#elapsedMs.get(id);
+      this.#elapsedMs.delete(id);
+      if (elapsedMs !== undefined) await maintain(this.#deps, repository, elapsedMs);
+    });
+    if (this.#deps.node.get(REPOSITORY_KIND, id) === undefined) this.#repositories.delete(id);
   }
 
   /** Lists the repositories that this server writes. */
@@ -228,6 +273,13 @@ export class SnapshotServer {
     this.#repositories.set(id, repository);
     return repository;
   }
+}
+
+/** Returns a signal that aborts when the member cancels its request, or the link to it is lost. */
+function cancellationOf({ closed }: Incoming): AbortSignal {
+  const controller = new AbortController();
+  void closed.then((reason) => controller.abort(StreamError.from(reason)));
+  return controller.signal;
 }
 
 function grantOf({ key }: StoredRepository): AccessGrant {

@@ -1,10 +1,11 @@
 import { z } from "zod";
-import { Mutex } from "../../../base/mod.ts";
+import type { Clock } from "../../../base/mod.ts";
 import type { Node } from "../../../cluster/node/mod.ts";
 import { type Sealer, SecretError } from "../../../model/accounts/mod.ts";
 import { damagedError, type RepositoryKey, type RepositoryStore } from "../backend.ts";
 import { CatalogEntry } from "../protocol.ts";
 import { type Repository, REPOSITORY_KIND, repositoryOf } from "../repository.ts";
+import { RepositoryLock } from "./repository_lock.ts";
 
 const Catalog = z.looseObject({
   /** In order of admission. */
@@ -29,20 +30,19 @@ export interface StoredRepositoryDeps {
   readonly node: Node;
   readonly store: RepositoryStore;
   readonly sealer: Sealer;
+  readonly clock: Clock;
 }
 
-/** A repository in this server's storage: its record, its catalog and its locks. */
+/** A repository in this server's storage: its record, its catalog and its lock. */
 export class StoredRepository {
   readonly id: string;
-  /** Held for every change to the repository, its inbox or its catalog. */
-  readonly writeLock = new Mutex();
+  readonly lock: RepositoryLock;
   readonly #deps: StoredRepositoryDeps;
-  readonly #deletions = new Mutex();
-  #readers = 0;
 
   constructor(deps: StoredRepositoryDeps, id: string) {
     this.#deps = deps;
     this.id = id;
+    this.lock = new RepositoryLock(deps.clock);
   }
 
   get record(): Repository {
@@ -74,16 +74,5 @@ export class StoredRepository {
 
   writeCatalog(catalog: Catalog): Promise<void> {
     return this.#deps.store.writeCatalog(this.id, JSON.stringify(catalog));
-  }
-
-  /** Runs a task during which no data is deleted. Uploads and other readers may run beside it. */
-  async read<T>(task: () => Promise<T>): Promise<T> {
-    await this.#deletions.run(() => Promise.resolve(this.#readers++));
-    return await task().finally(() => this.#readers--);
-  }
-
-  /** Runs a task that deletes data, or skips it while the repository has readers. */
-  deleteUnlessBeingRead(task: () => Promise<void>): Promise<void> {
-    return this.#deletions.run(() => this.#readers === 0 ? task() : Promise.resolve());
   }
 }
