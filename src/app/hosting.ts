@@ -21,7 +21,7 @@ import {
 } from "../runtime/drivers/mod.ts";
 import { createMaintenance } from "../runtime/maintenance/mod.ts";
 import { createMoves, type MoveLinks } from "../runtime/moves/mod.ts";
-import { createVolumes, UnusedVolumes, VolumeLedger } from "../runtime/volumes/mod.ts";
+import { createVolumes, type LocalCopies, UnusedVolumes, VolumeLedger } from "../runtime/volumes/mod.ts";
 import type { Node } from "../cluster/node/mod.ts";
 import {
   Adoption,
@@ -82,6 +82,7 @@ export interface SpacesDeps
 /** The spaces subsystem with its SSH server. */
 export interface HostedSpaces extends Spaces {
   readonly ssh: SshServer;
+  readonly localCopies: LocalCopies;
 }
 
 /** Creates the subsystem without starting it. */
@@ -125,7 +126,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
   });
   const claims = new Claims({ node, nodeId, zone, drivers, ledger });
   const volumes = createVolumes({ node, nodeId, drivers, ledger, claims, links, audit, clock, entropy, log });
-  const { copies, losses, collector } = volumes;
+  const { copies, losses, collector, localCopies } = volumes;
   const workloads = createWorkloads(deps, { drivers, ledger, claims });
 
   // Access to the spaces of this server.
@@ -285,6 +286,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     reconciler,
     drivers,
     ledger,
+    localCopies,
     volumeLosses: losses,
     unusedVolumes: new UnusedVolumes({
       node,

@@ -73,6 +73,8 @@ export class SimulatedEngine implements Engine {
   readonly volumeContents = new Map<string, Uint8Array>();
   /** The free space that `df` reports of a 20 KiB disk. By default, the engine does not reveal its disk. */
   freeKib: number | undefined;
+  /** Whether the images have the `cp` that local copies need. */
+  hasGnuCp = true;
   /** Returns the latency of a call. */
   delayMs: (call: SimulatedCall) => number;
   readonly #clock: Clock;
@@ -335,6 +337,8 @@ export class SimulatedEngine implements Engine {
         ? [this.#listingOf(spec.mounts[0].source)]
         : command[2]?.startsWith("df ")
         ? [`echo disk 20 0 ${this.freeKib} 0% /volumes`]
+        : /^knot-(copy|size)-/.test(spec.name)
+        ? [this.#runCopyScript(spec, command[2])]
         : command;
       const shell = this.interpret(request) ?? new EchoShell(script, { isTerminal: terminal !== undefined });
       shells.add(shell);
@@ -433,6 +437,17 @@ export class SimulatedEngine implements Engine {
     for (const shell of container.shells) shell.end(137);
     container.shells.clear();
     this.#events.emit(event(container));
+  }
+
+  /** Carries out a script of a local copy, in which each volume takes 1 KiB. Returns a script that prints its output. */
+  #runCopyScript({ mounts }: ContainerSpec, script: string): string {
+    if (script.includes("--version")) return `echo ${this.hasGnuCp ? "yes" : "no"}`;
+    if (script.startsWith("du ")) return `echo ${mounts.filter(({ target }) => target.includes("/from/")).length}`;
+    for (const { source, target } of mounts.filter(({ target }) => target.includes("/to/"))) {
+      const contents = this.volumeContents.get(target.split("/to/")[1]);
+      if (contents !== undefined) this.volumeContents.set(source, contents);
+    }
+    return "exit 0";
   }
 
   /** Returns a script that lists a volume as one file. */

@@ -42,7 +42,7 @@ export {
   type Validation,
 } from "./specification.ts";
 export { STARTER_TEMPLATES } from "./starters.ts";
-export { isCacheVolume, type JobVolume, type VolumeOwner } from "./volume_identity.ts";
+export { cacheVolume, isCacheVolume, type JobVolume, type VolumeOwner } from "./volume_identity.ts";
 export { YamlReader } from "./yaml_reader.ts";
 export { coerceToModel } from "./yaml_text.ts";
 export { claimedZones, zoneAllowed } from "./zones.ts";

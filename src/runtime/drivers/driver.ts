@@ -224,6 +224,13 @@ export interface DriverVolumes {
    * such workloads have a deadline.
    */
   removeLeftovers?(spaceId: string, scope: LeftoverScope): Promise<Record<string, string[]>>;
+  /**
+   * Records in the runtime that a volume, which need not exist yet, has not received all of its files. The mark survives
+   * a crash and does not depend on this server's database. Absent on schedulers.
+   */
+  markPartial?(name: string, spaceId: string): Promise<void>;
+  /** Removes the mark of `markPartial()`. Idempotent. */
+  markComplete?(name: string): Promise<void>;
 }
 
 /** The temporary workloads of one kind of operation. */
@@ -237,6 +244,8 @@ export interface SpaceVolume {
   readonly name: string;
   /** It has no storage yet, and so no files. The driver may replace it. */
   readonly isUnbound?: true;
+  /** It has the mark of `DriverVolumes.markPartial()`. */
+  readonly isPartial?: true;
   /** Distinguishes the volume from an earlier one of the same name. Absent if the runtime gives volumes no IDs. */
   readonly uid?: string;
   /** Undefined if the runtime created the volume implicitly. It may then belong to anyone. */
@@ -257,12 +266,19 @@ export interface VolumeAccess {
 export interface WorkerSpec {
   /** Up to 16 lowercase letters. A space has one worker per purpose, so a new one replaces what a crash left behind. */
   readonly purpose: string;
-  /** The space's workload. The worker takes its image, and none of its privileges, devices or environment. */
+  /** The space's workload. The worker takes its image, and none of its privileges or devices. */
   readonly workload: Workload;
   /** Runtime names of volumes by mount point. */
   readonly volumes: Readonly<Record<string, string>>;
   /** `write` creates missing volumes. `read` requires them to exist. */
   readonly access: "read" | "write";
+  /** Further volumes by mount point. They must exist, and are mounted read-only whatever `access` is. */
+  readonly sources?: Readonly<Record<string, string>>;
+  /**
+   * Lets the worker reach what the workload's container would. It gets that container's user, environment, network, DNS
+   * settings and extra hosts, and its host paths read-only. Only Docker and Podman support it.
+   */
+  readonly online?: boolean;
   readonly signal: AbortSignal;
 }
 

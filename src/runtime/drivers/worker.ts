@@ -44,10 +44,13 @@ export function idleJob(
 }
 
 /** Returns the job of a worker. Any version of the image will do. */
-export function workerJob(image: JobImage, { volumes, access }: WorkerSpec): ContainerJob {
-  const modes = access === "read" ? ["ro", "nocopy"] : ["nocopy"];
+export function workerJob(image: JobImage, { volumes, access, sources = {} }: WorkerSpec): ContainerJob {
+  const mountsOf = (names: WorkerSpec["volumes"], access: WorkerSpec["access"]): Mount[] => {
+    const modes = access === "read" ? ["ro", "nocopy"] : ["nocopy"];
+    return Object.entries(names).map(([target, source]) => ({ source, target, modes }));
+  };
   return idleJob({ ...image, pull: image.pull === "never" ? "never" : "missing" }, {
-    mounts: Object.entries(volumes).map(([target, source]) => ({ source, target, modes })),
+    mounts: [...mountsOf(volumes, access), ...mountsOf(sources, "read")],
     memoryBytes: WORKER_MEMORY_BYTES,
   });
 }

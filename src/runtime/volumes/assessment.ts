@@ -10,7 +10,7 @@ import type { VolumeCopy } from "./copy_plan.ts";
 import { SpaceLocator } from "./space_locator.ts";
 import type { HostConfirmations } from "./host_confirmations.ts";
 import type { PeerClaims, VolumeLedger } from "./ledger.ts";
-import type { LedgerEntry } from "./ledger_entry.ts";
+import { type LedgerEntry, ownVolumes } from "./ledger_entry.ts";
 import { type HolderFacts, type MoveFacts, planVolume, type Protection, type Verdict } from "./plan.ts";
 
 /** Dependencies of {@link assessVolumes}. */
@@ -30,11 +30,17 @@ export interface AssessedVolume extends SpaceVolume {
   readonly verdict: Verdict;
 }
 
+/** What this process knows about the volumes of its restores and local copies. See `VolumeFacts` for the terms. */
+export interface VolumeActivity {
+  readonly busy: ReadonlySet<string>;
+  readonly discarded: ReadonlySet<string>;
+}
+
 /** Lists a runtime's volumes with their verdicts. @throws {DriverError} */
 export async function assessVolumes(
   deps: AssessmentDeps,
   driver: Driver,
-  discarded: readonly string[] = [],
+  { busy, discarded }: VolumeActivity,
 ): Promise<AssessedVolume[]> {
   const { node, ledger, copies } = deps;
   // The runtime is listed before the records are read. A volume is recorded before it is created, so every listed
@@ -51,9 +57,10 @@ export async function assessVolumes(
     const { name } = volume, holders = entries.get(name) ?? [], copy = moves.get(name)?.at(-1);
     const verdict = planVolume({
       isUnaccounted: ofPeers.has(name) || (!copy && isUnaccounted({ ledger, locator, driver }, volume, holders)),
-      holders: holders.map((entry) => holderFacts({ ledger, locator, driver }, entry, name)),
+      holders: holders.map((entry) => holderFacts({ ledger, locator, driver }, entry, volume)),
       move: copy && moveFacts(deps, locator, copy, name),
-      isDiscarded: discarded.includes(name) && !ofPeers.has(name),
+      isDiscarded: (discarded.has(name) || volume.isPartial) && !ofPeers.has(name),
+      isBusy: busy.has(name) && !discarded.has(name),
       isMounted: mounted.has(name),
       mayBeOutdated,
     });
@@ -94,7 +101,8 @@ function isUnaccounted(
   return location === "here" ? isRestoring(space!) : location === "unknown" || driver.capabilities.shared;
 }
 
-function holderFacts({ ledger, locator, driver }: Context, entry: LedgerEntry, name: string): HolderFacts {
+function holderFacts({ ledger, locator, driver }: Context, entry: LedgerEntry, volume: SpaceVolume): HolderFacts {
+  const { name } = volume;
   const { space_id: spaceId, has_departed } = entry, currentId = locator.current(spaceId)?.space_id;
   let location = locator.locate(spaceId);
   // On a scheduler, every server can mount the volume, so a space on another server still uses it. An undeleted space
@@ -107,6 +115,8 @@ function holderFacts({ ledger, locator, driver }: Context, entry: LedgerEntry, n
     deletedMs: entry.deleted_ms,
     isDropped: entry.dropped.includes(name),
     protection: protectionOf(locator, entry, name),
+    isPrebuildVolume: entry.is_prebuild && volume.spaceId === spaceId &&
+      Object.values(ownVolumes(entry)).includes(name),
   };
 }
 

@@ -3,7 +3,7 @@ import { findSpace, RETENTION_MS } from "../../model/spaces/mod.ts";
 import type { Driver, DriverRegistry } from "../drivers/mod.ts";
 import type { VolumeCopy } from "./copy_plan.ts";
 import { SpaceLocator } from "./space_locator.ts";
-import type { LedgerEntry } from "./ledger_entry.ts";
+import { type LedgerEntry, ownVolumes } from "./ledger_entry.ts";
 import type { VolumeLosses } from "./losses.ts";
 import type { Protection, Verdict } from "./plan.ts";
 import { Stopwatches } from "./stopwatches.ts";
@@ -44,6 +44,10 @@ export class VolumeCollector {
   readonly #queue: WorkQueue;
   readonly #stopwatches: Stopwatches;
   readonly #deletions = new Mutex();
+  /** The volumes of each call of {@link VolumeCollector.reserve} that has not been disposed of. */
+  readonly #reservations = new Set<{ readonly names: readonly string[] }>();
+  /** The volumes that were passed to {@link VolumeCollector.discard}, until they are deleted. */
+  readonly #discarded = new Map<string, Driver>();
   #unsubscribe = (): void => {};
 
   constructor(deps: VolumeCollectorDeps) {
@@ -86,14 +90,30 @@ export class VolumeCollector {
     this.#queue.add(ABORTED);
   }
 
-  /** Schedules a check for lost volumes. */
+  /** Schedules a check for lost volumes, and for volumes that can be deleted without a retention period. */
   recheck(): void {
     this.#queue.addAfter(RECHECK, CHECK_DELAY_MS);
   }
 
   /** Lists a runtime's volumes with their verdicts. @throws {DriverError} */
   assess(driver: Driver): Promise<AssessedVolume[]> {
-    return assessVolumes(this.#deps, driver);
+    const busy = new Set([...this.#reservations].flatMap(({ names }) => names));
+    return assessVolumes(this.#deps, driver, { busy, discarded: new Set(this.#discarded.keys()) });
+  }
+
+  /**
+   * Keeps volumes, which need not exist yet, from being deleted until the result is disposed of. A reservation begins
+   * and ends between deletions, so none of them acts on facts from before the change. Throws if `signal` aborts first.
+   */
+  async reserve(names: readonly string[], signal: AbortSignal): Promise<Disposable> {
+    using _lock = await this.#deletions.lock(signal);
+    const reservation = { names };
+    this.#reservations.add(reservation);
+    const release = () => {
+      this.#reservations.delete(reservation);
+      return Promise.resolve(this.recheck());
+    };
+    return { [Symbol.dispose]: () => void this.#deletions.run(release) };
   }
 
   /**
@@ -110,14 +130,13 @@ export class VolumeCollector {
     });
   }
 
-  /** Deletes the new volumes of a restore that has ended without using them. @throws {DriverError} */
-  discard(driver: Driver, names: readonly string[]): Promise<void> {
-    return this.#deletions.run(async () => {
-      for (const volume of await assessVolumes(this.#deps, driver, names)) {
-        const { verdict } = volume;
-        if (verdict.kind === "delete" && verdict.reason === "restore_aborted") await this.#delete(driver, volume);
-      }
-    });
+  /**
+   * Deletes the new volumes of a restore or local copy that has ended without using them, and any others that are marked
+   * as partial. Never rejects: a failed deletion is logged, and repeated at each later check.
+   */
+  async discard(driver: Driver, names: readonly string[]): Promise<void> {
+    for (const name of names) this.#discarded.set(name, driver);
+    await this.#dispose(driver, { isDue: true });
   }
 
   async #work(key: string): Promise<void> {
@@ -129,11 +148,34 @@ export class VolumeCollector {
       await this.#collectAborted();
     } else if (key === CHECK || key === RECHECK) {
       if (key === CHECK) this.#queue.addAfter(CHECK, CHECK_INTERVAL_MS);
-      await Promise.all(drivers.available.map((driver) => losses.check(driver)));
+      await Promise.all(drivers.available.flatMap((driver) => [losses.check(driver), this.#dispose(driver)]));
     } else {
       const copy = copies.list().find(({ id }) => id === key);
       if (copy?.stage === "retained") await this.#confirm(copy);
       else if (copy && copies.stageOf(copy) === "aborted") await this.#awaitHost(copy);
+    }
+  }
+
+  /** Deletes the volumes whose verdict is `dispose`. Unless `isDue`, it first checks cheaply whether there can be any. */
+  async #dispose(driver: Driver, { isDue = false } = {}): Promise<void> {
+    const { ledger, log } = this.#deps, isDisposable = ({ verdict }: AssessedVolume) => verdict.kind === "dispose";
+    const discarded = [...this.#discarded].filter(([, other]) => other === driver).map(([name]) => name);
+    const warn = (error: unknown) => log.warn("Cannot delete a leftover volume", { error: String(error) });
+    try {
+      isDue ||= discarded.length > 0 ||
+        ledger.list().some((entry) =>
+          entry.is_prebuild && ledger.isDeleted(entry) && Object.keys(ownVolumes(entry)).length > 0
+        ) ||
+        (!driver.capabilities.shared && (await driver.volumes.list()).some(({ isPartial }) => isPartial));
+      if (!isDue) return;
+      const due = (await this.assess(driver)).filter(isDisposable);
+      for (const name of discarded) if (!due.some((volume) => volume.name === name)) this.#discarded.delete(name);
+      for (const { name, verdict } of due) {
+        await this.remove(driver, name, isDisposable)
+          .then((isRemoved) => isRemoved && log.info("Deleted a volume", { volume: name, ...verdict }), warn);
+      }
+    } catch (error) {
+      if (isDue) warn(error);
     }
   }
 
@@ -268,6 +310,7 @@ export class VolumeCollector {
 
   async #delete(driver: Driver, { name, holders }: AssessedVolume): Promise<void> {
     await driver.volumes.remove(name);
+    this.#discarded.delete(name);
     for (const { space_id } of holders) await this.#deps.ledger.forgetVolume(space_id, name);
   }
 }

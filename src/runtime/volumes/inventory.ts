@@ -1,8 +1,8 @@
 /** Decides which of a space's volumes move with it. */
 
 import type { Driver, DriverRegistry } from "../drivers/mod.ts";
-import { parseBinding } from "./bindings.ts";
 import type { VolumeLedger } from "./ledger.ts";
+import { ownVolumes } from "./ledger_entry.ts";
 import type { Space } from "../../model/spaces/mod.ts";
 import { isCacheVolume } from "../../model/templates/mod.ts";
 
@@ -53,9 +53,7 @@ export async function takeInventory(deps: InventoryDeps, space: Space): Promise<
   const existing = Object.values(entry.volumes).filter((name) =>
     !isCacheVolume(name) && volumes.some((volume) => volume.name === name)
   );
-  const moving = Object.entries(entry.bindings)
-    .filter(([binding]) => ["space", "image"].includes(parseBinding(binding).owner))
-    .filter(([, name]) => existing.includes(name) && !entry.dropped.includes(name))
+  const moving = Object.entries(ownVolumes(entry)).filter(([, name]) => existing.includes(name))
     .map(([binding, name]) => ({ ...describe(name), binding }));
   const staying = existing.filter((name) => !moving.some((volume) => volume.name === name)).map(describe);
   return { moving, staying };

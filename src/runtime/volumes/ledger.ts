@@ -122,7 +122,9 @@ export class VolumeLedger implements DeletedSpaces {
   deleted(userId?: string): LedgerEntry[] {
     this.#owned ??= new OwnerIndex(this.#node, "kept_volume", ({ fields }) => [Object(fields.space).user_id]);
     const entries = userId === undefined ? this.list() : this.#owned.of(userId).flatMap((id) => this.get(id) ?? []);
-    return entries.filter((entry) => this.isDeleted(entry) && !entry.has_departed && entry.deleted_ms < RETENTION_MS);
+    return entries.filter((entry) =>
+      this.isDeleted(entry) && !entry.has_departed && !entry.is_prebuild && entry.deleted_ms < RETENTION_MS
+    );
   }
 
   handOver(oldId: string, newId: string): ReturnType<DeletedSpaces["handOver"]> {
@@ -172,6 +174,12 @@ export class VolumeLedger implements DeletedSpaces {
       setSpace(entry, space);
       bindVolumes(entry, names, provenance);
     });
+  }
+
+  /** Records that a new space is a prebuild. Its own volumes are then deleted as soon as the space is. */
+  async markPrebuild(space: LedgerSpace, engine: DriverName): Promise<void> {
+    await this.adopt(space, engine, []);
+    await this.update(space.space_id, (entry) => entry.is_prebuild = true);
   }
 
   /** Returns the lineage of each volume that a space uses, by binding. Lost volumes have none. */

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { DRIVER_NAMES, type Instance } from "../drivers/mod.ts";
 import { RestorableFields, SnapshotFields, type Space, VolumeLoss, volumeLossOf } from "../../model/spaces/mod.ts";
-import { bindingOf, holds } from "./bindings.ts";
+import { bindingOf, holds, parseBinding } from "./bindings.ts";
 import { PROTECTIONS } from "./plan.ts";
 
 const Names = z.array(z.string()).catch(() => []);
@@ -78,6 +78,8 @@ export const EntryFields = z.object({
   loss: VolumeLoss.nullable().catch(null),
   /** The `seed` of a fork or recovered space until it has its files, so that an undelete does not start it empty. */
   pending_seed: SnapshotFields.shape.seed.nullable().transform((seed) => seed ?? null),
+  /** Whether this server created the space as a prebuild. It cannot be undeleted, so its own volumes are not retained. */
+  is_prebuild: z.boolean().catch(false),
 });
 
 /** The fields in which a new entry differs from one of an earlier release. */
@@ -126,6 +128,14 @@ export interface Provenance {
 /** Adds a move attempt to a volume's lineage. */
 export function extendLineage(attemptId: string, earlier: readonly string[] = []): string[] {
   return [attemptId, ...earlier].slice(0, LINEAGE_LENGTH_MAX);
+}
+
+/** Returns the current volumes that belong to the space itself, rather than to its owner or to all users, by binding. */
+export function ownVolumes({ bindings, dropped }: LedgerEntry): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(bindings)
+      .filter(([binding, name]) => ["space", "image"].includes(parseBinding(binding).owner) && !dropped.includes(name)),
+  );
 }
 
 /** Checks whether an entry is up to date with a space and its instances. It usually is, which saves a write. */

@@ -13,7 +13,7 @@
  * Deleting takes three steps. `assessment.ts` gathers the facts about each volume from these records and the runtime,
  * the pure `plan.ts` decides, and `collector.ts` deletes. `unused.ts` shows users the volumes that are waiting, and
  * `losses.ts` notices those that someone removed outside knot. `recovery.ts` repairs the ledger after the database was
- * restored from an older backup.
+ * restored from an older backup. `local_copies.ts` copies volumes within this server, for forks and prebuilds.
  *
  * For example, ann moves her space "web" from server A to server B:
  *
@@ -34,7 +34,9 @@ export type { VolumeCopies } from "./copies.ts";
 export { driverHolding, type InventoryDeps, type MoveInventory, takeInventory } from "./inventory.ts";
 export { VolumeLedger } from "./ledger.ts";
 export { extendLineage, type LedgerEntry } from "./ledger_entry.ts";
+export { type CopyProgress, type LocalCopies, LocalCopyError, measureVolumeDisk } from "./local_copies.ts";
 export type { VolumeLosses } from "./losses.ts";
+export { fillNewVolumes } from "./new_volumes.ts";
 export { updateSpace } from "./records.ts";
 export { UNUSED_REASONS, type UnusedVolume, UnusedVolumes } from "./unused.ts";
 export { createVolumes } from "./volumes.ts";

@@ -34,6 +34,8 @@ export interface HolderFacts {
   /** The space's template or a restore has taken the volume out of use. */
   readonly isDropped: boolean;
   readonly protection?: Protection;
+  /** The space is a prebuild, and the volume was created for it alone. Its files can be built again. */
+  readonly isPrebuildVolume?: boolean;
 }
 
 /** The facts about a volume that a move has left on this server, as its source or as its target. */
@@ -66,8 +68,14 @@ export interface VolumeFacts {
   readonly isUnaccounted: boolean;
   readonly holders: readonly HolderFacts[];
   readonly move?: MoveFacts;
-  /** A restore created the volume, and its host knows that it ended before the space received the volume. */
+  /**
+   * A restore or a local copy created the volume, and provably ended before a space received it. Either this process saw
+   * it end, or the runtime still has the mark that is removed before a space receives a volume. A record in the database
+   * is no proof, because the database may come from a backup that was taken during a restore that later succeeded.
+   */
   readonly isDiscarded?: boolean;
+  /** A restore or a local copy is filling or reading the volume, or is queued to do so. */
+  readonly isBusy?: boolean;
   /** A container mounts the volume. That container may belong to a space that this server does not know of. */
   readonly isMounted: boolean;
   /** This server is cut off or cannot store records, so it may have missed an undelete. */
@@ -82,20 +90,21 @@ type ExpiryReason = "space_deleted" | "moved" | "move_incomplete";
 
 /**
  * The planner's decision about a volume: it is in use, kept without a time limit, counting down to its deletion, or due
- * for deletion now. All but those in use are listed as unused volumes, which users can delete early.
+ * for deletion now. Those that are kept, counting down or due are listed as unused volumes, which users can delete
+ * early. `dispose` is for a volume that holds nobody's work, and is deleted at the first opportunity.
  */
 export type Verdict =
   | { readonly kind: "in_use" }
   | { readonly kind: "keep"; readonly reason: KeepReason }
   | { readonly kind: "expire"; readonly reason: ExpiryReason; readonly leftMs: number }
-  | { readonly kind: "delete"; readonly reason: ExpiryReason | "move_aborted" | "restore_aborted" };
+  | { readonly kind: "delete"; readonly reason: ExpiryReason | "move_aborted" }
+  | { readonly kind: "dispose"; readonly reason: "discarded" | "prebuild_deleted" };
 
 /** Decides what happens to a volume. It is only deleted on positive evidence; in doubt it is kept and listed. */
 export function planVolume(facts: VolumeFacts): Verdict {
   const { holders, move } = facts, spaces = move ? [...holders, move] : holders;
-  if (facts.isDiscarded && spaces.length === 0 && !facts.isMounted) {
-    return { kind: "delete", reason: "restore_aborted" };
-  }
+  if (facts.isBusy) return { kind: "in_use" };
+  if (facts.isDiscarded && spaces.length === 0 && !facts.isMounted) return { kind: "dispose", reason: "discarded" };
   const isBound = holders.some(({ location, isDropped }) => location === "here" && !isDropped);
   if (facts.isUnaccounted || isBound || move?.stage === "arriving") return { kind: "in_use" };
   const isPartial = move?.stage === "aborted" && holders.length === 0;
@@ -104,6 +113,9 @@ export function planVolume(facts: VolumeFacts): Verdict {
 
   const protection = holders.find(({ protection }) => protection !== undefined)?.protection;
   if (protection !== undefined) return { kind: "keep", reason: protection };
+  if (spaces.length === 1 && holders[0]?.isPrebuildVolume && holders[0].location === "deleted") {
+    return facts.isMounted ? { kind: "in_use" } : { kind: "dispose", reason: "prebuild_deleted" };
+  }
   // If the source of a move is lost, the files that reached the target can be newer than the snapshot from which the
   // space was then recovered. Such a volume is kept although its space is deleted.
   const mayBeNewest = move?.isRecovered && move.stage !== "retained";

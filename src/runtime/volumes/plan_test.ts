@@ -43,6 +43,28 @@ Deno.test("a partial copy without a known original only expires with a space tha
   assert.equal(plan({ move: { ...partial, stage: "unconfirmed", isRecovered: true } }), "keep move_unconfirmed");
 });
 
+Deno.test("a discarded volume is deleted immediately, unless a space has it or an operation is using it", () => {
+  assert.equal(plan({ isDiscarded: true, isUnaccounted: true }), "dispose discarded");
+  for (const obstacle of [{ isBusy: true }, { isMounted: true }, { holders: [MOVED] }]) {
+    assert.match(plan({ isDiscarded: true, ...obstacle }), /^(in_use|keep)/);
+  }
+  assert.equal(plan({}), "keep not_mounted");
+});
+
+Deno.test("a deleted prebuild's own volume is deleted immediately, unless something else needs it", () => {
+  const prebuild = { ...DELETED, deletedMs: 0, isPrebuildVolume: true };
+  assert.equal(plan({ holders: [prebuild] }), "dispose prebuild_deleted");
+  const obstacles: Partial<VolumeFacts>[] = [
+    { isBusy: true },
+    { isMounted: true },
+    { isUnaccounted: true },
+    { holders: [prebuild, DELETED] },
+    { holders: [{ ...prebuild, protection: "restored" }] },
+    ...(["here", "elsewhere", "unknown"] as const).map((location) => ({ holders: [{ ...prebuild, location }] })),
+  ];
+  for (const obstacle of obstacles) assert.match(plan({ holders: [prebuild], ...obstacle }), /^(in_use|keep|expire)/);
+});
+
 Deno.test("no other fact makes a used, protected or unknown volume deletable", () => {
   const time = fc.constantFrom(0, RETENTION_MS - 1, RETENTION_MS);
   const space = {

@@ -22,7 +22,7 @@ import type { AssessedVolume } from "./assessment.ts";
 /** Measuring can take minutes, and clients do not wait that long. */
 const SIZES_TIMEOUT_MS = 5_000;
 
-type UnusedReason = Exclude<Exclude<Verdict, { kind: "in_use" }>["reason"], "restore_aborted">;
+type UnusedReason = Exclude<Verdict, { kind: "in_use" | "dispose" }>["reason"];
 
 /** Why a volume is unused, as a phrase for users. */
 export const UNUSED_REASONS: Readonly<Record<UnusedReason, string>> = {
@@ -172,7 +172,7 @@ export class UnusedVolumes {
     const locator = new SpaceLocator(this.#deps);
     return volumes.filter((volume) => this.#isVisible(principal, volume, locator)).flatMap((volume): UnusedVolume[] => {
       const { name, verdict } = volume, { space_id, name: space_name } = this.#spaceOf(volume, locator);
-      if (verdict.kind === "in_use" || verdict.reason === "restore_aborted") return [];
+      if (verdict.kind === "in_use" || verdict.kind === "dispose") return [];
       const leftMs = verdict.kind === "expire" ? verdict.leftMs : verdict.kind === "delete" ? 0 : undefined;
       return [{
         name,

@@ -3,12 +3,13 @@
 import { VolumeCollector, type VolumeCollectorDeps } from "./collector.ts";
 import { VolumeCopies, type VolumeCopiesDeps } from "./copies.ts";
 import { HostConfirmations, type HostConfirmationsDeps } from "./host_confirmations.ts";
+import { LocalCopies, type LocalCopiesDeps } from "./local_copies.ts";
 import { VolumeLosses, type VolumeLossesDeps } from "./losses.ts";
 
 /** The dependencies of {@link createVolumes}. */
 export type VolumesDeps = Omit<
-  VolumeCollectorDeps & VolumeCopiesDeps & HostConfirmationsDeps & VolumeLossesDeps,
-  "copies" | "confirmations" | "losses" | "onAborted"
+  VolumeCollectorDeps & VolumeCopiesDeps & HostConfirmationsDeps & VolumeLossesDeps & LocalCopiesDeps,
+  "collector" | "copies" | "confirmations" | "losses" | "onAborted"
 >;
 
 /** One server's bookkeeping of volumes. */
@@ -16,6 +17,7 @@ export interface Volumes {
   readonly copies: VolumeCopies;
   readonly losses: VolumeLosses;
   readonly collector: VolumeCollector;
+  readonly localCopies: LocalCopies;
   start(): void;
   close(): Promise<void>;
 }
@@ -30,6 +32,7 @@ export function createVolumes(deps: VolumesDeps): Volumes {
     copies,
     losses,
     collector,
+    localCopies: new LocalCopies({ ...deps, collector }),
     start() {
       copies.start();
       collector.start();

@@ -114,6 +114,28 @@ Deno.test("a database from the middle of a restore does not delete the volumes t
   assert.equal(new TextDecoder().decode(engine.volumeContents.get(volume)), "precious");
 });
 
+for (const isDeleted of [false, true]) {
+  const subject = isDeleted ? "a space that is then deleted" : "a space without a container";
+  Deno.test(`the partial volumes of ${subject} are deleted after a crash that left no worker`, async () => {
+    using cluster = await SnapshotCluster.start();
+    const { snapshots: { requests }, service } = cluster.entry, [engine] = cluster.hosts[0].engines;
+    const snapshot_id = await cluster.save("saved"), { space_id } = cluster.space();
+    await cluster.settle(service.act(OPERATOR, space_id, "stop"));
+    await cluster.settle(requests.restore(OPERATOR, cluster.space(), { snapshot_id })); // Removes the container.
+    const before = await cluster.during(engine.volumes({}));
+    await cluster.during(requests.restore(OPERATOR, cluster.space(), { snapshot_id }));
+    const worker = () => engine.runningSpecs().find(({ name }) => name.startsWith("knot-restore"));
+    await cluster.until(() => worker() !== undefined);
+    cluster.setAlive(0, false);
+    engine.removeExternally(worker()!.name);
+    if (isDeleted) await cluster.during(service.delete(OPERATOR, space_id, { force: true }));
+    assert.notDeepEqual(await cluster.during(engine.volumes({})), before);
+    cluster.setAlive(0, true);
+    await cluster.pass(20 * 60_000);
+    assert.deepEqual(await cluster.during(engine.volumes({})), before);
+  });
+}
+
 Deno.test("a snapshot that was requested before a restore saves the earlier files", async () => {
   using cluster = await SnapshotCluster.start();
   const { requests } = cluster.entry.snapshots, snapshot_id = await cluster.save("saved");

@@ -69,7 +69,7 @@ export class DockerDriver implements Driver {
     this.#networks = deps.network?.ranges.length ? new UserNetworks(engine, deps.network) : undefined;
     this.#anchor = this.#networks && engine.name === "podman" ? new NetworkAnchor(engine, this.#networks) : undefined;
     this.name = engine.name;
-    this.volumes = new DockerVolumes(engine, deps);
+    this.volumes = new DockerVolumes(engine, deps, { networks: this.#networks, anchor: this.#anchor });
     this.files = withRunnerFiles(engine, {
       readVolume: engine.name === "podman" ? (instance, volume) => this.#readWithOwners(instance, volume) : undefined,
       read: ({ id }, path) => engine.readFiles(id, path),

@@ -23,6 +23,8 @@ export const LABELS = {
   /** On the container of a service: its name, and the ID of the space's container. */
   service: "knot.service",
   parent: "knot.parent",
+  /** On the marker of a volume that has not received all of its files: the name of that volume. */
+  partial: "knot.partial",
 } as const;
 
 /** Labels by name. */

@@ -5,27 +5,52 @@ import { TOOLS_MOUNT } from "./tools.ts";
 import type { Engine, HelperSpec } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { containerJobOf, pullImage } from "./workload.ts";
-import { removeLeftovers, removeWorkers, startWorker } from "./workers.ts";
+import { removeLeftovers, removeWorkers, startWorker, type WorkerNetworks } from "./workers.ts";
+
+/**
+ * The labels of a volume cannot be changed, so a partial volume is marked by a second, empty one: `NAME.knot-partial`.
+ * Callers never see these markers.
+ */
+const PARTIAL_SUFFIX = ".knot-partial";
 
 /** The volumes of one container engine. */
 export class DockerVolumes implements DriverVolumes {
   readonly #engine: Engine;
   readonly #ownership: Ownership;
+  readonly #networks: WorkerNetworks;
 
-  constructor(engine: Engine, ownership: Ownership) {
+  constructor(engine: Engine, ownership: Ownership, networks: WorkerNetworks) {
+    this.#networks = networks;
     this.#engine = engine;
     this.#ownership = ownership;
   }
 
   async list(): Promise<SpaceVolume[]> {
-    return (await this.#engine.volumes({}))
-      .filter(({ labels }) => labels[LABELS.space] === undefined || isManaged(this.#ownership, labels))
-      .map(({ name, labels }) => ({ name, spaceId: labels[LABELS.space], serverId: labels[LABELS.server] }));
+    const volumes = new Map<string, SpaceVolume>();
+    for (const { name, labels } of await this.#engine.volumes({})) {
+      if (labels[LABELS.space] !== undefined && !isManaged(this.#ownership, labels)) continue;
+      const volume = { name, spaceId: labels[LABELS.space], serverId: labels[LABELS.server] };
+      // A marker is listed in place of its volume, so that it is also removed if that volume was never created.
+      const marked = labels[LABELS.partial];
+      if (marked !== undefined) volumes.set(marked, { ...volume, name: marked, isPartial: true });
+      else if (!volumes.has(name)) volumes.set(name, volume);
+    }
+    return [...volumes.values()];
   }
 
   async remove(name: string): Promise<void> {
     await removeWorkers(this.#engine, name);
     await this.#engine.removeVolume(name);
+    await this.markComplete(name);
+  }
+
+  markPartial(name: string, spaceId: string): Promise<void> {
+    const labels = { ...spaceLabels(this.#ownership, spaceId), [LABELS.partial]: name };
+    return this.#engine.createVolume({ name: name + PARTIAL_SUFFIX, labels });
+  }
+
+  markComplete(name: string): Promise<void> {
+    return this.#engine.removeVolume(name + PARTIAL_SUFFIX);
   }
 
   sizes(): Promise<ReadonlyMap<string, number>> {
@@ -56,7 +81,7 @@ export class DockerVolumes implements DriverVolumes {
   }
 
   startWorker(spec: WorkerSpec): Promise<VolumeWorker> {
-    return startWorker(this.#engine, this.#ownership, spec);
+    return startWorker({ engine: this.#engine, ownership: this.#ownership, ...this.#networks }, spec);
   }
 
   removeLeftovers(spaceId: string, scope: LeftoverScope): Promise<Record<string, string[]>> {

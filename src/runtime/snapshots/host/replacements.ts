@@ -4,6 +4,7 @@ import { findSpace, hasSwitched, newRequestId, type Space } from "../../../model
 import type { Driver } from "../../drivers/mod.ts";
 import {
   driverHolding,
+  fillNewVolumes,
   type InventoryDeps,
   movedVolumeName,
   updateSpace,
@@ -17,7 +18,7 @@ type Names = Readonly<Record<string, string>>;
 export interface ReplacementDeps extends InventoryDeps {
   readonly node: Node;
   readonly nodeId: string;
-  readonly collector: Pick<VolumeCollector, "discard">;
+  readonly collector: Pick<VolumeCollector, "discard" | "reserve">;
   readonly entropy: Entropy;
   readonly log: Logger;
 }
@@ -39,21 +40,15 @@ export class VolumeReplacements {
     { driver, bindings, signal }: { driver: Driver; bindings: readonly string[]; signal: AbortSignal },
     fill: (names: Names) => Promise<void>,
   ): Promise<void> {
-    const { node, ledger, entropy } = this.#deps;
+    const { node, ledger, collector, entropy } = this.#deps;
     const origin = { spaceId: space.space_id, moveId: newRequestId(entropy), sequence: 0 };
     const names = Object.fromEntries(bindings.map((binding) => [binding, movedVolumeName(binding, origin)]));
     await ledger.adopt(space, driver.name, []);
     await updateSpace(node, space.space_id, (current) => announceVolumes(current, Object.values(names)));
-    let isFilled = false;
-    try {
-      await fill(names);
-      isFilled = true;
-      await this.rebind(space, names, signal);
-    } catch (error) {
-      // After any other failure of `rebind`, the space may have received the volumes.
-      if (!isFilled || error === signal.reason) await this.#discard(space, () => Object.values(names));
-      throw error;
-    }
+    await fillNewVolumes(collector, { driver, spaceId: space.space_id, names: Object.values(names), signal }, {
+      fill: () => fill(names),
+      commit: () => this.rebind(space, names, signal),
+    });
   }
 
   /** Binds a space to existing volumes, unless `signal` aborts first. This is the commit point of a whole restore. */
@@ -82,27 +77,24 @@ export class VolumeReplacements {
   }
 
   /**
-   * Removes the workers and the new volumes that a crash of this server has left behind.
+   * Removes the workers and the new volumes that a crash of this server has left behind. Never rejects.
    *
    * The record does not prove that the space never used those volumes: the database may come from a backup that was taken
-   * during a restore that later succeeded. The runtime can prove it in two ways. A switch removes the space's container,
-   * so there was none if that container still exists. There was none either if the worker that filled them is still there.
+   * during a restore that later succeeded. Only the runtime can prove it. Docker and Podman keep a mark on each partial
+   * volume, which the collector finds. Volumes on a scheduler or of knot 0.4 have no mark, which leaves two proofs. A
+   * switch removes the space's container, so there was none if that container still exists. There was none either if
+   * the worker that filled the volumes is still there.
    */
-  cleanUpAfterCrash(space: Space): Promise<void> {
-    return this.#discard(space, async (driver) => {
-      const { volumes = [], container_id } = space.restore_state?.filling ?? {};
-      const purposes = ["restore", "snapshot", "measure"];
-      const ofWorkers = await driver.volumes.removeLeftovers?.(space.space_id, { purposes }) ?? {};
-      const hasSameContainer = (await driver.instances(space.space_id)).some(({ id }) => id === container_id);
-      return volumes.filter((name) => !hasSwitched(space) && (hasSameContainer || ofWorkers.restore?.includes(name)));
-    });
-  }
-
-  /** Never rejects. A volume that cannot be deleted is listed as unused. */
-  async #discard(space: Space, select: (driver: Driver) => string[] | Promise<string[]>): Promise<void> {
+  async cleanUpAfterCrash(space: Space): Promise<void> {
+    const { volumes = [], container_id } = space.restore_state?.filling ?? {};
     try {
       const driver = driverHolding(this.#deps, space);
-      if (driver) await this.#deps.collector.discard(driver, await select(driver));
+      if (driver === undefined) return;
+      const purposes = ["restore", "snapshot", "measure", "copy"];
+      const ofWorkers = await driver.volumes.removeLeftovers?.(space.space_id, { purposes }) ?? {};
+      const hasSameContainer = (await driver.instances(space.space_id)).some(({ id }) => id === container_id);
+      const isUnused = (name: string) => !hasSwitched(space) && (hasSameContainer || ofWorkers.restore?.includes(name));
+      await this.#deps.collector.discard(driver, volumes.filter(isUnused));
     } catch (error) {
       this.#deps.log.warn("Cannot clean up after a restore", { space: space.space_id, error: String(error) });
     }
