@@ -48,6 +48,8 @@ export class VolumeCollector {
   readonly #reservations = new Set<{ readonly names: readonly string[] }>();
   /** The volumes that were passed to {@link VolumeCollector.discard}, until they are deleted. */
   readonly #discarded = new Map<string, Driver>();
+  /** The runtimes in which no partial volume of an earlier process is left. */
+  readonly #withoutLeftovers = new Set<Driver>();
   #unsubscribe = (): void => {};
 
   constructor(deps: VolumeCollectorDeps) {
@@ -136,7 +138,7 @@ export class VolumeCollector {
    */
   async discard(driver: Driver, names: readonly string[]): Promise<void> {
     for (const name of names) this.#discarded.set(name, driver);
-    await this.#dispose(driver, { isDue: true });
+    await this.#dispose(driver);
   }
 
   async #work(key: string): Promise<void> {
@@ -148,7 +150,10 @@ export class VolumeCollector {
       await this.#collectAborted();
     } else if (key === CHECK || key === RECHECK) {
       if (key === CHECK) this.#queue.addAfter(CHECK, CHECK_INTERVAL_MS);
-      await Promise.all(drivers.available.flatMap((driver) => [losses.check(driver), this.#dispose(driver)]));
+      await Promise.all([
+        ...drivers.available.map((driver) => losses.check(driver)),
+        ...drivers.available.filter((driver) => this.#mayHaveDisposable(driver)).map((driver) => this.#dispose(driver)),
+      ]);
     } else {
       const copy = copies.list().find(({ id }) => id === key);
       if (copy?.stage === "retained") await this.#confirm(copy);
@@ -156,26 +161,28 @@ export class VolumeCollector {
     }
   }
 
-  /** Deletes the volumes whose verdict is `dispose`. Unless `isDue`, it first checks cheaply whether there can be any. */
-  async #dispose(driver: Driver, { isDue = false } = {}): Promise<void> {
-    const { ledger, log } = this.#deps, isDisposable = ({ verdict }: AssessedVolume) => verdict.kind === "dispose";
+  /** Checks without a call to the runtime whether any of its volumes can have the verdict `dispose`. */
+  #mayHaveDisposable(driver: Driver): boolean {
+    const { ledger } = this.#deps;
+    return (driver.volumes.markPartial !== undefined && !this.#withoutLeftovers.has(driver)) ||
+      [...this.#discarded.values()].includes(driver) ||
+      ledger.list().some((entry) =>
+        entry.is_prebuild && ledger.isDeleted(entry) && Object.keys(ownVolumes(entry)).length > 0
+      );
+  }
+
+  /** Deletes the volumes whose verdict is `dispose`. Never rejects. */
+  async #dispose(driver: Driver): Promise<void> {
+    const { log } = this.#deps, isDisposable = ({ verdict }: AssessedVolume) => verdict.kind === "dispose";
     const discarded = [...this.#discarded].filter(([, other]) => other === driver).map(([name]) => name);
-    const warn = (error: unknown) => log.warn("Cannot delete a leftover volume", { error: String(error) });
-    try {
-      isDue ||= discarded.length > 0 ||
-        ledger.list().some((entry) =>
-          entry.is_prebuild && ledger.isDeleted(entry) && Object.keys(ownVolumes(entry)).length > 0
-        ) ||
-        (!driver.capabilities.shared && (await driver.volumes.list()).some(({ isPartial }) => isPartial));
-      if (!isDue) return;
-      const due = (await this.assess(driver)).filter(isDisposable);
-      for (const name of discarded) if (!due.some((volume) => volume.name === name)) this.#discarded.delete(name);
-      for (const { name, verdict } of due) {
-        await this.remove(driver, name, isDisposable)
-          .then((isRemoved) => isRemoved && log.info("Deleted a volume", { volume: name, ...verdict }), warn);
-      }
-    } catch (error) {
-      if (isDue) warn(error);
+    const warn = (error: unknown) => log.warn("Cannot delete leftover volumes", { error: String(error) });
+    const due = await this.assess(driver).then((volumes) => volumes.filter(isDisposable), warn);
+    if (!due) return;
+    if (due.length === 0) this.#withoutLeftovers.add(driver);
+    for (const name of discarded) if (!due.some((volume) => volume.name === name)) this.#discarded.delete(name);
+    for (const { name, verdict } of due) {
+      await this.remove(driver, name, isDisposable)
+        .then((isRemoved) => isRemoved && log.info("Deleted a volume", { volume: name, ...verdict }), warn);
     }
   }
 

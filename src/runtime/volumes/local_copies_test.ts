@@ -68,7 +68,11 @@ Deno.test("a deleted prebuild's own volume is deleted once no copy reads it, and
   gate.resolve();
   await server.during(copied);
   await server.clock.run(MINUTE_MS);
-  assert.deepEqual(await server.volumes(), ["ana-home", "cache", ...Object.values(server.spaces.ledger.get(id)!.bindings)]);
+  assert.deepEqual(await server.volumes(), [
+    "ana-home",
+    "cache",
+    ...Object.values(server.spaces.ledger.get(id)!.bindings),
+  ]);
 });
 
 Deno.test("a copy that cannot be made says why, and leaves nothing behind", async () => {
