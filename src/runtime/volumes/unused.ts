@@ -21,6 +21,7 @@ import type { AssessedVolume } from "./assessment.ts";
 
 /** Measuring can take minutes, and clients do not wait that long. */
 const SIZES_TIMEOUT_MS = 5_000;
+const FROM_BEFORE_TRANSFER = "from before a transfer of its space requires the Manage Spaces permission";
 
 type UnusedReason = Exclude<Verdict, { kind: "in_use" | "dispose" }>["reason"];
 
@@ -52,6 +53,8 @@ export interface UnusedVolume {
   /** Running time of this server until the volume expires; undefined if it is kept indefinitely. */
   readonly seconds_left: number | undefined;
   readonly reason: UnusedReason;
+  /** The volume has a former owner's files, so the caller can neither download nor delete it. */
+  readonly is_restricted: boolean;
 }
 
 type SpaceFacts = LedgerEntry["space"] & { readonly space_id: string };
@@ -106,19 +109,27 @@ export class UnusedVolumes {
     return found.flat().find((volume) => volume.name === name);
   }
 
-  /** Permanently deletes a volume and its contents. */
+  /** Permanently deletes a volume and its contents. One that has a former owner's files requires Manage Spaces. */
   async remove(principal: Principal, name: string): Promise<{ readonly kind: "removed" } | Rejection> {
     const { drivers, collector, audit } = this.#deps;
-    let isFound = false;
+    let isFound = false, isForbidden = false;
+    const isAllowed = (volume: AssessedVolume) => {
+      if (!canManageFor(principal, this.#ownerOf(volume))) return false;
+      isForbidden ||= !managesAuthors(principal, volume);
+      return !isForbidden;
+    };
     for (const driver of drivers.available) {
       try {
-        const isAllowed = (volume: AssessedVolume) => canManageFor(principal, this.#ownerOf(volume));
         if (await collector.remove(driver, name, isAllowed)) isFound = true;
       } catch (error) {
         return rejectionOf(error);
       }
     }
-    if (!isFound) return { kind: "not_found" };
+    if (!isFound) {
+      return isForbidden
+        ? { kind: "forbidden", reason: `Deleting a volume ${FROM_BEFORE_TRANSFER}` }
+        : { kind: "not_found" };
+    }
     audit.record(
       auditEventOf(principal, { event: "Volume Delete", details: `Deleted volume ${name}`, properties: { name } }),
     );
@@ -151,18 +162,13 @@ export class UnusedVolumes {
   }
 
   #rejectDownload(principal: Principal, volume: AssessedVolume): Rejection | undefined {
-    const { node } = this.#deps, { name, holders } = volume;
+    const { node } = this.#deps;
     const forbidden = (why: string): Rejection => ({ kind: "forbidden", reason: `Downloading a volume ${why}` });
     if (isPrincipalStale(node, principal) || node.isStale("space")) {
       return { kind: "unavailable", code: "stale_access", reason: STALE_ACCESS_MESSAGE };
     }
     if (!principal.can(Permission.CopyFiles)) return forbidden("requires the Copy Files permission");
-    // An outdated copy has files that the previous owner may have deleted before the transfer.
-    const authors = holders.length === 0
-      ? [volume.copy?.space?.user_id]
-      : holders.map((entry) => entry.former_owners[name] ?? (entry.has_departed ? entry.space.user_id : undefined));
-    if (userOf(volume) || authors.every((userId) => userId === undefined || canManageFor(principal, userId))) return;
-    return forbidden("from before a transfer of its space requires the Manage Spaces permission");
+    if (!managesAuthors(principal, volume)) return forbidden(FROM_BEFORE_TRANSFER);
   }
 
   async #unusedIn(driver: Driver, principal: Principal): Promise<UnusedVolume[]> {
@@ -184,6 +190,7 @@ export class UnusedVolumes {
         is_deleted: restorable.has(space_id),
         seconds_left: leftMs && Math.round(leftMs / 1_000),
         reason: verdict.reason,
+        is_restricted: !managesAuthors(principal, volume),
       }];
     });
   }
@@ -202,6 +209,19 @@ export class UnusedVolumes {
     const known = holders.at(0)?.space ?? copy?.space ?? this.#deps.ledger.get(space_id)?.space;
     return locator.current(space_id) ?? { ...known ?? RestorableFields.parse({}), space_id };
   }
+}
+
+/**
+ * Checks whether the caller may act for everyone whose files a volume has. A volume that was already unused when its
+ * space was transferred is listed for the new owner, but has files that the former owner never handed over.
+ */
+function managesAuthors(principal: Principal, volume: AssessedVolume): boolean {
+  const { name, holders, copy } = volume;
+  if (userOf(volume)) return true;
+  const authors = holders.length === 0
+    ? [copy?.space?.user_id]
+    : holders.map((entry) => entry.former_owners[name] ?? (entry.has_departed ? entry.space.user_id : undefined));
+  return authors.every((userId) => userId === undefined || canManageFor(principal, userId));
 }
 
 /** Returns the user that a volume belongs to, unless it belongs to a space or to everybody. */

@@ -35,6 +35,7 @@ Deno.test("unused volumes are listed with their owner, and can be removed", asyn
     is_deleted: true,
     seconds_left: WEEK_SECONDS,
     reason: "space_deleted",
+    is_restricted: false,
   }]);
   for (const name of ["shared-a2-data", "cache", "somebody-elses", "another-clusters", "none"]) {
     assert.equal((await server.during(unusedVolumes.remove(OPERATOR, name))).kind, "not_found", name);
@@ -90,7 +91,7 @@ Deno.test("an unused volume can be downloaded with Copy Files, even after its te
   );
 });
 
-Deno.test("a space's new owner cannot download a volume that was unused before the transfer", async () => {
+Deno.test("a space's new owner can neither download nor delete a volume that was unused before the transfer", async () => {
   const server = new SingleHost();
   await server.begin();
   const id = await server.ranOnce("web", "home"), { disk } = server.host;
@@ -104,4 +105,13 @@ Deno.test("a space's new owner cannot download a volume that was unused before t
       server.spaces.unusedVolumes.download(principal, "home-web-home", new AbortController().signal),
     )).kind;
   assert.deepEqual([await download(copier("ben")), await download(OPERATOR)], ["forbidden", "download"]);
+  const { unusedVolumes } = server.spaces;
+  const remove = async (principal: Principal) =>
+    (await server.during(unusedVolumes.remove(principal, "home-web-home"))).kind;
+  assert.equal((await server.during(unusedVolumes.find(copier("ben"), "home-web-home")))?.is_restricted, true);
+  assert.deepEqual(await Array.fromAsync([copier("ben"), copier("ana"), OPERATOR], remove), [
+    "forbidden",
+    "not_found",
+    "removed",
+  ]);
 });

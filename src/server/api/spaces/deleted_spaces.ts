@@ -38,6 +38,7 @@ const UnusedVolumeBody = z.object({
   seconds_left: z.number().nullable().describe("Null if the volume does not expire"),
   reason: text,
   message: text,
+  is_restricted: z.boolean().describe("Has a former owner's files, so the caller can neither download nor delete it"),
 });
 const OtherServers = z.array(z.object({ hostname: text, url: text })).describe("Servers to query separately");
 

@@ -20,6 +20,7 @@ import { forbiddenPage } from "./forbidden.tsx";
 const PATH = "/volumes";
 /** How long the page waits for volume sizes. */
 const SIZES_MS_MAX = 2_000;
+const RESTRICTED = "has a former owner's files, so only an administrator can download or delete it";
 
 /** Builds the pages under `/volumes`, which list the volumes that no space on this server uses. */
 export function unusedVolumeRoutes(site: Site): Hono<SignedIn> {
@@ -127,7 +128,7 @@ function ownerOf({ resources }: Site, { user_id }: UnusedVolume, ownId: string):
 const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number; canDownload: boolean }> = (
   { volume, owner, nowMs, canDownload },
 ) => {
-  const { name, space_id, space_name, is_deleted, size_bytes, seconds_left, engine, reason } = volume;
+  const { name, space_id, space_name, is_deleted, size_bytes, seconds_left, engine, reason, is_restricted } = volume;
   const size = size_bytes === undefined ? "size unknown" : formatBytes(size_bytes);
   const from = is_deleted ? `of deleted space ${space_name}` : `no longer used by ${space_name}`;
   const why = ["space_deleted", "not_mounted"].includes(reason) ? "" : UNUSED_REASONS[reason];
@@ -136,8 +137,9 @@ const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number; canDownload:
       <div class="grow">
         {shortName(name)}
         <small>
-          {[from, why, owner, engine, size].filter((text) => text !== "").join(" · ")} ·{" "}
-          {seconds_left === undefined ? "kept until deleted" : (
+          {[from, why, is_restricted ? RESTRICTED : "", owner, engine, size].filter((text) => text !== "").join(" · ")}
+          {" "}
+          · {seconds_left === undefined ? "kept until deleted" : (
             <>
               expires <Moment atMs={nowMs + seconds_left * 1_000} nowMs={nowMs} />
             </>
@@ -153,14 +155,16 @@ const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number; canDownload:
           </form>
         )
         : null}
-      {canDownload && (
+      {canDownload && !is_restricted && (
         <a class="button" href={`${PATH}/${encodeURIComponent(name)}/download`}>
           Download<span class="visually-hidden">{` ${name}`}</span>
         </a>
       )}
-      <a class="button" href={`${PATH}/${encodeURIComponent(name)}/delete`}>
-        Delete…<span class="visually-hidden">{` ${name}`}</span>
-      </a>
+      {!is_restricted && (
+        <a class="button" href={`${PATH}/${encodeURIComponent(name)}/delete`}>
+          Delete…<span class="visually-hidden">{` ${name}`}</span>
+        </a>
+      )}
     </li>
   );
 };
