@@ -46,8 +46,13 @@ export async function chooseZone(io: Io, template: string, requested: string | u
     ));
   }
   if (zones === undefined || zones.some(({ zone }) => zone === requested)) return requested;
+  const defaultZone = zones.find(({ is_default }) => is_default)?.zone,
+    ownZone = failoverOf(io).members.cache.read().zone;
+  if (requested === undefined && defaultZone && ownZone && defaultZone !== ownZone) {
+    const cause = `No server in zone ${ownZone} can run template "${template}" now`;
+    io.stderr(printable(`${cause}, so the default is zone ${defaultZone}.`) + "\n");
+  }
   if (zones.length < 2) return undefined;
-  const defaultZone = zones.find(({ is_default }) => is_default)?.zone;
   const { nearest, finding } = await findNearest(io, zones, defaultZone);
   if (requested === NEAREST || nearest === defaultZone) {
     if (requested === NEAREST || io.stdoutIsTerminal) io.stderr(`${finding}\n`);

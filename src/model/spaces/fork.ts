@@ -7,7 +7,7 @@ import { invalid, placementError } from "./admission.ts";
 import { type CreateDeps, createSpace } from "./create.ts";
 import { RestorableFields } from "./deleted_spaces.ts";
 import { type ChangeDeps, newRequestId } from "./change.ts";
-import { type Host, hostsFor, selectHost } from "./placement.ts";
+import { describeClosedHosts, type Host, hostsFor, selectHost } from "./placement.ts";
 import type { QuotaDeps } from "./quota.ts";
 import { shareElement } from "./shares.ts";
 import type { RestoreAction } from "./snapshot_state.ts";
@@ -91,6 +91,26 @@ export function hostForCopy(
   const hosts = hostsFor(node, template);
   return hosts.find((host) => host.node_id === source.node_id && host.zone === (zone ?? source.zone)) ??
     selectHost(hosts, { zone, ownZone: source.zone }) ?? placementError(node, template, { zone });
+}
+
+/**
+ * Explains why a fork that named no zone, or its source's, is not on its source's host. Returns undefined if it is, or if
+ * the user chose the other zone.
+ */
+export function describeForkPlacement(
+  { node, resources }: Pick<QuotaDeps, "node" | "resources">,
+  source: Space,
+  fork: Pick<Host, "node_id" | "zone">,
+  requestedZone?: string,
+): string | undefined {
+  if (fork.node_id === source.node_id || (requestedZone || source.zone) !== source.zone) return undefined;
+  const template = resources.templates.get(OPERATOR, source.template_id);
+  const cause = template && describeClosedHosts(node, template, { server: source.node_id }) ||
+    `the host of space "${source.name}" is down or cannot run its template`;
+  const where = fork.zone === source.zone
+    ? `another server in zone ${fork.zone}`
+    : `zone ${fork.zone} instead of zone ${source.zone}`;
+  return `The fork goes to ${where}, because ${cause}. It mounts the volumes that its owner has there`;
 }
 
 /** Returns the name that a recovery gives the original space. */

@@ -55,7 +55,7 @@ export {
   type SetupSummary,
 } from "./setup_state.ts";
 export { type DevContainer, DevContainerRegister, RebuildRequest } from "./devcontainer.ts";
-export { hostForCopy, lostNameOf, recoverSpace } from "./fork.ts";
+export { describeForkPlacement, hostForCopy, lostNameOf, recoverSpace } from "./fork.ts";
 export * from "./snapshot_state.ts";
 export { newRequestId } from "./change.ts";
 export { type Access, type Conflict, conflictOf, CONFLICTS } from "./conflicts.ts";

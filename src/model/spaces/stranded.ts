@@ -33,7 +33,7 @@ export function replacementHost(
 export function removedHostAdvice(node: Pick<Node, "status">, space: Space): string | undefined {
   if (hostStateOf(node, space) !== "removed") return undefined;
   const remedy = isStranded(node, space)
-    ? "The space has never run, so starting it selects another server."
+    ? "The space has never run, so starting it selects another server, in another zone if necessary."
     : "Let it rejoin, recover the space from a snapshot, or choose another server to continue without the volumes.";
   return `The space's server is not in the cluster. ${remedy}`;
 }

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { printable } from "../../../base/mod.ts";
 import { remoteOf } from "../../client/remote.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
@@ -20,19 +21,21 @@ export function forkCommand(io: Io): Command {
     .argument("<NAME>", "name or ID of the source")
     .argument("<NEW>", "name of the new space")
     .option("--snapshot <ID>", 'copy this snapshot, or "latest" (default: the current files)')
-    .option("--zone <ZONE>", "zone to run in (default: the source's)")
+    .option("--zone <ZONE>", "zone to run in (default: the source's, or else the nearest)")
     .option("--start", "start the new space")
     .option("--no-wait", "return once the space is created, before it has its files")
-    .option("--json", "print the ID as JSON")
+    .option("--json", "print the ID and the zone as JSON")
     .addHelpText("after", "\nExample:\n  knot spaces fork web-shop experiment --start")
     .action(async (source: string, name: string, { snapshot, zone, start, wait, json }: ForkOptions) => {
-      const { space_id } = await remoteOf(io).request("POST /api/spaces/:id/fork", {
+      const { space_id, zone: chosenZone, warning } = await remoteOf(io).request("POST /api/spaces/:id/fork", {
         id: source,
         json: { name, snapshot_id: snapshot, zone, start },
         errorPrefix: `Cannot fork space "${source}"`,
       });
+      if (warning) io.stderr(`knot: warning: ${printable(warning)}\n`);
       if (wait) await awaitSeed(io, { id: space_id, name });
-      if (json) return printJson(io, { space_id });
-      io.stdout(`Forked space "${source}" as "${name}"${start ? "" : `. ${startHint(name)}`}\n`);
+      if (json) return printJson(io, { space_id, zone: chosenZone });
+      const where = chosenZone && (warning || zone) ? ` in zone ${printable(chosenZone)}` : "";
+      io.stdout(`Forked space "${source}" as "${name}"${where}${start ? "" : `. ${startHint(name)}`}\n`);
     });
 }

@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import { z } from "zod";
 import { Permission, type Principal } from "../../../model/accounts/mod.ts";
-import type { Space } from "../../../model/spaces/mod.ts";
+import { describeForkPlacement, findSpace, type Space } from "../../../model/spaces/mod.ts";
 import {
   ForkInput,
   RecoveryInput,
@@ -24,6 +24,13 @@ import { route } from "../route.ts";
 const text = z.string();
 const file = z.object({ name: text, type: text, size: z.number(), modified_at: text });
 const restoreId = z.object({ restore_id: text });
+const SPACE_PLACED = {
+  ...SPACE_CREATED,
+  response: SPACE_CREATED.response.extend({
+    zone: text,
+    warning: text.optional().describe("Why a fork is not on its source's host, unless the request chose another zone"),
+  }),
+};
 
 /** Creates the routes of snapshots, restores, forks and recoveries. */
 export function snapshotRoutes(deps: ApiDeps, auth: AuthMiddleware) {
@@ -119,12 +126,14 @@ export function snapshotRoutes(deps: ApiDeps, auth: AuthMiddleware) {
         access,
         summary: "Create a space with a copy of this one's files",
         body: ForkInput,
-        ...SPACE_CREATED,
+        ...SPACE_PLACED,
       },
-      onSpace(async (c, principal, space) => ({
-        status: true,
-        space_id: await requests.fork(principal, space, await readBody(c)),
-      })),
+      onSpace(async (c, principal, space) => {
+        const input = await readBody(c), space_id = await requests.fork(principal, space, input);
+        const fork = findSpace(deps.node, space_id) ?? space;
+        const warning = describeForkPlacement(deps, space, fork, ForkInput.parse(input).zone);
+        return { status: true, space_id, zone: fork.zone, ...warning && { warning } };
+      }),
     ),
     route("GET /api/spaces/:id/recover/plan", {
       access,
@@ -138,12 +147,12 @@ export function snapshotRoutes(deps: ApiDeps, auth: AuthMiddleware) {
         access,
         summary: "Recover a space whose host is lost on another server",
         body: RecoveryInput,
-        ...SPACE_CREATED,
+        ...SPACE_PLACED,
       },
-      onSpace(async (c, principal, space) => ({
-        status: true,
-        space_id: await recoveries.recover(principal, space, await readBody(c)),
-      })),
+      onSpace(async (c, principal, space) => {
+        const space_id = await recoveries.recover(principal, space, await readBody(c));
+        return { status: true, space_id, zone: (findSpace(deps.node, space_id) ?? space).zone };
+      }),
     ),
     route("GET /api/recoverable-spaces", {
       access,

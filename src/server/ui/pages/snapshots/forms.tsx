@@ -3,7 +3,7 @@
 import type { Context } from "hono";
 import type { Child } from "hono/jsx";
 import { relativeTime } from "../../../../../static/relative_time.js";
-import { pendingSeedOf, type Space } from "../../../../model/spaces/mod.ts";
+import { describeForkPlacement, hostForCopy, pendingSeedOf, type Space } from "../../../../model/spaces/mod.ts";
 import type { SnapshotInfo } from "../../../../runtime/snapshots/mod.ts";
 import { asSentence, type FormErrors } from "../../form_errors.ts";
 import { confirmationPage } from "../../parts/confirmation_page.tsx";
@@ -79,14 +79,17 @@ export const undoPage: FormPage = (c, site, state) => {
 
 /** Asks for the name and zone of a fork. */
 export const forkPage: FormPage = (c, site, state) => {
-  const { space, values: { snapshot_id, name = `${space.name}-fork`, zone = space.zone } } = state,
-    errors = state.formErrors?.errors ?? {};
+  const { space, values } = state, errors = state.formErrors?.errors ?? {};
+  const host = hostForCopy(site, space, undefined), usual = "kind" in host ? space : host;
+  const { snapshot_id, name = `${space.name}-fork`, zone = usual.zone } = values;
+  const warning = describeForkPlacement(site, space, usual);
   const text = (
     <>
       <p>
         The new space gets the same owner and settings, and a copy of{" "}
         {snapshot_id ? `snapshot ${snapshot_id}` : "the current files"}. Shares and public ports are not copied.
       </p>
+      {warning && <p class="notice warn">{asSentence(warning)}</p>}
       <TextField name="name" label="Name" value={name} errors={errors} required />
       <SelectField name="zone" label="Zone" value={zone} errors={errors} options={zoneOptions(c, site, space)} />
     </>
