@@ -51,7 +51,7 @@ const LOGIN_SHELL = shellScript(loginShellScript, {
 /** The script of a `Login`. Commands start in the home directory, against which scp, rsync and git resolve paths. */
 export const AGENT_LOGIN_SCRIPT: string = [
   'cd "$KNOT_IMAGE_WORKDIR" 2>/dev/null; unset KNOT_IMAGE_WORKDIR SHLVL',
-  // The agent's runtime has raised its own limit.
+  // The agent runs with a higher limit, which breaks programs that use select(2).
   '[ -z "$KNOT_IMAGE_FILE_LIMIT" ] || ulimit -Sn "$KNOT_IMAGE_FILE_LIMIT" 2>/dev/null; unset KNOT_IMAGE_FILE_LIMIT',
   IDENTIFY_USER,
   LOG_IN,

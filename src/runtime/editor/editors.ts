@@ -78,8 +78,13 @@ export class Editors implements Disposable {
     const installation = this.#installations.get(release) ?? this.#prepare(release);
     onProgress(installation.progress);
     const tool = await installation.tool;
+    // An administrator can update `server.code_server_dir` while the server runs.
+    if (release === undefined) this.#installations.delete(release);
     onProgress(() => "Installing code-server in the space. The first time, this can take a minute.");
-    const toolDir = await ensureTool(local, tool);
+    const toolDir = await ensureTool(local, tool).catch((error) => {
+      this.#installations.delete(release); // The download may have been removed from the cache.
+      throw error;
+    });
     onProgress(() => STARTING);
     if (await launch(local, toolDir)) return;
     this.#installations.delete(release);

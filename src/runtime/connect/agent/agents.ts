@@ -53,6 +53,7 @@ export class Agents {
   readonly #bridges = new Map<string, Promise<AgentClient | undefined>>();
   readonly #failures = new BoundedMap<string, { error: AgentStartError; untilMs: number }>(FAILURES_MAX);
   readonly #recentlyUsed = new WeakSet<AgentClient>();
+  /** The packages that are being built, by architecture, so that a runtime is downloaded once. */
   readonly #packages = new Map<string, Promise<AgentPackage>>();
   readonly #errorLog: RateLimitedLogger;
   #onStatus: StatusListener | undefined;
@@ -164,10 +165,11 @@ export class Agents {
     }
   }
 
+  /** Describes the host's files anew for each start, because a package update can replace its C libraries. */
   #package(architecture: string): Promise<AgentPackage> {
-    const building = this.#packages.get(architecture) ?? buildAgentPackage(architecture, this.#deps.config);
+    const building = this.#packages.get(architecture) ??
+      buildAgentPackage(architecture, this.#deps.config).finally(() => this.#packages.delete(architecture));
     this.#packages.set(architecture, building);
-    building.catch(() => this.#packages.delete(architecture));
     return building;
   }
 }

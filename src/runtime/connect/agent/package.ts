@@ -15,6 +15,8 @@ const DENO_RUN = "run --quiet --allow-all --no-config --no-lock --no-npm --no-re
   "--v8-flags=--max-semi-space-size=1,--single-threaded,--expose-gc";
 /** Buffers are reused instead of being mapped for each chunk. The agent trims its heap after a bulk stream. */
 const MALLOC_SETTINGS = "MALLOC_ARENA_MAX=1 MALLOC_MMAP_THRESHOLD_=524288 MALLOC_TRIM_THRESHOLD_=8388608";
+/** A compiled executable does not raise this limit itself. `AGENT_LOGIN_SCRIPT` restores the image's for each command. */
+const RAISE_FILE_LIMIT = 'ulimit -Sn "$(ulimit -Hn)" 2>/dev/null';
 /** The directories under src/ that the agent imports. */
 const SOURCE_DIRECTORIES = [
   "runtime",
@@ -50,6 +52,9 @@ interface Runtime {
   readonly isCompiled?: boolean;
 }
 
+/** The agent's code as it was first read. An upgrade can replace or remove its files while the server runs. */
+let loadedCode: Awaited<ReturnType<typeof agentCode>> | undefined;
+
 /** Builds the agent for an architecture, downloading a runtime if necessary. @throws {Error} if there is none. */
 export async function buildAgentPackage(architecture: string, config: AgentRuntimeConfig): Promise<AgentPackage> {
   const runtime = await findRuntime(architecture, config);
@@ -58,13 +63,13 @@ export async function buildAgentPackage(architecture: string, config: AgentRunti
   const executable = interpreter && libraries.length > 0
     ? await withOwnLoader(EXECUTABLE, runtime.executable, interpreter)
     : await hostFile(EXECUTABLE, runtime.executable);
-  const code = runtime.isCompiled ? { entries: [], args: "internal-agent" } : await agentCode();
+  const code = runtime.isCompiled ? { entries: [], args: "internal-agent" } : loadedCode ??= await agentCode();
   // The image's environment may configure its own Deno or preload libraries for another libc.
   const environment =
     `LD_LIBRARY_PATH="$1" DENO_DIR=/dev/null/deno DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 NO_COLOR=1 ${MALLOC_SETTINGS}`;
   return {
     tool: createTool(`agent-${architecture}`, [executable, ...libraries, ...code.entries]),
-    startScript: `umask 022; exec env -i ${environment} "$1/${EXECUTABLE}" ${code.args} "$2" $$`,
+    startScript: `umask 022; ${RAISE_FILE_LIMIT}; exec env -i ${environment} "$1/${EXECUTABLE}" ${code.args} "$2" $$`,
     hasLibraries: libraries.length > 0,
   };
 }
@@ -75,12 +80,11 @@ async function findRuntime(architecture: string, config: AgentRuntimeConfig): Pr
     return { executable: join(configured, "deno"), loader: join(configured, LOADER) };
   }
   if (Deno.build.os === "linux" && Deno.build.arch === architecture) {
-    const { form } = buildInfo();
     // An upgrade replaces the executable's file while the server runs.
-    const executable = form === "source" ? Deno.execPath() : "/proc/self/exe";
+    const executable = "/proc/self/exe";
     const interpreter = await readInterpreter(executable);
     const loader = interpreter && await Deno.realPath(interpreter.path);
-    return { executable, loader, isCompiled: form === "compiled" };
+    return { executable, loader, isCompiled: buildInfo().form === "compiled" };
   }
   const executable = join(config.cacheDir, `deno-${RUNTIME_VERSION}-${architecture}`);
   if (existsSync(executable)) return { executable };
