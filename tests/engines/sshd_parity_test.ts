@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { HardwareKey } from "../support/engines/hardware_key.ts";
-import { createSshSpace, importImage, type SshFixture, startSshFixture } from "../support/engines/ssh_fixture.ts";
+import {
+  createSshSpace,
+  importImage,
+  type SshFixture,
+  startSshFixture,
+  untilState,
+} from "../support/engines/ssh_fixture.ts";
 import { DEADLINE_MS } from "../support/engines/ssh_client.ts";
 import { freePorts, until } from "../support/mod.ts";
 import { compareWithSshd, signalCommand } from "./ssh/parity.ts";
@@ -35,6 +41,29 @@ Deno.test("SSH behaves like sshd", async (t) => {
       await machine.run("knot spaces setup dev --retry");
     },
   );
+
+  await t.step("an editor's login is accepted while the setup runs, and its command waits", async () => {
+    await entry.update("/api/templates/dev", {
+      on_start_script: "until [ -e /tmp/go ]; do sleep 0.2; done; touch /tmp/done",
+    });
+    await machine.run("knot spaces stop dev");
+    await Promise.all(HOSTS.map(async (host) => {
+      // Zed starts a master like this one, and gives up unless it has logged in after 17 seconds.
+      await machine.run(`ssh -o ConnectTimeout=10 -f -N -M -S ${host}.master ${host} >/dev/null 2>&1`);
+      await using interrupted = machine.start(`ssh -tt -v -S ${host}.master ${host} touch /tmp/interrupted`);
+      await interrupted.waitForOutput(/master session id/);
+      await interrupted.type("\x03");
+      assert.equal((await interrupted.finished).code, 130);
+    }));
+    const commands = HOSTS.map((host) =>
+      machine.run(`ssh -S ${host}.master ${host} 'ls /tmp/done /tmp/interrupted; true'`)
+    );
+    await untilState(entry, "dev", "running");
+    await machine.run(`docker -H ${engine.host} exec $(docker -H ${engine.host} ps -q) touch /tmp/go`);
+    assert.deepEqual(await Promise.all(commands), ["/tmp/done", "/tmp/done"]);
+    for (const host of HOSTS) await machine.run(`ssh -S ${host}.master -O exit ${host}`);
+    await entry.update("/api/templates/dev", { on_start_script: "" });
+  });
 
   await t.step("a login after the last logout gets the account's new groups", async () => {
     for (const [index, host] of HOSTS.entries()) {

@@ -9,6 +9,12 @@ const MARKER = new RegExp(`^(${START}|${END})`, "m");
 /** The name under which the cluster's host key is pinned. */
 export const HOST_KEY_ALIAS = "knot";
 
+/**
+ * Covers the start of a space and the wait for its setup. OpenSSH applies `ConnectTimeout` only to the server's first
+ * line, but VS Code takes it as the time until its first command responds.
+ */
+const CONNECT_TIMEOUT_S = 1_000;
+
 /** The start of a space's host alias. */
 export const HOST_PREFIX = "knot.";
 /** Domains of private networks, in which `knot.DOMAIN` is likely to be a real machine. */
@@ -45,6 +51,7 @@ export function renderBlock({ spaces, command, knownHostsFile, servers, isResuma
     `  HostKeyAlias ${HOST_KEY_ALIAS}`,
     `  UserKnownHostsFile "${literal(knownHostsFile).replace(/["\\]/g, "\\$&")}"`,
     "  StrictHostKeyChecking yes",
+    `  ConnectTimeout ${CONNECT_TIMEOUT_S}`,
   ]);
   // `Host *` keeps the options that follow the section global.
   return [START, "# Written by `knot ssh-config update`, which overwrites this section.", ...hosts, "Host *", END, ""]

@@ -33,3 +33,7 @@ Deno.test("the wildcard excludes servers and private domains, unless a space has
   assert.match(block(), /^Host knot\.\* !knot\.\*\.\* .*!knot\.lan .*!knot\.corp$/m);
   assert.doesNotMatch(block("lan"), /!knot\.lan/);
 });
+
+Deno.test("every host has a ConnectTimeout that covers a start, because VS Code waits that long", () => {
+  assert.equal(block("shop").match(/^ {2}ConnectTimeout 1000$/gm)?.length, 3);
+});

@@ -1,8 +1,10 @@
 /** The SSH server in the CLI. OpenSSH talks to it over a pipe, and so never notices what happens to the network. */
+import { systemClock } from "../../base/mod.ts";
 import { type ByteStream, EndpointStream } from "../../channels/mod.ts";
 import {
   authenticate,
   loadLibrary,
+  LoginWait,
   SftpGate,
   SshConnection,
   type SshLibrary,
@@ -39,25 +41,29 @@ async function logIn(
     loginsFor: (_username, fingerprint) => keys.filter((key) => key.fingerprint === fingerprint && !key.problem),
   });
   if (!proven) return;
-  const warnings: string[] = [], sftp = new SftpGate();
-  let connection: SshConnection | undefined = undefined;
+  const warnings: string[] = [], sftp = new SftpGate(), wait = new LoginWait(transport);
   const session = dialer.start({
     key: proven.fingerprint,
     probe: () => transport.ping(),
-    onResume: () => connection?.reportResume(space),
+    onResume: () => connection.reportResume(space),
     onSftpConflict: (reason) => sftp.block(reason),
     onText({ type, text }) {
       if (type === "warning") warnings.push(text);
-      else if (type === "notice") connection?.notify(text);
-      else if (!connection) transport.banner(text);
+      else if (type === "notice") connection.notify(text);
+      else wait.report(text);
     },
   });
   void session.closed.then(({ message }) => transport.disconnect(message));
-  // Until the login is accepted, OpenSSH shows progress and obeys Ctrl-C. Accepting early saves a round trip.
-  if (!isReady) await session.started;
-  if (transport.closed.aborted) return;
-  connection = new SshConnection({ transport, clientIp, target: sftp.guard(session), warnings });
-  proven.accept();
+  const connection: SshConnection = new SshConnection({
+    transport,
+    clientIp,
+    target: sftp.guard(session),
+    wait,
+    warnings,
+  });
+  // Requests need not wait for the session's confirmation, which saves a round trip if the space is ready.
+  const ready = isReady ? Promise.resolve() : Promise.race([session.started, session.closed]);
+  await wait.run(ready, { clock: systemClock, accept: proven.accept });
 }
 
 function standardStreams(io: Io): ByteStream {

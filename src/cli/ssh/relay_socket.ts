@@ -9,7 +9,14 @@ import {
   sendJson,
   StreamError,
 } from "../../channels/mod.ts";
-import type { Carrier, RelayHello, RelayMessage, RelayRequest, RelayText } from "../../runtime/agent/mod.ts";
+import {
+  type Carrier,
+  CLIENT_HEARTBEAT_MS,
+  type RelayHello,
+  type RelayMessage,
+  type RelayRequest,
+  type RelayText,
+} from "../../runtime/agent/mod.ts";
 import { RESPONSE_TIMEOUT_MS } from "../client/request.ts";
 import type { ClientSocket } from "../io/io.ts";
 
@@ -47,11 +54,16 @@ export class RelaySocket {
   /** Turns the socket into a carrier. The request goes out with the first write, so an unused carrier has no effect. */
   carrier(request: RelayRequest, { onText, onSftpConflict }: CarrierEvents = {}): Carrier {
     const socket = this.#socket;
-    let requested: Promise<void> | undefined, heardAtMs = systemClock.monotonicMs();
+    let requested: Promise<void> | undefined, heardAtMs = systemClock.monotonicMs(), answeredAtMs = heardAtMs;
     const stream = new EndpointStream({
       read: async () => {
         for (let next = await this.#messages.next(); !next.done; next = await this.#messages.next()) {
           heardAtMs = systemClock.monotonicMs();
+          // The server's own heartbeats take the place of a timer.
+          if (requested !== undefined && heardAtMs - answeredAtMs >= CLIENT_HEARTBEAT_MS) {
+            answeredAtMs = heardAtMs;
+            sendJson(socket, { type: "heartbeat" }).catch(() => {}); // The next read gets the same error.
+          }
           if (next.value.kind === "bytes") return next.value.bytes;
           const message = next.value.value;
           if (message.type === "error") throw new StreamError(message.code, message.message);

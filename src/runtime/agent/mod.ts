@@ -12,6 +12,7 @@ export type { Platform, SessionProcess } from "./platform.ts";
 export {
   type AgentStatus,
   BridgeDescriptor,
+  CLIENT_EXITED,
   type CommandRequest,
   DETACH_TIMEOUT_MS,
   LOCALE_VARIABLES,
@@ -34,6 +35,7 @@ export type {
 export { RemoteTerminal, serveTerminal } from "./terminal/remote.ts";
 export {
   ACCESS_ENDED,
+  CLIENT_HEARTBEAT_MS,
   RELAY_HEARTBEAT_MS,
   type RelayHello,
   type RelayMessage,

@@ -122,6 +122,13 @@ export const UNCAUGHT_ERROR_LENGTH_MAX = 2_000;
 export const MAX_PORTS = 256;
 /** How long a detached terminal or session waits for its user. */
 export const DETACH_TIMEOUT_MS = 24 * 3_600_000;
+/**
+ * The code with which a server resets a session's carrier if the client's process has probably ended. The session then
+ * waits only {@link EXITED_CLIENT_TIMEOUT_MS}. Agents before 0.5 treat it like any other reset.
+ */
+export const CLIENT_EXITED = "client_exited";
+/** Leaves a client that is alive after all, as after a restart of a reverse proxy, time to reconnect. */
+export const EXITED_CLIENT_TIMEOUT_MS = 3 * 60_000;
 /** Both ends close a bridge that has been silent for four times this long. */
 export const BRIDGE_KEEPALIVE_MS = 15_000;
 

@@ -5,6 +5,8 @@ import { type ByteStream, chunksOf, messagesOf, sendBytes, sendJson, StreamError
 import { findSpace, statusOf } from "../../model/spaces/mod.ts";
 import {
   ACCESS_ENDED,
+  CLIENT_EXITED,
+  CLIENT_HEARTBEAT_MS,
   DETACH_TIMEOUT_MS,
   RELAY_HEARTBEAT_MS,
   type RelayMessage,
@@ -21,6 +23,12 @@ import { hostHasSessions, hostMetadata } from "./target.ts";
 const MESSAGE_BYTES_MAX = 3 * 1024 * 1024;
 /** Time for a client's last bytes, which end its session, to reach the agent. */
 const LINGER_MS = 5_000;
+/**
+ * The longest silence before the end of a socket that still suggests a killed client. The operating system closes the
+ * sockets of a killed process immediately. A sleeping laptop falls silent instead, and a timeout on this server or in a
+ * proxy closes its socket much later.
+ */
+const EXIT_SILENCE_MS_MAX = 3 * CLIENT_HEARTBEAT_MS;
 
 const Request: z.ZodType<RelayRequest> = z.object({
   id: z.uuid(),
@@ -136,10 +144,17 @@ export class SessionRelay {
       onIdle: (text) => void this.#send({ type: "notice", text }),
       onSftpConflict: (reason) => void this.#send({ type: "sftp_conflict", reason }),
     }));
-    void this.#socket.closed.then(() => carrier.closed.then(clock.after(LINGER_MS, () => carrier.reset())));
+    let exit: StreamError | undefined;
+    void this.#socket.closed.then(() => carrier.closed.then(clock.after(LINGER_MS, () => carrier.reset(exit))));
     const upload = async () => {
-      for await (const message of this.#messages) if (message.kind === "bytes") await carrier.write(message.bytes);
-      await carrier.closeWrite();
+      let heardAtMs = clock.monotonicMs();
+      for await (const message of this.#messages) {
+        heardAtMs = clock.monotonicMs();
+        if (message.kind === "bytes") await carrier.write(message.bytes);
+      }
+      // A client that ends its session in order has said so in its last bytes, so the agent closes the carrier first.
+      if (clock.monotonicMs() - heardAtMs > EXIT_SILENCE_MS_MAX) await carrier.closeWrite();
+      else exit = new StreamError(CLIENT_EXITED, "The client has exited without ending its session");
     };
     upload().catch((error) => carrier.reset(error));
     // A closed socket must not cut off the upload.

@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
+import { setImmediate } from "node:timers/promises";
+import { NO_AGENTS } from "../../../tests/fakes/idle_spaces.ts";
 import { newKey } from "../../../tests/fakes/ssh_server.ts";
 import { connectFixture } from "../../../tests/support/in_process/connect_fixture.ts";
-import { messagesOf, sendBytes, sendJson, streamPair } from "../../channels/mod.ts";
+import { type ByteStream, closeStream, messagesOf, sendBytes, sendJson, streamPair } from "../../channels/mod.ts";
 import { Permission, type Principal } from "../../model/accounts/mod.ts";
 import { findSpace } from "../../model/spaces/mod.ts";
-import type { RelayMessage } from "../../runtime/agent/mod.ts";
+import { EXITED_CLIENT_TIMEOUT_MS } from "../../runtime/agent/protocol.ts";
+import { type RelayMessage, SessionRegistry } from "../../runtime/agent/mod.ts";
 
 /** Gives Ann and Ben SSH access to her space, with the same key. */
-async function relayFixture(deps: { requiresServerSsh?: boolean } = {}) {
+async function relayFixture(deps: Parameters<typeof connectFixture>[0] = {}) {
   const fixture = await connectFixture(deps);
   const { node, spaces, spaceId, accounts, ann, ben } = fixture;
   const roles = [await fixture.role("ssh", [Permission.UseSpaces, Permission.UseSSH])];
@@ -21,15 +24,20 @@ async function relayFixture(deps: { requiresServerSsh?: boolean } = {}) {
   /** Returns `attached`, `unsupported` or the error's code. */
   async function attach(
     principal: Principal,
-    { isNew = false, key = fingerprint, port }: { isNew?: boolean; key?: string; port?: number } = {},
+    { isNew = false, key = fingerprint, port, leave = (socket) => socket.reset() }: {
+      isNew?: boolean;
+      key?: string;
+      port?: number;
+      leave?: (socket: ByteStream) => unknown;
+    } = {},
   ) {
     const [near, far] = streamPair();
     void spaces.ssh.relay(far, { principal, space, port, ip: "192.0.2.1" });
     await sendJson(near, { id, isNew, key });
-    await sendBytes(near, Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0, ++carriers));
+    await sendBytes(near, Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0, ++carriers, 2, 0, 0, 0, 0, 0, 0, 0, 0));
     for await (const message of messagesOf<RelayMessage>(near)) {
       if (message.kind === "json" && message.value.type === "hello") continue;
-      near.reset();
+      await leave(near);
       return message.kind === "bytes" ? "attached" : "code" in message.value ? message.value.code : message.value.type;
     }
   }
@@ -83,4 +91,33 @@ Deno.test("a login and a resume are audited with their key and address", async (
     ["SSH Resume", "192.0.2.1", key.fingerprint],
     ["SSH Login", "192.0.2.1", key.fingerprint],
   ]);
+});
+
+Deno.test("a killed client's session ends within minutes, while a sleeping or reconnecting client's resumes", async (t) => {
+  const cases = [
+    { name: "killed", silentMs: 0, expected: "not_found" },
+    { name: "killed port forward", silentMs: 0, port: 80, expected: "not_found" },
+    { name: "asleep until a timeout closes the socket", silentMs: 30_000, expected: "attached" },
+    { name: "back after a proxy closed the socket", silentMs: 0, isBack: true, expected: "attached" },
+  ];
+  for (const { name, silentMs, port, isBack, expected } of cases) {
+    await t.step(name, async () => {
+      const agent = (): Promise<never> => Promise.resolve(registry as never);
+      await using fixture = await relayFixture({ agents: { ...NO_AGENTS, find: agent, ensure: agent } });
+      const { attach, ann, clock } = fixture;
+      const registry = new SessionRegistry({ clock } as never, { onChange() {}, onActivity() {} });
+      const pass = async (ms: number) => {
+        for (let passedMs = 0; passedMs <= ms; passedMs += 5_000) {
+          await setImmediate();
+          if (passedMs < ms) clock.advance(5_000);
+        }
+      };
+      const leave = (socket: ByteStream) => pass(silentMs).then(() => closeStream(socket));
+      assert.equal(await attach(ann, { isNew: true, port, leave }), "attached");
+      await pass(60_000);
+      if (isBack) assert.equal(await attach(ann), "attached");
+      await pass(EXITED_CLIENT_TIMEOUT_MS);
+      assert.equal(await attach(ann, { port }), expected);
+    });
+  }
 });

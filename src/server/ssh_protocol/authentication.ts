@@ -50,9 +50,9 @@ export function authenticate<Login>(
     // Without a signature, the client only asks whether the key is worth signing with.
     if (!request.signature) return request.accept();
     if (!hasValidSignature(library, request)) return reject();
-    const release = transport.holdLogin();
+    const stopKeepalives = transport.keepClientWaiting();
     const accept = () => {
-      release();
+      stopKeepalives();
       request.accept();
     };
     resolve({ username, fingerprint, logins, accept });

@@ -3,6 +3,7 @@ import type { ServerChannel, SocketBindInfo, TcpipBindInfo } from "ssh2";
 import { type ByteStream, pipe } from "../../channels/mod.ts";
 import type { SessionClient, SocketAddress, SpaceListener } from "../../runtime/agent/mod.ts";
 import { SshChannel } from "./channel.ts";
+import type { LoginWait } from "./login_wait.ts";
 import type { ChannelCallback, SshTransport } from "./transport.ts";
 
 /** Channels per connection. A browser behind `ssh -D` opens a few hundred. */
@@ -21,6 +22,8 @@ export interface SshContext {
   readonly transport: SshTransport;
   readonly clientIp: string;
   readonly target: SshTarget;
+  /** Holds session channels back until the space is ready. */
+  readonly wait: LoginWait;
   /** Lines that each interactive session starts with. */
   readonly warnings: readonly string[];
   readonly metrics?: Record<"channels" | "errors", { inc(labels: { type: string }): void }>;

@@ -12,3 +12,4 @@ export { deriveHostKey, type HostKey } from "./host_key.ts";
 export { loadLibrary, type SshLibrary } from "./library.ts";
 export { SftpGate } from "./sftp_gate.ts";
 export { SshTransport } from "./transport.ts";
+export { LoginWait } from "./login_wait.ts";

@@ -17,6 +17,8 @@ import { END_OF_WRITE } from "./wire.ts";
 
 /** OpenSSH's exit code for failures of the connection rather than the command. */
 const EXIT_FAILURE = 255;
+/** A shell's exit code after Ctrl-C. */
+const EXIT_INTERRUPTED = 130;
 /** Linux's limit for one variable. */
 const MAX_ENVIRONMENT_LENGTH = 128 * 1024;
 const MAX_TERMINAL_SIDE = 1000;
@@ -100,11 +102,12 @@ export class SessionChannel {
     run: (channel: SshChannel) => Promise<number | string>,
   ): Promise<void> {
     if (!accepted) return; // A program has already started.
-    const { transport, metrics } = this.#context;
+    const { transport, metrics, wait } = this.#context;
     const channel = this.#channel = new SshChannel(accepted, transport);
     metrics?.channels.inc({ type });
     try {
-      channel.exit(await run(channel));
+      const isReady = await wait.join(channel, { hasTerminal: this.#terminal !== undefined });
+      channel.exit(isReady ? await run(channel) : EXIT_INTERRUPTED);
     } catch (error) {
       await this.#report(channel, type, error);
       channel.exit(EXIT_FAILURE);

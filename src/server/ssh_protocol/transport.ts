@@ -129,10 +129,10 @@ export class SshTransport {
   }
 
   /**
-   * Keeps a client waiting for its login, until the returned function is called. OpenSSH sends no keepalives before
-   * that, but still gives up on a server that is silent for as long as `ServerAliveInterval` allows.
+   * Keeps a client waiting for a response, until the returned function is called. OpenSSH sends no keepalives before
+   * its login, but still gives up on a server that is silent for as long as `ServerAliveInterval` allows.
    */
-  holdLogin(): () => void {
+  keepClientWaiting(): () => void {
     const timer = setInterval(() => this.#send(MSG_IGNORE, sshEncode("")), LOGIN_KEEPALIVE_MS);
     this.onClose(() => clearInterval(timer));
     return () => clearInterval(timer);

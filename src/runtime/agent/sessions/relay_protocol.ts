@@ -3,7 +3,7 @@
  * messages of `channels/messages.ts`. Binary messages are the carrier's bytes.
  *
  * The server starts with `hello`, `unsupported` or `error`. The client then sends one {@link RelayRequest}, and need not
- * wait before it sends bytes. Both sides ignore messages that they do not know.
+ * wait before it sends bytes. From 0.5 on, it also sends heartbeats. Both sides ignore messages that they do not know.
  */
 
 /** The client's choice of a session. */
@@ -43,6 +43,9 @@ export type RelayMessage =
 
 /** Lets a client notice within about a second that its address has changed. */
 export const RELAY_HEARTBEAT_MS = 400;
+
+/** Lets a server tell a client that was killed a moment ago from one that fell asleep earlier. */
+export const CLIENT_HEARTBEAT_MS = 2_000;
 
 /** What a revoked user sees, whether the session was attached at the time or tries to resume. */
 export const ACCESS_ENDED = "Your access to this space has ended";

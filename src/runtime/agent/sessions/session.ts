@@ -11,7 +11,15 @@ import {
 } from "../../../channels/mod.ts";
 import type { SpaceListener } from "../listener.ts";
 import type { Platform, SessionProcess } from "../platform.ts";
-import type { CommandRequest, Login, SessionOwner, SessionRequest, SocketAddress } from "../protocol.ts";
+import {
+  CLIENT_EXITED,
+  type CommandRequest,
+  EXITED_CLIENT_TIMEOUT_MS,
+  type Login,
+  type SessionOwner,
+  type SessionRequest,
+  type SocketAddress,
+} from "../protocol.ts";
 import { serveSocketRequest } from "../socket_requests.ts";
 import { RedrawFilter } from "../terminal/redraw_filter.ts";
 import type { OutputBuffers } from "./output_buffers.ts";
@@ -67,15 +75,16 @@ export class Session {
   /** Serves a carrier until it ends or is replaced. Never rejects. */
   async attach(carrier: ByteStream): Promise<void> {
     const { platform: { clock }, detachTimeoutMs, buffers } = this.#options;
-    await this.#stream.attach(carrier, () => {
+    const { code } = await this.#stream.attach(carrier, () => {
       this.#cancelExpiry();
       this.#channels.remeasure();
     });
     if (this.#stream.isAttached || this.#isClosed) return;
     buffers.recheck();
+    const timeoutMs = code === CLIENT_EXITED ? EXITED_CLIENT_TIMEOUT_MS : detachTimeoutMs;
     this.#expiry ??= {
-      atMs: clock.monotonicMs() + detachTimeoutMs,
-      cancel: clock.after(detachTimeoutMs, () => this.close("The session expired")),
+      atMs: clock.monotonicMs() + timeoutMs,
+      cancel: clock.after(timeoutMs, () => this.close("The session expired")),
     };
   }
 
