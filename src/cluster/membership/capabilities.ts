@@ -41,6 +41,8 @@ const CAPABILITIES = {
   history: SINCE_0_5,
   /** Cancels the restores, snapshots and setups of its spaces on request. */
   cancellation: SINCE_0_5,
+  /** Builds and uses prebuilds, and neither moves nor transfers them. */
+  prebuilds: SINCE_0_5,
 } as const;
 
 /** The name of a feature that older members lack. */

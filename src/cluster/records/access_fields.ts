@@ -53,7 +53,7 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
     sets: "groups zones",
     // A job is one document. History flags an edit of it that loses a merge.
     values: `active with_terminal with_code_server with_ssh with_run_command run_command_enforced job volumes
-      on_create_script on_start_script`,
+      on_create_script on_start_script prebuilds`,
     other: `name description platform icon_url with_vscode_tunnel port_host_header allow_node_migration
       disable_user_activity disable_snapshots require_update compute_units storage_units max_uptime max_uptime_unit
       idle_timeout_minutes schedule_enabled schedule auto_start custom_fields ports startup_script_id health_check_type
@@ -75,13 +75,14 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
   cluster: {
     sets: "members",
     values: "key secret proposal_*",
-    other: "was_enabled resealed_key loss_accepted_at loss_key is_cordoned hostname",
+    other: "was_enabled resealed_key loss_accepted_at loss_key is_cordoned hostname prebuild_request prebuild_errors",
   },
   space: {
     lists: { port_visibility: PORT_VISIBILITY_MAP, custom_fields: CUSTOM_FIELD_LIST, repo: REPOSITORY_URL },
     sets: "shares",
-    values: "user_id template_id node_id",
+    values: "user_id template_id node_id prebuild",
     other: `name description note shell icon_url branch zone wanted state details services port_settings last_used_ms
+      no_prebuild prebuild_notice
       idle_warning keep_until_ms setup setup_request setup_cancelled rebuild devcontainer former_owners former_ids
       upstream_container_id upstream_paths volume_data volume_loss volume_loss_dismissed volume_replacement
       move move_state move_cancelled move_proven aborted_transfers

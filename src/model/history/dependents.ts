@@ -2,7 +2,7 @@ import { z } from "zod";
 import { type Accounts, Permission, type Principal } from "../accounts/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import type { RecordView } from "../../cluster/records/mod.ts";
-import type { Collection, Resources } from "../resources/mod.ts";
+import { type Collection, isPrebuildRecord, type Resources } from "../resources/mod.ts";
 
 /** Maximum names per kind in a response, and in a sentence. */
 const NAMES_MAX = 1_000, SENTENCE_NAMES_MAX = 20;
@@ -43,7 +43,8 @@ export function dependentsOf(deps: DependentDeps, principal: Principal, record: 
     return nameDependents(deps, principal, { templates });
   }
   const spaces = node.list("space").filter(({ fields, sets }) =>
-    fields.template_id === id || sets.shares.includes(`${fields.user_id}/group/${id}`)
+    (fields.template_id === id && !isPrebuildRecord({ fields })) ||
+    sets.shares.includes(`${fields.user_id}/group/${id}`)
   );
   return nameDependents(deps, principal, { ...holdersOf(deps, [id]), spaces });
 }

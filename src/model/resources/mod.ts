@@ -44,3 +44,4 @@ export {
   splitRepositoryUrl,
 } from "./repository.ts";
 export { GitCredentialInput, type GitCredentials, GitCredentialSummary } from "./git_credentials.ts";
+export { isPrebuildRecord, PREBUILD_PASSWORD, type PrebuildEntry, prebuildTarget } from "./template_prebuilds.ts";

@@ -63,6 +63,7 @@ const ORDER = [
   "max_port_visibility",
   "port_host_header",
   "setup_timeout_seconds",
+  "prebuilds",
   "on_create_script",
   "on_start_script",
   "job",
@@ -82,6 +83,7 @@ const MODEL = {
   zones: [""],
   custom_fields: [{}],
   ports: [{ port: 0 }],
+  prebuilds: [{ interval_hours: 0 }],
 };
 
 /** The errors that prevent saving a template, and the warnings that do not. */
@@ -143,6 +145,9 @@ export class TemplateFiles {
       max_port_visibility: template.max_port_visibility === "private" ? undefined : template.max_port_visibility,
       port_host_header: template.port_host_header === "original" ? undefined : template.port_host_header,
       schedule: template.schedule.some((day) => day.enabled) ? template.schedule : undefined,
+      prebuilds: template.prebuilds.map(({ user_id: _, ...entry }) =>
+        Object.fromEntries(Object.entries(entry).filter(([, value]) => value === 0 || !isEmpty(value)))
+      ),
     };
     const kept = ORDER.filter((name) => ALWAYS.has(name) || !isEmpty(source[name])).map((name) => [name, source[name]]);
     // Disable line folding to preserve jobs exactly.

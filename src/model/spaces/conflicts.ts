@@ -4,6 +4,7 @@ import type { Node } from "../../cluster/node/mod.ts";
 import { SCHEDULERS } from "../templates/mod.ts";
 import { isOngoing, type RecordedOperation } from "./operation.ts";
 import { isCancelling, recordedOperations } from "./operations.ts";
+import { rejectIfPrebuild } from "./prebuild_state.ts";
 import { type Space, spaceOf } from "./space.ts";
 
 /**
@@ -74,6 +75,9 @@ export interface Conflict {
   readonly reason: string;
 }
 
+/** The accesses that a prebuild allows. Any other could alter the files that new spaces get, or hand them to a user. */
+const PREBUILD_ACCESSES: readonly Access[] = ["stop", "delete", "read_files"];
+
 const PARTICIPLES = { move: "moved", restore: "restored", fork: "forked", recovery: "recovered", rebuild: "rebuilt" };
 
 /**
@@ -90,6 +94,7 @@ export function conflictOf(
   access: Access,
   ownId?: string,
 ): Conflict | undefined {
+  if (space.prebuild && !PREBUILD_ACCESSES.includes(access)) return rejectIfPrebuild(space);
   const rejects = (row: keyof typeof CONFLICTS): boolean => (CONFLICTS[row] as readonly Access[]).includes(access);
   const own = operationsInProgress(node, space).find((one) => one.id !== ownId && rejects(rowOf(space, one)));
   if (own !== undefined) return conflict(space, own, "");

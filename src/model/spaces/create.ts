@@ -82,6 +82,7 @@ async function admit(
     node_id: host.node_id,
     custom_fields,
     wanted: { ...NEVER_STARTED },
+    ...given.no_prebuild && { no_prebuild: true },
     ...extra?.fields,
   };
   const outcome = created(

@@ -8,6 +8,7 @@ import { describeClosedHosts, hostsFor } from "./placement.ts";
 import { NEVER_STARTED, type Space, statusOf } from "./space.ts";
 import { SpaceChange } from "./space_input.ts";
 import { checkTemplateAccess } from "./template_access.ts";
+import { rejectIfPrebuild } from "./prebuild_state.ts";
 import { conflictOf } from "./conflicts.ts";
 
 /** Applies {@link SpaceChange} input. The caller authorizes the edit and holds the owner's quota lock. */
@@ -27,7 +28,7 @@ export async function editSpace(
   );
   const node_id = selected_node_id ?? space.node_id;
   const isRelocation = node_id !== space.node_id || (template && template.id !== space.template_id);
-  const conflict = isRelocation && conflictOf(node, space, "relocate");
+  const conflict = isRelocation ? conflictOf(node, space, "relocate") : rejectIfPrebuild(space);
   if (conflict) return conflict;
   if (given.template_id !== undefined && given.template_id !== space.template_id) {
     const rejection = checkTemplate(node, template, node.get("user", space.user_id)) ??

@@ -7,6 +7,7 @@ import { invalid, placementError } from "./admission.ts";
 import { type CreateDeps, createSpace } from "./create.ts";
 import { RestorableFields } from "./deleted_spaces.ts";
 import { type ChangeDeps, newRequestId } from "./change.ts";
+import { rejectIfPrebuild } from "./prebuild_state.ts";
 import { describeClosedHosts, type Host, hostsFor, selectHost } from "./placement.ts";
 import type { QuotaDeps } from "./quota.ts";
 import { shareElement } from "./shares.ts";
@@ -86,6 +87,8 @@ export function hostForCopy(
   source: Space,
   zone: string | undefined,
 ): Host | Rejection {
+  const rejection = rejectIfPrebuild(source);
+  if (rejection !== undefined) return rejection;
   const template = resources.templates.get(OPERATOR, source.template_id);
   if (template === undefined) return invalid("template_id", "was deleted: choose another template first");
   const hosts = hostsFor(node, template);

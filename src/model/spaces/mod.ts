@@ -75,3 +75,5 @@ export { currentReasonOf, reasonOf, RESTART_NOTICE, SCHEDULE_CLOSED } from "./re
 export * from "./status.ts";
 export { isUpdating } from "./updates.ts";
 export { awaitsHandover } from "./handover.ts";
+export { type PrebuildState, rejectIfPrebuild } from "./prebuild_state.ts";
+export * from "./prebuilds.ts";

@@ -1,5 +1,5 @@
 import { isGone, type MemberStatus, type Node } from "../../cluster/node/mod.ts";
-import type { Template } from "../resources/mod.ts";
+import { isPrebuildRecord, type Template } from "../resources/mod.ts";
 import { type SchedulerName, SCHEDULERS, zoneAllowed } from "../templates/mod.ts";
 import { whyClosed } from "./server_record.ts";
 
@@ -16,7 +16,8 @@ export interface Host {
 
 /** Lists the live servers that take new spaces of a template: nearest zone first, then least loaded. */
 export function hostsFor(node: Node, { platform, zones }: Pick<Template, "platform" | "zones">): Host[] {
-  const spaces = Map.groupBy(node.list("space").map(({ fields }) => fields), ({ node_id }) => node_id);
+  const counted = node.list("space").filter((record) => !isPrebuildRecord(record));
+  const spaces = Map.groupBy(counted.map(({ fields }) => fields), ({ node_id }) => node_id);
   const open = node.status().members.filter((member) =>
     canRun(member, { platform, zones }) && !whyClosed(node, member)
   );

@@ -57,9 +57,9 @@ export class RunPolicies {
       schedule: ALWAYS_OPEN,
       canAutoStart: () => false,
       maxUptimeMs: Infinity,
-      restartsUnhealthy: template?.health_check_auto_restart === true,
+      restartsUnhealthy: template?.health_check_auto_restart === true && !space.prebuild,
     };
-    if (template === undefined) return unlimited;
+    if (template === undefined || space.prebuild) return unlimited;
     const { schedule_enabled, schedule, auto_start, max_uptime, compute_units } = template;
     if ((!schedule_enabled && max_uptime === 0) || !this.isClockTrusted()) return unlimited;
     return {
@@ -97,6 +97,7 @@ export function nextStopOf(
   template: Template,
   nowMs: number,
 ): { readonly atMs: number; readonly cause: string } | undefined {
+  if (space.prebuild) return undefined;
   const timezone = template.schedule_enabled ? normalizeTimezone(detailsOf(space)?.timezone ?? "") : undefined;
   const { isOpen, untilMs } = timezone ? scheduleAt(template.schedule, { nowMs, timezone }) : ALWAYS_OPEN;
   const byUptimeMs = (space.state?.since_ms ?? nowMs) + maxUptimeMsOf(template);

@@ -20,6 +20,7 @@ const BLOCKED = /^(The owner's account |The space is being (moved|restored) |The
 /** Explains why a space must not run at all, if so. An owner whose record has not been replicated blocks nothing. */
 export function whyBlocked(node: Pick<Node, "get" | "isKnown">, space: Space): string | undefined {
   if (isFrozenByMove(space)) return "The space is being moved to another server.";
+  if (space.prebuild && space.prebuild.phase !== "building") return "The build of this prebuild has ended.";
   const owner = node.get("user", space.user_id), isDeleted = owner === undefined && node.isKnown("user", space.user_id);
   const ownerProblem = owner?.fields.active === false ? "is deactivated" : isDeleted ? "was deleted" : undefined;
   return blockedByRestore(space) ?? (ownerProblem && `The owner's account ${ownerProblem}.`);

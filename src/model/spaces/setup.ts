@@ -9,7 +9,11 @@ export function startId({ state }: Pick<Space, "state">): string | undefined {
   return state?.phase === "running" ? `${state.container_id}@${state.since_ms}` : undefined;
 }
 
-/** Returns the repository, script or runner command of each step; "" for the steps that do not apply. */
+/**
+ * Returns the repository, script or runner command of each step; "" for the steps that do not apply. A prebuild skips
+ * the steps that are personal or start programs. In a dev container it also skips the creation script, which follows
+ * `postCreateCommand`.
+ */
 export function setupInputs(node: Pick<Node, "get">, space: Space): Readonly<Record<SetupStep, string>> {
   const absent = { fields: {} };
   const scripts = receivesTemplateValues(node, space) ? node.get("template", space.template_id) : undefined;
@@ -29,6 +33,7 @@ export function setupInputs(node: Pick<Node, "get">, space: Space): Readonly<Rec
     dotfiles: dotfiles_repo,
     create: template.on_create_script.trim(),
     start: template.on_start_script.trim(),
+    ...space.prebuild && { dotfiles: "", start: "", ...isNested && { create: "" } },
   };
 }
 

@@ -14,6 +14,7 @@ import { invalid } from "./admission.ts";
 import { authorize, cappedVisibility } from "./authorize.ts";
 import { findUser } from "./lookup.ts";
 import { PortSettingsChange, withPortSettings } from "./port_settings.ts";
+import { rejectIfPrebuild } from "./prebuild_state.ts";
 import { PORT_VISIBILITIES, type PortVisibility, type Share, shareElement } from "./shares.ts";
 import type { Space } from "./space.ts";
 import { findExcludedShare } from "./template_access.ts";
@@ -63,7 +64,7 @@ export class SpaceSharing {
   async share(principal: Principal, space: Space, input: unknown, write?: WriteOptions): Promise<UpdateOutcome> {
     const access = authorize(this.#node, principal, space, "share");
     if (access.kind !== "allowed") return access;
-    const added = this.#resolve(input);
+    const added = rejectIfPrebuild(space) ?? this.#resolve(input);
     if (!Array.isArray(added)) return added;
     if (added.length === 0) return invalid("shares", "must name a user or a group");
     if (added.some(({ id }) => id === space.user_id)) return invalid("shares", "must not include the space's owner");
@@ -124,6 +125,8 @@ export class SpaceSharing {
   ): Promise<UpdateOutcome> {
     const access = authorize(this.#node, principal, space, "manage");
     if (access.kind !== "allowed") return access;
+    const rejection = rejectIfPrebuild(space);
+    if (rejection !== undefined) return rejection;
     if (!/^[1-9]\d*$/.test(port) || Number(port) > 65_535) return invalid("port", "must be a number from 1 to 65535");
     const checked = check(PortRequest, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };

@@ -6,7 +6,8 @@ import { MoveFields } from "./move.ts";
 import { PortVisibilities, type PortVisibility, readShares, type Share } from "./shares.ts";
 import { type PortSettings, PortSettingsByPort } from "./port_settings.ts";
 import { VolumeFields } from "./volume_state.ts";
-import { maskRepositoryUrl } from "../resources/mod.ts";
+import { PrebuildRegister, type PrebuildState, PrebuildUseFields } from "./prebuild_state.ts";
+import { isPrebuildRecord, maskRepositoryUrl } from "../resources/mod.ts";
 import { type DevContainer, DevContainerRegister, RebuildRegister } from "./devcontainer.ts";
 import { SnapshotFields } from "./snapshot_state.ts";
 import { ServicesRegister } from "./services.ts";
@@ -163,7 +164,8 @@ export const SpaceFields = z.object({
 });
 
 /** A stored space. Field names match the REST API. */
-export interface Space extends MoveFields, SnapshotFields, VolumeFields, Readonly<z.output<typeof SpaceFields>> {
+export interface Space
+  extends MoveFields, PrebuildUseFields, SnapshotFields, VolumeFields, Readonly<z.output<typeof SpaceFields>> {
   readonly space_id: string;
   /** `repo` as it is stored. Never display it. */
   readonly clone_url: string;
@@ -172,6 +174,8 @@ export interface Space extends MoveFields, SnapshotFields, VolumeFields, Readonl
   readonly details: InstanceDetails | undefined;
   /** May describe an earlier instance; see `servicesOf()`. */
   readonly services?: ServicesRegister;
+  /** Set if the space is a prebuild, which belongs to its host rather than to a user. */
+  readonly prebuild?: PrebuildState;
   /** The container that a migrated space had in upstream knot; otherwise "". */
   readonly upstream_container_id: string;
   readonly shares: readonly Share[];
@@ -230,6 +234,8 @@ function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
     ...MoveFields.parse(record.fields),
     ...SnapshotFields.parse(record.fields),
     ...VolumeFields.parse(record.fields),
+    ...PrebuildUseFields.parse(record.fields),
+    ...isPrebuildRecord(record) && { prebuild: PrebuildRegister.safeParse(record.fields.prebuild).data },
     clone_url: text.parse(record.fields.repo),
     state: StateFields.safeParse(record.fields.state).data,
     details: DetailsFields.safeParse(record.fields.details).data,

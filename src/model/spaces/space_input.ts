@@ -40,4 +40,6 @@ export const NewSpace = SpaceChange.required({ name: true, template_id: true }).
   user_id: emptyAsOmitted(line.max(320)),
   /** Defaults to this server's zone, or the nearest one that can run the template. */
   zone: emptyAsOmitted(line.max(64)),
+  /** Runs the whole setup, even if the host has a prebuild of the repository. */
+  no_prebuild: nullAsOmitted(z.boolean()),
 });

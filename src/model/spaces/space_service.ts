@@ -29,6 +29,7 @@ import { checkStoppedUpdate, isOutdated, isUpdateRequired } from "./updates.ts";
 import { transferSpace } from "./transfer.ts";
 import { undeleteSpace } from "./undelete.ts";
 import { type Fork, forkSpace } from "./fork.ts";
+import { PrebuildService } from "./prebuilds.ts";
 import { replacementHost } from "./stranded.ts";
 
 const AUDIT_EVENTS = { start: "Start", stop: "Stop", restart: "Restart", update: "Restart" } as const;
@@ -41,11 +42,13 @@ export type SpaceServiceDeps = Omit<ChangeDeps, "locks">;
 
 /** Creates, edits, starts, stops and deletes spaces. Works on any server, because it only writes the desired state. */
 export class SpaceService {
+  readonly prebuilds: PrebuildService;
   readonly #deps: CreateDeps;
 
   constructor(deps: SpaceServiceDeps) {
     const creationLimiter = new AttemptLimiter(CREATION_LIMITS, () => deps.clock.monotonicMs());
     this.#deps = { ...deps, creationLimiter, locks: new QuotaLocks() };
+    this.prebuilds = new PrebuildService(this.#deps);
   }
 
   /** Lists the visible spaces by name, optionally those of one user. The caller's own list includes shared spaces. */

@@ -37,9 +37,9 @@ export function isComparisonPending(space: Space, template: JobSource | undefine
   return hasContainer(space) && detailsOf(space) !== undefined && hostVerdict(space, template) === undefined;
 }
 
-/** The host removes the container of a former owner. */
+/** The host removes the container of a former owner, and replaces a prebuild instead of updating it. */
 function hasContainer(space: Space): boolean {
-  return Boolean(space.state?.made_from) && !hasNewOwner(space);
+  return Boolean(space.state?.made_from) && !hasNewOwner(space) && !space.prebuild;
 }
 
 function hostVerdict(space: Space, template: JobSource | undefined): boolean | undefined {

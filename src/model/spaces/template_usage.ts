@@ -8,10 +8,10 @@ export interface TemplateUsage {
   readonly deployed: number;
 }
 
-/** Counts spaces by template ID, omitting unused templates. */
+/** Counts spaces by template ID, omitting prebuilds and unused templates. */
 export function templateUsage(node: Node): ReadonlyMap<string, TemplateUsage> {
   const byTemplate = Map.groupBy(
-    node.list("space").map((record) => spaceOf(node, record)),
+    node.list("space").map((record) => spaceOf(node, record)).filter(({ prebuild }) => !prebuild),
     (space) => space.template_id,
   );
   return new Map(

@@ -16,6 +16,7 @@ import { authorize } from "./authorize.ts";
 import { handoverFields } from "./handover.ts";
 import { findUser } from "./lookup.ts";
 import type { ChangeDeps } from "./change.ts";
+import { rejectIfPrebuild } from "./prebuild_state.ts";
 import { usesCompute } from "./quota.ts";
 import { detailsOf, findSpace, type Space } from "./space.ts";
 import { conflictOf } from "./conflicts.ts";
@@ -49,7 +50,7 @@ export async function transferSpace(
     if (recipient === undefined || recipient.fields.active === false) {
       return invalid("user_id", `"${checked.value.user_id}" is not an active user`);
     }
-    return checkSpace(deps, space) ?? conflictOf(node, space, "transfer") ??
+    return rejectIfPrebuild(space) ?? checkSpace(deps, space) ?? conflictOf(node, space, "transfer") ??
       checkRecipient(deps, space, recipient) ??
       await changeOwner(deps, principal, { space, recipient, write });
   });

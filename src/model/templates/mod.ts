@@ -17,6 +17,7 @@ export type {
 export { healthTarget } from "./health_target.ts";
 export type { NomadVolume } from "./job/nomad_volumes.ts";
 export { isServicePath, jobMounts, servicePath } from "./job/services.ts";
+export { layoutDifference } from "./job_layout.ts";
 export type { JobValues } from "./job_values.ts";
 export {
   type HclValue,

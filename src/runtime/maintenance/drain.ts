@@ -2,8 +2,8 @@
 
 import { type Logger, Mutex, pause, printable } from "../../base/mod.ts";
 import { isGone } from "../../cluster/node/mod.ts";
-import type { AuditService } from "../../model/accounts/mod.ts";
-import { findSpace, isCordoned, newRequestId, type Space, spaceOf } from "../../model/spaces/mod.ts";
+import { type AuditService, OPERATOR } from "../../model/accounts/mod.ts";
+import { findSpace, isCordoned, listPrebuilds, newRequestId, type Space, spaceOf } from "../../model/spaces/mod.ts";
 import { listUserVolumes, parseBinding } from "../volumes/mod.ts";
 import { Evacuation, type EvacuationDeps } from "./evacuation.ts";
 import { type DrainProgress, EvacuationState, saveProgress } from "./progress.ts";
@@ -25,7 +25,7 @@ export interface DrainDeps extends EvacuationDeps {
   readonly log: Logger;
 }
 
-/** Moves every space of this server, and then lists what is left. It deletes nothing. */
+/** Moves every space of this server, and then lists what is left. It deletes nothing but prebuilds. */
 export class Drain {
   readonly #deps: DrainDeps;
   readonly #state: DrainProgress;
@@ -67,6 +67,7 @@ export class Drain {
     const { log, audit, nodeId } = this.#deps, state = this.#state;
     try {
       if (isResumed) await this.#prepareToResume();
+      await this.#deletePrebuilds();
       let spaces = this.#addNewSpaces();
       await this.#save();
       // A server that had not received the cordon may have placed another space here in the meantime.
@@ -146,11 +147,20 @@ export class Drain {
     }
   }
 
+  /** Every host builds its own prebuilds, so they are not moved. The cordon keeps this one from building again. */
+  async #deletePrebuilds(): Promise<void> {
+    const { node, nodeId, service } = this.#deps;
+    for (const { space_id, name } of listPrebuilds(node).filter(({ node_id }) => node_id === nodeId)) {
+      const { kind } = await service.delete(OPERATOR, space_id, { force: true });
+      if (kind !== "deleted" && kind !== "not_found") throw new Error(`Cannot delete the prebuild "${name}": ${kind}`);
+    }
+  }
+
   /** Adds the hosted spaces that the drain has not seen yet, and returns them. */
   #addNewSpaces(): Space[] {
     const { node, nodeId } = this.#deps, { items } = this.#state;
     const spaces = node.list("space").filter(({ id, fields }) => fields.node_id === nodeId && !Object.hasOwn(items, id))
-      .map((record) => spaceOf(node, record));
+      .map((record) => spaceOf(node, record)).filter(({ prebuild }) => !prebuild);
     for (const { space_id } of spaces) this.#reportSpace(space_id, { status: "waiting", message: "" });
     return spaces;
   }

@@ -34,7 +34,7 @@ const CANCELLED = "The drain was cancelled", MOVED_BY_OTHER = "Moved by another 
 /** Dependencies of an {@link Evacuation}. */
 export interface EvacuationDeps extends TargetDeps {
   readonly moves: MoveService;
-  readonly service: Pick<SpaceService, "act">;
+  readonly service: Pick<SpaceService, "act" | "delete">;
   readonly workloads: Workloads;
   readonly entropy: Entropy;
 }

@@ -86,6 +86,7 @@ export function toDriverJob(
     kind: "container",
     container: {
       ...withSources(job.container),
+      ...space.prebuild && { ports: [] }, // A build must not take the host ports of a user's space.
       environment: [...defaults.filter((entry) => !isOverridden(entry)), ...environment],
     },
     pull: job.pull,

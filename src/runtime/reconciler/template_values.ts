@@ -1,7 +1,7 @@
 import type { Node } from "../../cluster/node/mod.ts";
 import { readFields } from "../../cluster/records/mod.ts";
 import { SecretError } from "../../model/accounts/mod.ts";
-import type { Template } from "../../model/resources/mod.ts";
+import { PREBUILD_PASSWORD, type Template } from "../../model/resources/mod.ts";
 import type { Space } from "../../model/spaces/mod.ts";
 import type { JobValues } from "../../model/templates/mod.ts";
 
@@ -21,7 +21,7 @@ export interface ServerValues {
 /** The fields of a space that a job can refer to. */
 export type RenderableSpace = Pick<
   Space,
-  "space_id" | "name" | "user_id" | "template_id" | "custom_fields" | "state" | "repo" | "setup"
+  "space_id" | "name" | "user_id" | "template_id" | "custom_fields" | "state" | "repo" | "setup" | "prebuild"
 >;
 
 const USER = { username: "", email: "", timezone: "UTC", service_password: "" };
@@ -48,7 +48,7 @@ export class TemplateValues {
   of(space: RenderableSpace, template: Pick<Template, "id" | "name" | "custom_fields">) {
     const { node, server: { wildcardDomain = "", nomad, configured, ...server }, variables, decrypt } = this.#deps;
     const user = readFields(node.get("user", space.user_id) ?? { fields: {} }, USER);
-    const service_password = decrypt(user.service_password) ??
+    const service_password = space.prebuild ? PREBUILD_PASSWORD : decrypt(user.service_password) ??
       SecretError.unreadableOn(node, `the service password of ${user.username}`);
     return {
       space: {

@@ -47,7 +47,8 @@ export function coverageOf({ node, resources, histories }: CoverageDeps, space: 
   const isSaved = newest.length > 0 && newest.length === subjects.length;
   return {
     servers,
-    disabled: whyDisabled(template, servers) ?? (awaitsHandover(space) ? TRANSFERRED : undefined),
+    disabled: (space.prebuild && "A prebuild is a cache, which its host can build again") ??
+      whyDisabled(template, servers) ?? (awaitsHandover(space) ? TRANSFERRED : undefined),
     savedAtMs: isSaved ? Math.min(...newest.map(({ saved_at_ms }) => saved_at_ms)) : undefined,
     isComplete: newest.every(({ is_complete }) => is_complete),
     isOnHost: newest.some(({ server_id, storage_id }) =>

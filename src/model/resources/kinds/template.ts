@@ -28,6 +28,7 @@ import {
   zonesField,
 } from "../fields.ts";
 import { checkSetupSupport } from "../repository.ts";
+import { checkPrebuilds, isPrebuildRecord, prebuildsField } from "../template_prebuilds.ts";
 import { variableName } from "./variable.ts";
 
 const DESCRIPTION_CHARACTERS_MAX = 4_096;
@@ -162,6 +163,7 @@ export const template = defineKind({
       max: SETUP_TIMEOUT_SECONDS_MAX,
       hint: "0 uses the default of 30 minutes.",
     }),
+    prebuilds: prebuildsField,
     job: textField("Job", { control: "code", rule: jobText, isPrivate: true }),
     volumes: textField("Volumes", { control: "code", rule: jobText, isPrivate: true }),
   },
@@ -176,9 +178,10 @@ export const template = defineKind({
   },
   searched: ["description", "platform"],
   columns: ["platform", "description", "groups", "zones", "active", "updated_at"],
-  unlisted: ["job", "volumes", "health_check_config", "on_create_script", "on_start_script"],
+  unlisted: ["job", "volumes", "health_check_config", "on_create_script", "on_start_script", "prebuilds"],
   example: { name: "debian", create: "--set platform=docker --file debian.yaml", edit: "--set zones=au,gb" },
-  rules({ node, zone, yaml }) {
+  rules(deps) {
+    const { node, zone, yaml } = deps;
     return {
       validate({ task, id, record, given, isUndeletion }) {
         if (task !== "delete") {
@@ -186,7 +189,9 @@ export const template = defineKind({
           return invalid ?? checkSetupSupport(node, given.on_create_script, given.on_start_script) ??
             checkRolloutSupport(node, record, given);
         }
-        const spaces = node.list("space").filter(({ fields }) => fields.template_id === id).length;
+        const spaces = node.list("space").filter((space) =>
+          space.fields.template_id === id && !isPrebuildRecord(space)
+        ).length;
         return spaces === 0 ? undefined : { kind: "wrong_state", code: "in_use", reason: deletionBlocker(spaces) };
       },
       computed(record, fields) {
@@ -203,15 +208,18 @@ export const template = defineKind({
         const isIn = (id: string) => principal.groups.includes(id) && node.get("group", id) !== undefined;
         return active && zoneAllowed(zones, zone) && (groups.length === 0 || groups.some(isIn));
       },
-      async store({ principal, record, given, isUndeletion, sent = Object.keys(given) }): Promise<Stored | Rejection> {
+      async store(change): Promise<Stored | Rejection> {
+        const { principal, record, given, isUndeletion, sent = Object.keys(given) } = change;
         // A deleted template cannot be edited, so it returns even with a job that today's validation rejects.
         const rejection = isUndeletion
           ? undefined
           : await checkSpecification(record, given, { yaml, userId: principal.userId });
         if (rejection !== undefined) return rejection;
+        const checked = isUndeletion ? {} : await checkPrebuilds(deps, change);
+        if ("kind" in checked) return checked;
         const savesSwitches = sent.some((name) => ACCESS_SWITCHES.includes(name));
         const startsEnforcing = savesSwitches && record?.fields.run_command_enforced !== true;
-        return { values: { ...given, ...(startsEnforcing && { run_command_enforced: true }) } };
+        return { values: { ...given, ...checked, ...(startsEnforcing && { run_command_enforced: true }) } };
       },
     };
   },

@@ -52,7 +52,7 @@ export type RecoveryPlan = z.output<typeof RecoveryPlan>;
 
 /** Checks whether a space's host is lost, and no other space has taken its place. */
 export function isRecoverable(node: Node, space: Space): boolean {
-  return hostStateOf(node, space) !== "reachable" && !isRecovered(node, space);
+  return hostStateOf(node, space) !== "reachable" && !isRecovered(node, space) && !space.prebuild;
 }
 
 /**
