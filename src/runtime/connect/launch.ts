@@ -17,6 +17,9 @@ const BANNER = /\x1b\]knot;(\d+);([^\x07]*)\x07/;
 
 const TERMINAL_ENVIRONMENT = ["TERM=xterm-256color", "COLORTERM=truecolor"];
 
+/** An identifier, except those that are read-only or numeric in a shell. */
+const EXPORTABLE = /^(?!(E?UID|PPID|OPTIND|SHELLOPTS|BASH\w*)=)[A-Za-z_]\w*=/;
+
 const DRAIN = shellScript(drainScript);
 /** Bounds `drain.sh` on an overloaded host. */
 const DRAIN_TIMEOUT_MS = 10_000;
@@ -46,11 +49,12 @@ export interface LaunchDefaults {
  * @throws {DriverError}
  */
 export async function launch(exec: Exec, request: ExecRequest, defaults: LaunchDefaults): Promise<LaunchedProcess> {
-  const { command, workdir = "", terminal, environment = [] } = request;
+  const { workdir = "", terminal, environment = [] } = request, { command, assignments } = splitEnv(request.command);
   const entries = [
     ...(terminal ? TERMINAL_ENVIRONMENT : []),
     ...defaults.environment,
     ...environment,
+    ...assignments.map((assignment, index) => `KNOT_ASSIGN_${index}=${assignment}`),
     markerOf(defaults.spaceId),
   ];
   const process = await exec({
@@ -67,6 +71,21 @@ export async function launch(exec: Exec, request: ExecRequest, defaults: LaunchD
     terminal,
   });
   return new LaunchedProcess(process, { exec, bannerStream: terminal ? "stdout" : "stderr" });
+}
+
+/**
+ * Takes the variables out of `env -- NAME=value… PROGRAM`, which `knot spaces exec --env` sends, because every account on
+ * the host can read arguments. `run_program.sh` exports them instead. A name that a shell cannot export stays with `env`.
+ */
+function splitEnv(command: ExecRequest["command"]): { command: ExecRequest["command"]; assignments: string[] } {
+  if (typeof command === "string" || command[0] !== "env" || command[1] !== "--") return { command, assignments: [] };
+  const program = command.findIndex((word, index) => index > 1 && !word.includes("="));
+  if (program < 0) return { command, assignments: [] };
+  const { exported = [], kept } = Object.groupBy(
+    command.slice(2, program),
+    (word) => EXPORTABLE.test(word) ? "exported" : "kept",
+  );
+  return { command: [...kept ? ["env", "--", ...kept] : [], ...command.slice(program)], assignments: exported };
 }
 
 /** Returns the instructions with which the agent starts processes like {@link launch}. */

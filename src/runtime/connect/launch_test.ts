@@ -57,3 +57,26 @@ Deno.test("a program that cannot run is reported by name, with the shell's exit 
     ]);
   }
 });
+
+Deno.test("the values of exec --env reach the program without being in any arguments", async () => {
+  let launched: Command | undefined;
+  const exec = (command: Command) => Promise.resolve(new EchoShell((launched = command).command));
+  const command = [
+    "env",
+    "--",
+    "KEY=old",
+    "KEY=s3cret $x\n'",
+    "a.b=dotted",
+    "EMPTY=",
+    "printenv",
+    "KEY",
+    "a.b",
+    "EMPTY",
+  ];
+  await launch(exec, { command }, { spaceId: "s", shell: "sh", environment: [] });
+  const { command: [shell, ...args], environment = [] } = launched!;
+  assert.doesNotMatch(args.join(), /s3cret/);
+  const env = Object.fromEntries(environment.map((entry) => entry.split(/=(.*)/s)));
+  const { stdout } = await new Deno.Command(shell, { args, env }).output();
+  assert.equal(new TextDecoder().decode(stdout), "s3cret $x\n'\ndotted\n\n");
+});
