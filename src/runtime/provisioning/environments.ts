@@ -12,6 +12,8 @@ export interface SpaceEnvironment {
   readonly variables: readonly string[];
   /** The repository's directory. Undefined without a repository or a writable volume. */
   readonly directory?: string;
+  /** Why the Git files could not be written. That fails a setup, but no shell: the user may need one to free the disk. */
+  readonly error?: string;
 }
 
 /** Dependencies of {@link Environments}. */
@@ -39,8 +41,9 @@ export class Environments {
       this.#prepared.set(space.space_id, entry = { inputs, result: this.#prepare(local, git) });
     }
     try {
-      const { directory, variables } = await entry.result;
-      return { directory, variables: [...this.#deps.portVariablesOf(space), ...variables] };
+      const { directory, variables, error } = await entry.result;
+      if (error !== undefined) this.forget(space.space_id);
+      return { directory, error, variables: [...this.#deps.portVariablesOf(space), ...variables] };
     } catch (error) {
       this.forget(space.space_id);
       throw error;
@@ -72,7 +75,7 @@ export class Environments {
   async #prepare(local: LocalSpace, git: GitFiles): Promise<SpaceEnvironment> {
     const { space_id, repo, branch } = local.space, shell = outerShell(local);
     await removeFormerOwners(shell, local.space);
-    const runtimeDirectory = await installGitFiles(shell, space_id, git);
+    const { directory: runtimeDirectory, error } = await installGitFiles(shell, space_id, git);
     const directory = repo === "" ? undefined : await this.#repositoryDirectory(local);
     const variables = Object.entries({
       KNOT_SPACE_ID: space_id,
@@ -83,7 +86,7 @@ export class Environments {
       KNOT_REPO_DIR: directory,
       KNOT_WORKDIR: directory,
     });
-    return { directory, variables: variables.filter(([, value]) => value).map((entry) => entry.join("=")) };
+    return { directory, error, variables: variables.filter(([, value]) => value).map((entry) => entry.join("=")) };
   }
 
   async #repositoryDirectory(local: LocalSpace): Promise<string | undefined> {

@@ -153,6 +153,7 @@ export class Provisioner {
     for (const spaceId of environments.preparedSpaces()) {
       if (findSpace(node, spaceId)?.user_id !== userId) continue;
       Promise.try(() => environments.of(localSpaces.running(spaceId)))
+        .then(({ error }) => error && Promise.reject(new Error(error)))
         .catch((error) => log.warn("Cannot update the Git credentials in a space", { spaceId, error }));
     }
   }

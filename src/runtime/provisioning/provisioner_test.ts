@@ -3,7 +3,7 @@ import { SingleHost } from "../../../tests/simulation/spaces/single_host.ts";
 import { EchoShell } from "../../../tests/fakes/echo_shell.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import { operationsOf, retrySetup, statusReader } from "../../model/spaces/mod.ts";
-import { CHOOSE_DIRECTORY } from "./scripts.ts";
+import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES } from "./scripts.ts";
 
 /** Starts a space whose creation script is `script`. */
 async function startWith(script: string) {
@@ -96,4 +96,18 @@ Deno.test("a failed probe for the repository's directory does not count as a vol
   await host.disk.write([{ op: "update", kind: "space", id, fields: { repo: "https://git.test/shop.git" } }]);
   await retry("true");
   assert.match(status().reason, /Cannot choose the repository's directory/);
+});
+
+Deno.test("a failure to write the Git files fails the setup with its cause, until a retry succeeds", async () => {
+  const { server: { host }, status, retry } = await startWith("true");
+  const [engine] = host.engines, { interpret } = engine;
+  engine.interpret = (request) =>
+    request.command.includes(INSTALL_GIT_FILES)
+      ? new EchoShell(["sh", "-c", "", "knot", "echo No space left on device >&2; exit 1"])
+      : interpret?.(request);
+  await retry("true");
+  assert.equal(status().reason, "Cannot install the Git configuration: No space left on device");
+  engine.interpret = interpret;
+  await retry("true");
+  assert.equal(status().code, "running");
 });

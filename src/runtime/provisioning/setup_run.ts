@@ -138,7 +138,8 @@ export class SetupRun {
     const local = await localSpaces.whenRunning(space_id, halt), isNested = isDevContainerSpace(this.#space);
     if (signal.aborted && isNested) await this.#publishDevContainer(local);
     signal.throwIfAborted();
-    const { directory = "" } = await environments.of(local);
+    const { directory = "", error } = await environments.of(local);
+    if (error !== undefined) return this.#addError(error);
     if (inputs.clone !== "" && directory === "") {
       throw new Error(
         "the space has no writable volume for the repository. Update the space, or add a volume to its template",

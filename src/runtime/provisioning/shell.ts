@@ -1,7 +1,14 @@
 /** Runs the short scripts that inspect or prepare a space. */
 import { type DevContainer, DevContainerRegister, type Space } from "../../model/spaces/mod.ts";
 import { launch, type LocalSpace } from "../connect/mod.ts";
-import { devContainerScript, runScript, type ScriptOptions, scriptOutput, scriptTest } from "../drivers/mod.ts";
+import {
+  describeExit,
+  devContainerScript,
+  runScript,
+  type ScriptOptions,
+  scriptOutput,
+  scriptTest,
+} from "../drivers/mod.ts";
 import type { GitFiles } from "./git_files.ts";
 import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES, REMOVE_FORMER_OWNERS } from "./scripts.ts";
 
@@ -29,19 +36,24 @@ export function outerShell({ driver, instance }: LocalSpace, environment: readon
 /** The limits of a probe, which the caller can cancel. */
 type ProbeOptions = Pick<ScriptOptions, "signal">;
 
-/** Installs a space's Git configuration and secrets, and returns their directory unless no place is writable. */
+/**
+ * Installs a space's Git configuration and secrets. Returns their directory, or the error if they could not be written,
+ * for example on a full disk. Returns neither if the space has no writable place for them.
+ */
 export async function installGitFiles(
   shell: Shell,
   spaceId: string,
   { identity, secrets }: GitFiles,
-): Promise<string | undefined> {
-  const { stdout } = await runScript(shell, INSTALL_GIT_FILES, {
-    operation: "install the Git configuration",
+): Promise<{ directory?: string; error?: string }> {
+  const operation = "install the Git configuration";
+  const { exitCode, stdout, stderr } = await runScript(shell, INSTALL_GIT_FILES, {
+    operation,
     args: [spaceId, identity],
     input: [new TextEncoder().encode(secrets)],
     timeoutMs: HELPER_TIMEOUT_MS,
   });
-  return PATH.exec(stdout.toString().trim())?.[0];
+  if (exitCode !== 0) return { error: `Cannot ${operation}: ${stderr || `the script ${describeExit(exitCode)}`}` };
+  return { directory: PATH.exec(stdout.toString().trim())?.[0] };
 }
 
 /** Creates the directory for a repository on one of the mount points, and returns it unless none is writable. */
@@ -69,10 +81,11 @@ export function hasClone(shell: Shell, directory: string, options?: ProbeOptions
   });
 }
 
-/** Checks whether a container lacks Git and is able to install it. */
+/** Checks whether a container lacks Git, or the Git LFS that its clone has used, and is able to install it. */
 export function shouldInstallGit(shell: Shell, options: ProbeOptions): Promise<boolean> {
+  const isMissing = '! command -v git || { [ -d "$KNOT_REPO_DIR/.git/lfs" ] && ! command -v git-lfs; }';
   const condition =
-    '{ ! command -v git && [ "$(id -u)" = 0 ] && { command -v apt-get || command -v apk; }; } >/dev/null';
+    `{ { ${isMissing}; } && [ "$(id -u)" = 0 ] && { command -v apt-get || command -v apk; }; } >/dev/null`;
   return scriptTest(shell, condition, { ...options, operation: "check for Git", timeoutMs: HELPER_TIMEOUT_MS });
 }
 

@@ -1,9 +1,6 @@
 #!/bin/sh -e
-# Installs Git and what it needs for SSH and HTTPS URLs.
+# Installs Git, what it needs for SSH and HTTPS URLs, and Git LFS if the clone has used it. Runs after install_packages.sh.
 set -- git openssh-client ca-certificates
-command -v apt-get >/dev/null || exec apk add --no-cache "$@"
-export DEBIAN_FRONTEND=noninteractive
-dpkg --configure -a # Completes an interrupted attempt.
-apt-get update -qq
-apt-get install -qq --no-install-recommends -o Dpkg::Use-Pty=0 "$@" >/dev/null
+[ ! -d "$KNOT_REPO_DIR/.git/lfs" ] || set -- "$@" git-lfs
+install_packages "$@"
 git --version
