@@ -8,6 +8,7 @@ import { Editors } from "../runtime/editor/mod.ts";
 import { createSpaces, type HostedSpaces } from "./hosting.ts";
 import { schedulerScope } from "../cluster/node/mod.ts";
 import type { CoreServices } from "./services.ts";
+import { readCaCerts } from "./tls.ts";
 import { openRestic } from "../runtime/snapshots/mod.ts";
 
 /** Starts drivers, reconciler and connections to spaces. They stop with `stack`. */
@@ -52,9 +53,10 @@ export function startSpaces(
       configured: server.templateValues,
     },
     snapshotBackend: {
-      ...stack.use(openRestic(server.snapshots, `${dataDir}/restic`)),
+      ...stack.use(openRestic(server.snapshots, { dataDir, caCerts: readCaCerts(config), clock })),
       config: server.snapshots,
-      announceStorage: (snapshotStorage) => node.announceServices({ snapshotStorage }),
+      announceStorage: (snapshotStorage, snapshotStorageError) =>
+        node.announceServices({ snapshotStorage, snapshotStorageError }),
     },
     links,
     remote: connectOverLinks(links),

@@ -37,6 +37,10 @@ export class MemoryRepositories implements RepositoryStore {
     return Promise.resolve(this.storageId);
   }
 
+  test(): Promise<void> {
+    return Promise.resolve();
+  }
+
   locationOf(id: string): string {
     return `${this.storageId}/${id}`;
   }

@@ -70,6 +70,11 @@ export const PROBLEM_KINDS = {
     headline: "has a full disk",
     remedy: "Delete files or unused volumes, or move spaces to another server.",
   },
+  snapshot_storage_unusable: {
+    severity: "error",
+    headline: "cannot use its snapshot storage",
+    remedy: 'See "Troubleshooting" in docs/snapshot-storage.md. The server recovers without a restart.',
+  },
   damaged_rows: {
     severity: "error",
     headline: "has corrupt rows in its database",

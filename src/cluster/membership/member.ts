@@ -93,6 +93,8 @@ export interface MemberServices {
   readonly requiresServerSsh?: boolean;
   /** A directory of knot or its container engine whose disk is full, or "" once it has free space again. */
   readonly fullDisk?: string;
+  /** Why the member cannot use its snapshot storage, or "" if it can. */
+  readonly snapshotStorageError?: string;
 }
 
 /** Checks whether the latest metadata arrived without some of its `services`, through an older server. */

@@ -102,6 +102,7 @@ const metadata: Field<NodeMetadata> = object({
     snapshotStorage: optional(text),
     requiresServerSsh: optional(boolean),
     fullDisk: optional(text),
+    snapshotStorageError: optional(text),
   })),
   capabilities: optional(list(text, CAPABILITIES_MAX)),
   websocketAddress: optional(text),

@@ -54,6 +54,7 @@ const CHECKS: readonly Check[] = [
   checkLiveness,
   checkOwnDatabase,
   checkDiskSpace,
+  checkSnapshotStorage,
   checkAddresses,
   checkCertificates,
   checkSecrets,
@@ -120,6 +121,13 @@ function checkDiskSpace(): ReturnType<Check> {
   return (member) => {
     const path = !isGone(member) && member.metadata?.services?.fullDisk;
     return path ? [{ code: "disk_full", detail: `the disk that holds ${path} is full` }] : [];
+  };
+}
+
+function checkSnapshotStorage(): ReturnType<Check> {
+  return (member) => {
+    const detail = !isGone(member) && member.metadata?.services?.snapshotStorageError;
+    return detail ? [{ code: "snapshot_storage_unusable", detail }] : [];
   };
 }
 

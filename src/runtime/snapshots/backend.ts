@@ -47,18 +47,32 @@ export interface FileListing {
  */
 export type ReserveBytes = (bytes: number) => void;
 
-/** The repositories of a snapshot server. The caller serializes the changes to each. */
+/** What the record of a repository says about its place. */
+export interface KnownRepository {
+  readonly storage_id: string;
+  readonly location: string;
+}
+
+/**
+ * The repositories of a snapshot server. The caller serializes the changes to each. During an outage of the storage, a
+ * method keeps retrying for minutes, unless its `signal` aborts.
+ */
 export interface RepositoryStore {
-  /** Prepares the storage and returns its ID, which is the same on all servers that reach it. */
-  open(): Promise<string>;
+  /**
+   * Returns the ID that the storage should have, which is the same on all servers that reach it. `repositories` are the
+   * ones that this server has written.
+   */
+  open(repositories: readonly KnownRepository[]): Promise<string>;
+  /** Throws within seconds if the storage is unusable. A `write` test also stores, reads and deletes a file. */
+  test(access: "read" | "write"): Promise<void>;
   /** Returns the value of restic's `--repo` option. */
   locationOf(id: string): string;
-  create(key: RepositoryKey): Promise<void>;
+  create(key: RepositoryKey, signal?: AbortSignal): Promise<void>;
   remove(id: string): Promise<void>;
-  sizeOf(id: string): Promise<number>;
+  sizeOf(id: string, signal?: AbortSignal): Promise<number>;
   /** Returns the free space of the disk that receives uploads. */
   freeBytes(): Promise<number>;
-  readCatalog(id: string): Promise<string | undefined>;
+  readCatalog(id: string, signal?: AbortSignal): Promise<string | undefined>;
   /** Replaces the catalog, atomically and durably. */
   writeCatalog(id: string, text: string): Promise<void>;
   /**
@@ -69,15 +83,15 @@ export interface RepositoryStore {
   /** Returns the IDs of the finished uploads in the inbox. */
   uploadsOf(id: string): Promise<string[]>;
   /** Verifies a snapshot of the inbox, copies it into the repository and returns its ID there. Empties the inbox. */
-  admit(key: RepositoryKey, uploadId: string): Promise<string>;
+  admit(key: RepositoryKey, uploadId: string, signal?: AbortSignal): Promise<string>;
   discardInbox(id: string): Promise<void>;
   /** Deletes snapshots, and the data that no other one uses. */
   prune(key: RepositoryKey, resticIds: readonly string[]): Promise<void>;
   /** Verifies the structure and a percentage of the data. */
   check(key: RepositoryKey, percent: number): Promise<void>;
-  list(key: RepositoryKey, at: StoredPath): Promise<FileListing>;
+  list(key: RepositoryKey, at: StoredPath, signal?: AbortSignal): Promise<FileListing>;
   /** Streams a file's contents, or a directory as tar. */
-  dump(key: RepositoryKey, at: StoredPath): AsyncIterable<Uint8Array>;
+  dump(key: RepositoryKey, at: StoredPath, signal?: AbortSignal): AsyncIterable<Uint8Array>;
 }
 
 /** The progress of an upload or download, in the names of the REST API. */

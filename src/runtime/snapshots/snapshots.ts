@@ -23,8 +23,8 @@ export interface SnapshotBackend {
   readonly workers: SnapshotWorkers;
   /** Makes this a snapshot server. */
   readonly store?: RepositoryStore;
-  /** Announces the `snapshotStorage` of the member's services. */
-  readonly announceStorage: (storageId: string) => void;
+  /** Announces the `snapshotStorage` and `snapshotStorageError` of the member's services. */
+  readonly announceStorage: (storageId: string, error: string) => void;
 }
 
 /** The dependencies of {@link createSnapshots}. */

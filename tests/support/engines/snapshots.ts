@@ -69,6 +69,9 @@ async function post(api: ApiClient, path: string, input?: object): Promise<true>
 export interface S3Server extends AsyncDisposable {
   /** The flags of a knot server that uses it. */
   readonly flags: readonly string[];
+  readonly bucketUrl: string;
+  /** Signs requests with the key that may use the bucket. */
+  readonly client: AwsClient;
 }
 
 /** Starts SeaweedFS on loopback. */
@@ -103,6 +106,8 @@ export async function startS3(): Promise<S3Server> {
   });
   const resources = stack.move();
   return {
+    bucketUrl: bucket,
+    client,
     flags: [
       "--snapshots-s3-url",
       `${bucket}/team`,

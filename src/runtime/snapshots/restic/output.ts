@@ -9,15 +9,21 @@ import { damagedError } from "../backend.ts";
 const LINE_LENGTH_MAX = 64 * 1024;
 const DIAGNOSTIC_LENGTH_MAX = 300;
 const LONG_ID = /\b([\da-f]{8})[\da-f]{56}\b/g;
-/** restic exits with 1 for most failures, so only its messages tell corruption from an outage. */
+/**
+ * restic exits with 1 for most failures, so only its messages tell corruption from an outage. These name a missing file
+ * or a failed checksum. "repository contains errors" is no evidence, because `check` also says it if a read fails.
+ */
 const DAMAGE = [
   /ciphertext verification failed|nonce is invalid|(decrypting|decompressing) blob/i,
   /(wrong|invalid) data returned|too short|\(416\)/i,
-  /repository contains errors|is damaged|wrong password or no key/i,
+  /wrong password or no key|unexpected (pack id|file size)|pack \w+: does not exist/i,
   /not found in (repository|index)|blob \S+ not found/i,
-  /(<(data|index|snapshot|config)\/\w*>|specified key|repository) does not exist/i,
+  /(<(data|index|snapshot|config)\/\w*>|repository) does not exist/i,
   /\/(data|index|snapshots)\/[\da-f/]+: no such file/i,
 ];
+
+/** What `check` says about data that was only corrupted on its way from the storage. */
+const TRANSIENT = "check successful on second attempt";
 
 const count = z.int().nonnegative().catch(0);
 
@@ -72,7 +78,7 @@ export class Diagnosis {
       text.replace(/^Fatal: /, "").split("\n")[0].replace(LONG_ID, "$1").trim().slice(0, DIAGNOSTIC_LENGTH_MAX),
     );
     if (line === "") return;
-    if (DAMAGE.some((pattern) => pattern.test(text))) this.#damage ??= line;
+    if (!text.includes(TRANSIENT) && DAMAGE.some((pattern) => pattern.test(text))) this.#damage ??= line;
     if (message.message_type === "text") this.#lastText = line;
     else this.#firstError ??= line;
   }

@@ -1,10 +1,12 @@
 /** A snapshot server's repositories, which only its own restic writes. */
 
 import { statfs } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { type ByteStream, fromConn, pipe, StreamError } from "../../../channels/mod.ts";
 import type {
   FileListing,
+  KnownRepository,
   RepositoryKey,
   RepositoryStore,
   ReserveBytes,
@@ -21,7 +23,8 @@ const CATALOG_FILE = "knot.json";
 /** Keeps a listing within one link message. */
 const LISTED_FILES_MAX = 2_000;
 const COMMAND_TIMEOUT_MS = 12 * 3_600_000;
-const INHERITED_VARIABLE = /^((https?|no)_proxy|SSL_CERT_(FILE|DIR)|TMPDIR)$/i;
+/** Long enough for a few retries, so that a hiccup of the storage is not reported as a problem. */
+const TEST_TIMEOUT_MS = 10_000;
 const FILE_TYPES = new Map<string, SnapshotFile["type"]>([["file", "file"], ["dir", "directory"], [
   "symlink",
   "symlink",
@@ -42,6 +45,8 @@ export class ResticRepositories implements RepositoryStore {
   readonly #deps: ResticRepositoriesDeps;
   readonly #storage: Storage;
   readonly #inbox: DirectoryStorage;
+  /** Unique, because several servers may share a bucket. */
+  readonly #testFile = `write-test-${crypto.randomUUID()}`;
 
   constructor(deps: ResticRepositoriesDeps) {
     this.#deps = deps;
@@ -49,18 +54,30 @@ export class ResticRepositories implements RepositoryStore {
     this.#inbox = new DirectoryStorage(join(deps.directory, "inbox"));
   }
 
-  async open(): Promise<string> {
+  open(repositories: readonly KnownRepository[]): Promise<string> {
+    return this.#storage.identify(repositories);
+  }
+
+  async test(access: "read" | "write"): Promise<void> {
+    const storage = this.#storage, path = this.#testFile;
+    await storage.verify();
     await this.#deps.executables.find();
     await Deno.mkdir(this.#deps.directory, { recursive: true, mode: 0o700 });
-    return await this.#storage.open();
+    const signal = AbortSignal.timeout(TEST_TIMEOUT_MS), text = crypto.randomUUID();
+    await Array.fromAsync(storage.list(path, signal));
+    if (access === "read") return;
+    await storage.write(path, text, signal);
+    const file = await storage.read(path, undefined, signal), isIntact = await new Response(file?.body).text() === text;
+    await storage.removeFile(path, signal);
+    if (!isIntact) throw new Error(`The test file ${storage.locationOf(path)} was written, but reads differently`);
   }
 
   locationOf(id: string): string {
     return this.#storage.locationOf(id);
   }
 
-  create(key: RepositoryKey): Promise<void> {
-    return this.#run(key, ["init", "--no-cache"]);
+  create(key: RepositoryKey, signal?: AbortSignal): Promise<void> {
+    return this.#run(key, ["init", "--no-cache"], signal);
   }
 
   async remove(id: string): Promise<void> {
@@ -68,9 +85,9 @@ export class ResticRepositories implements RepositoryStore {
     await this.#storage.remove(id);
   }
 
-  async sizeOf(id: string): Promise<number> {
+  async sizeOf(id: string, signal?: AbortSignal): Promise<number> {
     let bytes = 0;
-    for await (const { size } of this.#storage.list(id)) bytes += size;
+    for await (const { size } of this.#storage.list(id, signal)) bytes += size;
     return bytes;
   }
 
@@ -79,8 +96,8 @@ export class ResticRepositories implements RepositoryStore {
     return bavail * bsize;
   }
 
-  async readCatalog(id: string): Promise<string | undefined> {
-    const file = await this.#storage.read(`${id}/${CATALOG_FILE}`);
+  async readCatalog(id: string, signal?: AbortSignal): Promise<string | undefined> {
+    const file = await this.#storage.read(`${id}/${CATALOG_FILE}`, undefined, signal);
     return file && await new Response(file.body).text();
   }
 
@@ -95,20 +112,21 @@ export class ResticRepositories implements RepositoryStore {
     await pipe(stream, fromConn(await Deno.connect({ transport: "unix", path: listener.path })));
   }
 
-  uploadsOf(id: string): Promise<string[]> {
-    return Array.fromAsync(this.#inbox.list(`${id}/snapshots`), ({ path }) => basename(path));
+  async uploadsOf(id: string): Promise<string[]> {
+    await this.#storage.verify();
+    return await Array.fromAsync(this.#inbox.list(`${id}/snapshots`), ({ path }) => basename(path));
   }
 
-  async admit(key: RepositoryKey, uploadId: string): Promise<string> {
+  async admit(key: RepositoryKey, uploadId: string, signal?: AbortSignal): Promise<string> {
     await using cleanup = new AsyncDisposableStack();
     cleanup.defer(() => this.discardInbox(key.id));
-    await this.#removeStaleLocks(key);
-    const before = await this.#namesIn(`${key.id}/snapshots`), failure = new AbortController();
+    await this.#removeStaleLocks(key, signal);
+    const before = await this.#namesIn(`${key.id}/snapshots`, signal), failure = new AbortController();
     const grant = { id: key.id, storage: this.#storage, inbox: this.#inbox };
     await using source = await listenRest(grant, (error) => failure.abort(error));
     // `copy` decrypts and hashes every new blob, and writes packs and indexes of its own.
     const copy = ["copy", ...this.#cacheOption(key), "--no-lock", "--from-repo", `rest:http+unix://${source.path}:/`];
-    await this.#run(key, [...copy, uploadId], failure.signal);
+    await this.#run(key, [...copy, uploadId], AbortSignal.any([failure.signal, ...signal ? [signal] : []]));
     const added = (await this.#namesIn(`${key.id}/snapshots`)).find((name) => !before.includes(name));
     if (added === undefined) throw new Error("The upload contains no new snapshot");
     try {
@@ -137,10 +155,11 @@ export class ResticRepositories implements RepositoryStore {
     return this.#run(key, ["check", "--no-lock", `--read-data-subset=${percent}%`]);
   }
 
-  async list(key: RepositoryKey, { resticId, path }: StoredPath): Promise<FileListing> {
+  async list(key: RepositoryKey, { resticId, path }: StoredPath, signal?: AbortSignal): Promise<FileListing> {
     let entry: SnapshotFile | undefined;
     const files: SnapshotFile[] = [];
-    for await (const node of parseOutput(this.#stream(key, ["ls", "--no-cache", "--no-lock", resticId, path]))) {
+    const output = this.#stream(key, ["ls", "--no-cache", "--no-lock", resticId, path], signal);
+    for await (const node of parseOutput(output)) {
       if (node.message_type !== "node") continue;
       const { name, size, mtime: modified_at } = node;
       const file = { name, size, modified_at, type: FILE_TYPES.get(node.type) ?? "other" };
@@ -151,8 +170,9 @@ export class ResticRepositories implements RepositoryStore {
     return { entry, files: files.slice(0, LISTED_FILES_MAX), is_truncated: files.length > LISTED_FILES_MAX };
   }
 
-  dump(key: RepositoryKey, { resticId, path }: StoredPath): AsyncIterable<Uint8Array> {
-    return this.#stream(key, ["dump", "--no-cache", "--no-lock", `${resticId}:${dirname(path)}`, `/${basename(path)}`]);
+  dump(key: RepositoryKey, { resticId, path }: StoredPath, signal?: AbortSignal): AsyncIterable<Uint8Array> {
+    const source = [`${resticId}:${dirname(path)}`, `/${basename(path)}`];
+    return this.#stream(key, ["dump", "--no-cache", "--no-lock", ...source], signal);
   }
 
   /**
@@ -172,12 +192,13 @@ export class ResticRepositories implements RepositoryStore {
     return bytes;
   }
 
-  async #removeStaleLocks(key: RepositoryKey): Promise<void> {
-    if ((await this.#namesIn(`${key.id}/locks`)).length > 0) await this.#run(key, ["unlock", "--no-cache"]);
+  async #removeStaleLocks(key: RepositoryKey, signal?: AbortSignal): Promise<void> {
+    const locks = await this.#namesIn(`${key.id}/locks`, signal);
+    if (locks.length > 0) await this.#run(key, ["unlock", "--no-cache"], signal);
   }
 
-  #namesIn(directory: string): Promise<string[]> {
-    return Array.fromAsync(this.#storage.list(directory), ({ path }) => basename(path));
+  #namesIn(directory: string, signal?: AbortSignal): Promise<string[]> {
+    return Array.fromAsync(this.#storage.list(directory, signal), ({ path }) => basename(path));
   }
 
   /**
@@ -194,19 +215,27 @@ export class ResticRepositories implements RepositoryStore {
 
   /** Yields a command's stdout, and throws if it fails. Leaving the loop early ends the command. */
   async *#stream(key: RepositoryKey, args: readonly string[], cancel?: AbortSignal): AsyncGenerator<Uint8Array> {
+    const storage = this.#storage, failure = new AbortController();
     const signal = AbortSignal.any([
       this.#deps.signal,
+      failure.signal,
       AbortSignal.timeout(COMMAND_TIMEOUT_MS),
       ...cancel ? [cancel] : [],
     ]);
     const executable = await this.#deps.executables.find();
+    await storage.verify();
     signal.throwIfAborted();
+    // restic reaches a bucket through this server, because its own S3 client takes a proxy's 404 for a missing file and
+    // gives up at the first 403. A check reads a directory in the same way, so that a failed read ends it as an outage.
+    await using listener = storage.isLocal && args[0] !== "check"
+      ? undefined
+      : await listenRest({ id: key.id, storage, isOwner: true }, (error) => failure.abort(error));
+    const repository = listener ? `rest:http+unix://${listener.path}:/` : this.locationOf(key.id);
     await using child = new Deno.Command(executable, {
-      args: ["--repo", this.locationOf(key.id), "--json", "--quiet", ...args],
+      args: ["--repo", repository, "--json", "--quiet", ...args],
       clearEnv: true,
       env: {
-        ...Object.fromEntries(Object.entries(Deno.env.toObject()).filter(([name]) => INHERITED_VARIABLE.test(name))),
-        ...this.#storage.environment,
+        TMPDIR: tmpdir(),
         RESTIC_PASSWORD: key.password,
         RESTIC_FROM_PASSWORD: key.password,
       },
@@ -219,6 +248,7 @@ export class ResticRepositories implements RepositoryStore {
     yield* child.stdout;
     const { success, code } = await child.status;
     signal.throwIfAborted();
+    await storage.verify();
     if (!success) throw (await diagnosis).toError(code);
   }
 }

@@ -1,11 +1,11 @@
 /** The files of repositories, and their storage in a directory. */
 
-import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { writeDurableFile } from "../../../base/mod.ts";
+import type { KnownRepository } from "../backend.ts";
+import { type DiskIdentity, ignoreMissing } from "./disk_identity.ts";
 
 const READ_BYTES = 256 * 1024;
-const ID_FILE = "storage-id";
 
 /** A stored file. Paths are relative to the storage. */
 export interface StoredFile {
@@ -25,37 +25,48 @@ export interface FileContents {
   readonly body: ReadableStream<Uint8Array>;
 }
 
-/** A directory or bucket, with one repository under each top-level name. */
+/**
+ * A directory or bucket, with one repository under each top-level name. A file is reported as missing only if the
+ * storage itself has confirmed that, and any other failure throws. A `signal` ends the retries during an outage.
+ */
 export interface Storage {
-  /** The variables that restic needs to reach the storage. */
-  readonly environment: Readonly<Record<string, string>>;
-  /** Checks that the storage is usable, and returns its ID. */
-  open(): Promise<string>;
+  /** Whether restic can use the files directly. */
+  readonly isLocal: boolean;
+  /** Returns the ID that the storage should have, even if it is unusable now. */
+  identify(repositories: readonly KnownRepository[]): Promise<string>;
+  /** Throws if something else has taken the storage's place, such as the mount point of an unmounted disk. */
+  verify(): Promise<void>;
   /** Returns a repository's location in restic's notation. */
   locationOf(id: string): string;
   /** Lists the files below a directory, at any depth. */
-  list(directory: string): AsyncIterable<StoredFile>;
+  list(directory: string, signal?: AbortSignal): AsyncIterable<StoredFile>;
   /** Returns undefined if the file does not exist. */
-  read(path: string, range?: ByteRange): Promise<FileContents | undefined>;
+  read(path: string, range?: ByteRange, signal?: AbortSignal): Promise<FileContents | undefined>;
   /** Creates or replaces a file, atomically and durably. */
-  write(path: string, text: string): Promise<void>;
+  write(path: string, contents: string | ReadableStream<Uint8Array>, signal?: AbortSignal): Promise<void>;
+  /** Deletes a file. Idempotent. */
+  removeFile(path: string, signal?: AbortSignal): Promise<void>;
   /** Deletes a directory. Idempotent. */
   remove(directory: string): Promise<void>;
 }
 
-/** Storage on this server's disk. */
+/** Storage on this server's disk. Without an `identity`, as for an inbox, any disk will do. */
 export class DirectoryStorage implements Storage {
-  readonly environment = {};
+  readonly isLocal = true;
   readonly #root: string;
+  readonly #identity: DiskIdentity | undefined;
 
-  constructor(root: string) {
+  constructor(root: string, identity?: DiskIdentity) {
     this.#root = resolve(root);
+    this.#identity = identity;
   }
 
-  /** The ID is a file, so that it follows the directory to another server, and an unmounted disk is noticed. */
-  async open(): Promise<string> {
-    if (!existsSync(this.locationOf(ID_FILE))) await this.write(ID_FILE, crypto.randomUUID());
-    return (await Deno.readTextFile(this.locationOf(ID_FILE))).trim();
+  identify(repositories: readonly KnownRepository[]): Promise<string> {
+    return this.#identity!.identify(repositories);
+  }
+
+  async verify(): Promise<void> {
+    await this.#identity?.verify();
   }
 
   locationOf(path: string): string {
@@ -63,10 +74,16 @@ export class DirectoryStorage implements Storage {
   }
 
   async *list(directory: string): AsyncGenerator<StoredFile> {
+    await this.verify();
+    yield* this.#walk(directory);
+    await this.verify();
+  }
+
+  async *#walk(directory: string): AsyncGenerator<StoredFile> {
     const entries = await Array.fromAsync(Deno.readDir(this.locationOf(directory))).catch(ignoreMissing);
     for (const { name, isDirectory } of entries ?? []) {
       const path = `${directory}/${name}`;
-      if (isDirectory) yield* this.list(path);
+      if (isDirectory) yield* this.#walk(path);
       else {
         const info = await Deno.stat(this.locationOf(path)).catch(ignoreMissing);
         if (info !== undefined) yield { path, size: info.size };
@@ -76,17 +93,24 @@ export class DirectoryStorage implements Storage {
 
   async read(path: string, { start, end }: ByteRange = { start: 0, end: Infinity }): Promise<FileContents | undefined> {
     const info = await Deno.stat(this.locationOf(path)).catch(ignoreMissing);
-    if (info === undefined) return undefined;
+    if (info === undefined) return await this.verify().then(() => undefined);
     const length = Math.max(0, Math.min(end, info.size) - start);
     return { length, body: ReadableStream.from(readRange(this.locationOf(path), start, length)) };
   }
 
   async write(path: string, contents: string | ReadableStream<Uint8Array>): Promise<void> {
+    await this.verify();
     await Deno.mkdir(dirname(this.locationOf(path)), { recursive: true, mode: 0o700 });
     await writeDurableFile(this.locationOf(path), contents);
+    await this.verify();
+  }
+
+  removeFile(path: string): Promise<void> {
+    return this.remove(path);
   }
 
   async remove(path: string): Promise<void> {
+    await this.verify();
     await Deno.remove(this.locationOf(path), { recursive: true }).catch(ignoreMissing);
   }
 }
@@ -101,8 +125,4 @@ async function* readRange(path: string, start: number, length: number): AsyncGen
     left -= count;
     yield buffer.subarray(0, count);
   }
-}
-
-function ignoreMissing(error: unknown): undefined {
-  if (!(error instanceof Deno.errors.NotFound)) throw error;
 }

@@ -20,6 +20,8 @@ import type { StoredRepository } from "./stored_repository.ts";
 
 const PRUNE_INTERVAL_MS = 86_400_000;
 const CHECK_INTERVAL_MS = 7 * 86_400_000;
+/** The interval between checks of a damaged repository, which may have been repaired. A restart also checks it. */
+const RECHECK_INTERVAL_MS = 86_400_000;
 /** The share of the data that a routine check reads. */
 const CHECK_PERCENT = 10;
 
@@ -47,22 +49,34 @@ export async function maintain(deps: MaintenanceDeps, repository: StoredReposito
   }
   if (orphaned_ms !== catalog.orphaned_ms) await repository.writeCatalog({ ...catalog, orphaned_ms });
   const isDue = (lastMs: number, intervalMs: number) => Math.abs(node.agreedWallMs() - lastMs) >= intervalMs;
-  if (isDue(catalog.checked_at_ms, CHECK_INTERVAL_MS)) {
-    await check(deps, repository, repository.record.damage ? 100 : CHECK_PERCENT);
+  const { damage, name } = repository.record;
+  if (
+    damage ? isDue(repository.damageFoundAtMs, RECHECK_INTERVAL_MS) : isDue(catalog.checked_at_ms, CHECK_INTERVAL_MS)
+  ) {
+    await check(deps, repository, damage ? 100 : CHECK_PERCENT).catch((error) =>
+      deps.log.warn("Cannot check a snapshot repository", { name, repository: repository.id, error: String(error) })
+    );
   }
   if (isDue(catalog.pruned_at_ms, PRUNE_INTERVAL_MS)) {
     await repository.lock.deleteUnlessBeingRead(() => prune(deps, repository));
   }
 }
 
-/** Checks a percentage of a repository's data, and records whether it is damaged. */
+/**
+ * Checks a percentage of a repository's data, and records whether it is damaged. If the storage cannot be read, it
+ * throws and records nothing, so the check stays due.
+ */
 export async function check(deps: MaintenanceDeps, repository: StoredRepository, percent: number): Promise<void> {
+  const { node, store, log } = deps;
   try {
-    await repository.writeCatalog({ ...await repository.readCatalog(), checked_at_ms: deps.node.agreedWallMs() });
-    await deps.store.check(repository.key, percent);
-    await repository.update({ damage: "" });
+    await store.check(repository.key, percent);
+    const catalog = await repository.readCatalog(), { name, location, damage } = repository.record;
+    await repository.update({ damage: "", is_discarded: false });
+    if (damage) log.info("A snapshot repository has passed its check, and is used again", { name, location });
+    await repository.writeCatalog({ ...catalog, checked_at_ms: node.agreedWallMs() });
   } catch (error) {
     await recordDamage(deps, repository, error);
+    repository.damageFoundAtMs = node.agreedWallMs();
   }
 }
 

@@ -1,20 +1,22 @@
 /** The snapshot server: the member that stores repositories. */
 
-import { type Clock, type Entropy, Mutex, WorkQueue } from "../../../base/mod.ts";
+import { type CancelTimer, type Entropy, Mutex, withTimeout, WorkQueue } from "../../../base/mod.ts";
 import { closeStream, StreamError, writeAll } from "../../../channels/mod.ts";
 import type { LinkChannel } from "../../../cluster/links/mod.ts";
 import { RECORD_ID_ENTROPY_BYTES, recordId } from "../../../cluster/records/mod.ts";
 import { repositoriesWithoutBackup } from "../password_backups.ts";
-import { type AccessGrant, type StoreRequest, UPLOAD_DISCARDED } from "../protocol.ts";
+import { type AccessGrant, type CatalogEntry, type StoreRequest, UPLOAD_DISCARDED } from "../protocol.ts";
 import { listRepositories, type Repository, REPOSITORY_KIND, storageServers } from "../repository.ts";
 import { Capacity, type SizeLimits } from "./capacity.ts";
 import { check, maintain, type MaintenanceDeps, recordDamage } from "./maintenance.ts";
+import { StorageMonitor, type StorageMonitorDeps } from "./storage_monitor.ts";
 import { StoredRepository, type StoredRepositoryDeps } from "./stored_repository.ts";
 
 const MAINTENANCE_INTERVAL_MS = 3_600_000;
 /** Lets a starting server catch up with its peers first. */
 const FIRST_MAINTENANCE_DELAY_MS = 15_000;
-const OPEN_RETRY_MS = 30_000;
+/** How long a listing of snapshots waits for the storage. The member that asks gives up after eight seconds. */
+const CATALOG_TIMEOUT_MS = 6_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 const PASSWORD_BYTES = 32;
 /** Maximum number of snapshots per repository, so that a catalog fits into one link message. */
@@ -23,16 +25,11 @@ const ENTRIES_MAX = 2_000;
 const BROWSERS_MAX = 16;
 /** Maximum number of repositories in maintenance at a time, so that one long check does not stop all pruning. */
 const MAINTENANCE_CONCURRENCY = 2;
-const OPEN = "open", MAINTAIN = "maintain";
 
 /** Dependencies of {@link SnapshotServer}. */
-export interface SnapshotServerDeps extends MaintenanceDeps, StoredRepositoryDeps {
-  readonly nodeId: string;
+export interface SnapshotServerDeps extends MaintenanceDeps, StoredRepositoryDeps, StorageMonitorDeps {
   readonly config: MaintenanceDeps["config"] & SizeLimits;
-  readonly clock: Clock;
   readonly entropy: Entropy;
-  /** Announces the storage to the cluster, once it is usable. */
-  readonly announceStorage: (storageId: string) => void;
 }
 
 type Incoming = LinkChannel<StoreRequest>;
@@ -42,8 +39,7 @@ export class SnapshotServer {
   readonly #deps: SnapshotServerDeps;
   readonly #repositories = new Map<string, StoredRepository>();
   readonly #capacity: Capacity;
-  /** Runs the two periodic tasks, `OPEN` and `MAINTAIN`. */
-  readonly #queue: WorkQueue;
+  readonly #monitor: StorageMonitor;
   /** The IDs of the repositories that are due for maintenance. */
   readonly #maintenance: WorkQueue;
   /** The running time of this server that each repository's next maintenance has to account for. */
@@ -55,7 +51,7 @@ export class SnapshotServer {
    * that time, because an untrusted worker could otherwise cause endless checks.
    */
   readonly #suspected = new Map<string, "unchecked" | "checked">();
-  #storageId: string | undefined;
+  #cancelMaintenance: CancelTimer = () => {};
   #maintainedMs: number;
   #browsers = 0;
 
@@ -63,12 +59,7 @@ export class SnapshotServer {
     const { clock, config, log } = this.#deps = deps;
     this.#maintainedMs = clock.monotonicMs();
     this.#capacity = new Capacity(config, () => this.#owned().reduce((sum, { bytes }) => sum + bytes, 0));
-    this.#queue = new WorkQueue({
-      clock,
-      concurrency: 1,
-      work: (key) => key === OPEN ? this.#open() : Promise.resolve(this.#scheduleMaintenance()),
-      onError: (error, task) => log.error("Cannot use the snapshot storage", { task, error: String(error) }),
-    });
+    this.#monitor = new StorageMonitor(deps, () => this.#maintainAfter(FIRST_MAINTENANCE_DELAY_MS));
     this.#maintenance = new WorkQueue({
       clock,
       concurrency: MAINTENANCE_CONCURRENCY,
@@ -81,47 +72,69 @@ export class SnapshotServer {
   }
 
   start(): void {
-    this.#queue.add(OPEN);
+    this.#monitor.testWrite();
   }
 
   async close(): Promise<void> {
     this.#closing.abort(new StreamError("unreachable", "The snapshot server is shutting down"));
-    await Promise.all([this.#queue.close(CLOSE_TIMEOUT_MS), this.#maintenance.close(CLOSE_TIMEOUT_MS)]);
+    this.#cancelMaintenance();
+    await Promise.all([this.#monitor.close(), this.#maintenance.close(CLOSE_TIMEOUT_MS)]);
   }
 
   /** Handles a request of a member, which has authorized its user. */
   async handle(incoming: Incoming): Promise<void> {
     const { request } = incoming, { store } = this.#deps;
-    if (this.#storageId === undefined) throw new StreamError("unreachable", "The snapshot storage is not ready");
+    const { storageId, error } = this.#monitor;
+    if (storageId === undefined) throw new StreamError("unreachable", error || "The snapshot storage is not ready");
     const signal = cancellationOf(incoming);
-    if (request.op === "upload") return await this.#upload(request, incoming, signal);
+    if (request.op === "upload") return await this.#monitored(this.#upload(request, incoming, signal));
     const repository = this.#repository(request.repositoryId), { id } = repository;
     const respond = (response?: unknown) => closeStream(incoming.accept(response));
     switch (request.op) {
       case "admit":
-        return await respond(await this.#admitUpload(repository, request, signal));
+        return await respond(await this.#monitored(this.#admitUpload(repository, request, signal)));
       case "catalog":
-        return await respond((await repository.readCatalog()).entries);
+        return await respond(await this.#listEntries(repository, signal));
       case "suspect":
         return await respond(await this.#suspect(repository));
       case "read":
         return await repository.lock.read(signal, () => store.serve(id, incoming.accept(grantOf(repository))));
       case "list":
-        return await this.#browse(repository, signal, async () => respond(await store.list(repository.key, request)));
+        return await this.#browse(
+          repository,
+          signal,
+          async () => respond(await store.list(repository.key, request, signal)),
+        );
       case "dump":
         return await this.#browse(
           repository,
           signal,
-          () => writeAll(incoming.accept(), store.dump(repository.key, request)),
+          () => writeAll(incoming.accept(), store.dump(repository.key, request, signal)),
         );
     }
   }
 
+  /** Has the storage tested if a write fails, so that operators see the problem at once. */
+  #monitored(write: Promise<void>): Promise<void> {
+    return write.catch((error) => {
+      if (!(error instanceof StreamError)) this.#monitor.testWrite();
+      throw error;
+    });
+  }
+
+  /** While the storage does not respond, uses the last known catalog, so that a restore can begin and wait for it. */
+  async #listEntries(repository: StoredRepository, signal: AbortSignal): Promise<readonly CatalogEntry[]> {
+    const catalog = await withTimeout(this.#deps.clock, CATALOG_TIMEOUT_MS, repository.readCatalog(signal)) ??
+      repository.lastCatalog;
+    if (catalog) return catalog.entries;
+    throw new StreamError("unreachable", this.#monitor.error || "The snapshot storage is not responding");
+  }
+
   async #upload(request: StoreRequest<"upload">, incoming: Incoming, signal: AbortSignal): Promise<void> {
     const { store } = this.#deps;
-    const repository = await this.#find(request) ?? await this.#findOrCreate(request, signal);
+    const repository = await this.#find(request, signal) ?? await this.#findOrCreate(request, signal);
     await repository.lock.upload(signal, async () => {
-      const { entries } = await repository.readCatalog();
+      const { entries } = await repository.readCatalog(signal);
       if (entries.length >= ENTRIES_MAX) {
         throw new StreamError("limit", `The space has ${ENTRIES_MAX} snapshots. Wait until older ones are pruned`);
       }
@@ -137,15 +150,19 @@ export class SnapshotServer {
   /** Searches again under a lock, so that two spaces with one home volume do not both create its repository. */
   async #findOrCreate(request: StoreRequest<"upload">, signal: AbortSignal): Promise<StoredRepository> {
     using _lock = await this.#creation.lock(signal);
-    return await this.#find(request) ?? await this.#create(request);
+    return await this.#find(request, signal) ?? await this.#create(request, signal);
   }
 
-  async #find({ subjects, userId }: StoreRequest<"upload">): Promise<StoredRepository | undefined> {
-    for (const { id, subject, user_id, damage } of this.#owned()) {
+  async #find(
+    { subjects, userId }: StoreRequest<"upload">,
+    signal: AbortSignal,
+  ): Promise<StoredRepository | undefined> {
+    // A subject has several intact repositories once a damaged one has been repaired. The newest is continued.
+    for (const { id, subject, user_id, damage } of this.#owned().sort((a, b) => b.saved_at_ms - a.saved_at_ms)) {
       if (!subjects.includes(subject) || user_id !== userId || damage !== "") continue;
       const repository = this.#repository(id);
       await repository.update({ server_id: this.#deps.nodeId, location: this.#deps.store.locationOf(id) });
-      if (await repository.readCatalog().catch((error) => recordDamage(this.#deps, repository, error))) {
+      if (await repository.readCatalog(signal).catch((error) => recordDamage(this.#deps, repository, error))) {
         return repository;
       }
     }
@@ -154,16 +171,18 @@ export class SnapshotServer {
   /**
    * Creates a repository. Its record is written last, so that a crash leaves at most an empty repository without one.
    */
-  async #create({ subjects: [subject], userId, name }: StoreRequest<"upload">): Promise<StoredRepository> {
+  async #create(
+    { subjects: [subject], userId, name }: StoreRequest<"upload">,
+    signal: AbortSignal,
+  ): Promise<StoredRepository> {
     const { node, nodeId, store, sealer, clock, entropy } = this.#deps;
     const id = recordId(clock.wallMs(), entropy(RECORD_ID_ENTROPY_BYTES)), password = entropy(PASSWORD_BYTES).toHex();
     const nowMs = node.agreedWallMs();
     const sealedPassword = sealer.seal(password); // Fails with the wrong server.encrypt, before anything is created.
-    await store.open(); // Fails promptly if the storage is down, where restic would keep retrying.
-    await store.create({ id, password });
+    await store.create({ id, password }, signal);
     await new StoredRepository(this.#deps, id)
       .writeCatalog({ entries: [], expired_ids: [], pruned_at_ms: nowMs, checked_at_ms: nowMs, orphaned_ms: 0 });
-    const location = { server_id: nodeId, storage_id: this.#storageId!, location: store.locationOf(id) };
+    const location = { server_id: nodeId, storage_id: this.#monitor.storageId!, location: store.locationOf(id) };
     const fields = { ...location, subject, name, user_id: userId, password: sealedPassword };
     const { kind } = await node.write([{ op: "create", kind: REPOSITORY_KIND, id, fields }]);
     if (kind !== "committed") throw new Error(`Cannot record the snapshot repository of "${name}": ${kind}`);
@@ -212,17 +231,15 @@ export class SnapshotServer {
     this.#maintenance.add(id);
   }
 
-  async #open(): Promise<void> {
-    this.#queue.addAfter(OPEN, OPEN_RETRY_MS);
-    this.#storageId = await this.#deps.store.open();
-    this.#queue.cancel(OPEN);
-    this.#deps.announceStorage(this.#storageId);
-    this.#queue.addAfter(MAINTAIN, FIRST_MAINTENANCE_DELAY_MS);
+  #maintainAfter(delayMs: number): void {
+    this.#cancelMaintenance();
+    if (this.#closing.signal.aborted) return;
+    this.#cancelMaintenance = this.#deps.clock.after(delayMs, () => this.#scheduleMaintenance());
   }
 
   #scheduleMaintenance(): void {
     const { node, clock, log } = this.#deps;
-    this.#queue.addAfter(MAINTAIN, MAINTENANCE_INTERVAL_MS);
+    this.#maintainAfter(MAINTENANCE_INTERVAL_MS);
     const elapsedMs = clock.monotonicMs() - this.#maintainedMs;
     this.#maintainedMs += elapsedMs;
     for (const [id, state] of this.#suspected) if (state === "checked") this.#suspected.delete(id);
@@ -258,15 +275,15 @@ export class SnapshotServer {
     const { node, nodeId } = this.#deps, servers = storageServers(node), { members } = node.status();
     // The repositories of a removed member pass to the server with the lowest ID among those that reach the same
     // storage.
-    const isSuccessor = servers.every(({ id, storageId }) => storageId !== this.#storageId || id >= nodeId);
+    const isSuccessor = servers.every(({ id, storageId }) => storageId !== this.#monitor.storageId || id >= nodeId);
     return listRepositories(node).filter(({ storage_id, server_id }) =>
-      storage_id === this.#storageId &&
+      storage_id === this.#monitor.storageId &&
       (server_id === nodeId || (isSuccessor && !members.some(({ id }) => id === server_id)))
     );
   }
 
   #repository(id: string): StoredRepository {
-    if (this.#deps.node.get(REPOSITORY_KIND, id)?.fields.storage_id !== this.#storageId) {
+    if (this.#deps.node.get(REPOSITORY_KIND, id)?.fields.storage_id !== this.#monitor.storageId) {
       throw new StreamError("unreachable", `The snapshot server does not have repository ${id}`);
     }
     const repository = this.#repositories.get(id) ?? new StoredRepository(this.#deps, id);

@@ -37,6 +37,10 @@ export interface StoredRepositoryDeps {
 export class StoredRepository {
   readonly id: string;
   readonly lock: RepositoryLock;
+  /** The catalog as this process last read or wrote it. */
+  lastCatalog: Catalog | undefined;
+  /** When a check by this process last found damage, by the cluster's clock. */
+  damageFoundAtMs = 0;
   readonly #deps: StoredRepositoryDeps;
 
   constructor(deps: StoredRepositoryDeps, id: string) {
@@ -63,16 +67,17 @@ export class StoredRepository {
   }
 
   /** @throws {StreamError} `damaged` if the catalog is missing or malformed */
-  async readCatalog(): Promise<Catalog> {
-    const text = await this.#deps.store.readCatalog(this.id);
+  async readCatalog(signal?: AbortSignal): Promise<Catalog> {
+    const text = await this.#deps.store.readCatalog(this.id, signal);
     try {
-      return Catalog.parse(JSON.parse(text ?? ""));
+      return this.lastCatalog = Catalog.parse(JSON.parse(text ?? ""));
     } catch {
       throw damagedError(`its list of snapshots is ${text === undefined ? "missing" : "malformed"}`);
     }
   }
 
-  writeCatalog(catalog: Catalog): Promise<void> {
-    return this.#deps.store.writeCatalog(this.id, JSON.stringify(catalog));
+  async writeCatalog(catalog: Catalog): Promise<void> {
+    await this.#deps.store.writeCatalog(this.id, JSON.stringify(catalog));
+    this.lastCatalog = catalog;
   }
 }
