@@ -112,7 +112,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
   const isMember = (serverId: string) => node.status().members.some(({ id }) => id === serverId);
   const drivers: DriverRegistry = new DriverRegistry({
     drivers: [
-      ...dockerDrivers(deps.engines, { serverId: nodeId, isMember, network: deps.network }),
+      ...dockerDrivers(deps.engines, { serverId: nodeId, isMember, network: deps.network, log }),
       ...deps.schedulers,
     ],
     clock,

@@ -80,7 +80,8 @@ export class DiskMonitor {
   async #check(): Promise<void> {
     const { dataDir, drivers, measure } = this.#deps, keptShare = this.#keptShare;
     this.#keptShare = KEPT_SHARES.idle;
-    const paths = [dataDir, ...drivers.available.flatMap(({ storageDirectory }) => storageDirectory ?? [])];
+    const paths = [dataDir, ...drivers.available.flatMap((driver) => [driver.storageDirectory, driver.layerDirectory])]
+      .filter((path) => path !== undefined);
     const disks = await Promise.all(paths.map(async (path) => ({ path, usage: await measure(path) })));
     this.#report(disks.find(({ path, usage }) => usage && this.#isFull(path, usage)));
     const [{ usage }] = disks;

@@ -33,6 +33,10 @@ export interface Driver {
   readonly capabilities: DriverCapabilities;
   /** The directory with the runtime's containers and volumes, if the last probe found it on this machine. */
   readonly storageDirectory?: string;
+  /** The directory with images and containers' own files, if they are not in `storageDirectory`. */
+  readonly layerDirectory?: string;
+  /** If the runtime lacks some user and group IDs, a sentence that names those it has and how to get more. */
+  readonly idRange?: string;
   /** Checks that the runtime is usable. Throws with the reason if it is not. */
   probe(): Promise<void>;
   /** Lists the instances of one space, or of all spaces in a single request. */

@@ -1,8 +1,12 @@
 #!/bin/sh
 # Usage: chown_volumes.sh OWNER DIRECTORY...
-# Gives empty directories to the owner. A directory with a trailing slash need not be empty.
+# Gives root's empty directories to the owner, and prints those that belong to root afterwards. A directory with a
+# trailing slash need not be empty.
 
 owner=$1; shift
 for dir; do
-  [ -O "$dir" ] && { [ "$dir" != "${dir%/}" ] || [ -z "$(ls -A "$dir")" ]; } && chown -h "$owner" "${dir%/}"
+  [ -O "$dir" ] || continue
+  [ "$dir" != "${dir%/}" ] || { files=$(ls -A "$dir") && [ -z "$files" ]; } || continue
+  chown -h "$owner" "${dir%/}"
+  if [ -O "$dir" ]; then printf '%s\n' "$dir"; fi
 done

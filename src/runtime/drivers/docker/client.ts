@@ -16,7 +16,11 @@ const API_MINOR_MAX = 44;
 /** Podman's native API has its own version numbers. */
 const LIBPOD_PREFIX = "/v4.0.0";
 
-const VERSION = z.object({ ApiVersion: z.string(), MinAPIVersion: z.string().optional() });
+const VERSION = z.object({
+  Version: z.string().default(""),
+  ApiVersion: z.string(),
+  MinAPIVersion: z.string().optional(),
+});
 const ERROR_BODY = z.object({ message: z.string() });
 
 /** One request to an engine. */
@@ -26,6 +30,8 @@ export interface Call {
   readonly method?: "GET" | "HEAD" | "POST" | "PUT" | "DELETE";
   /** Relative to the API version prefix. */
   readonly path: string;
+  /** Omits the prefix, so that the engine responds in its newest API version. */
+  readonly isUnversioned?: boolean;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   /** A stream is sent as it is, anything else as JSON. */
@@ -47,9 +53,18 @@ export async function ignoreStatus<T>(statuses: readonly number[], task: Promise
   }
 }
 
+/** Compares engine versions, such as "4.9.4-rhel" and "4.6". */
+export function isAtLeast(version: string, minimum: string): boolean {
+  return version.localeCompare(minimum, "en", { numeric: true }) >= 0;
+}
+
 /** An HTTP client for Docker's API. All methods fail with {@link DriverError}. */
 export class EngineClient implements Disposable {
   readonly name: EngineName;
+  /** The engine's version, or "" before its first response. */
+  version = "";
+  /** A copy of `EngineInfo.idRange`, so set only for rootless Podman. It is added to the errors that it explains. */
+  idRange: string | undefined;
   readonly #findEndpoints: () => readonly Endpoint[];
   /** The endpoint being tried, or in use. */
   #current: { readonly endpoint: Endpoint; readonly address: EngineAddress } | undefined;
@@ -204,24 +219,25 @@ export class EngineClient implements Disposable {
     }
   }
 
-  async #path({ path, query = {} }: Call): Promise<string> {
+  async #path({ path, query = {}, isUnversioned }: Call): Promise<string> {
     this.#prefix ??= this.#connect().catch((error) => {
       this.#prefix = undefined;
       throw error;
     });
     const search = new URLSearchParams(query).toString();
-    const prefix = await this.#prefix;
+    const negotiated = await this.#prefix, prefix = isUnversioned ? "" : negotiated;
     return `${path.startsWith("/libpod/") ? LIBPOD_PREFIX : prefix}${path}${search === "" ? "" : `?${search}`}`;
   }
 
   /** Negotiates the API version. Docker 29 rejects versions before 1.44, and old engines reject newer ones. */
   async #negotiateVersion(): Promise<string> {
     const call = { operation: "report its version", path: "/version", timeoutMs: VERSION_MS_MAX };
-    const { ApiVersion, MinAPIVersion = "" } = this.parse(
+    const { Version, ApiVersion, MinAPIVersion = "" } = this.parse(
       VERSION,
       await this.#exchange(call.path, call, textOf),
       call,
     );
+    this.version = Version;
     const minor = (version: string) => Number(/^1\.(\d+)$/.exec(version)?.[1] ?? 0);
     return `/v1.${Math.max(minor(MinAPIVersion), Math.min(minor(ApiVersion) || API_MINOR_MAX, API_MINOR_MAX))}`;
   }
@@ -262,7 +278,8 @@ export class EngineClient implements Disposable {
     } catch {
       // A proxy in between may respond with text or HTML.
     }
-    return new ResponseError(status, { subject: `${DRIVER_TITLES[this.name]} cannot ${call.operation}`, reason });
+    const subject = `${DRIVER_TITLES[this.name]} cannot ${call.operation}`;
+    return new ResponseError(status, { subject, reason, idRange: this.idRange });
   }
 
   #failure(call: Call, error: unknown): DriverError {

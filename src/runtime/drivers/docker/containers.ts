@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { z } from "zod";
 import type { ContainerSpec, PublishedPort } from "../container_spec.ts";
-import { type EngineClient, ignoreStatus } from "./client.ts";
+import { type EngineClient, ignoreStatus, isAtLeast } from "./client.ts";
 import { createBody } from "./create_body.ts";
 import type { Container, ContainerDetails, CreateSettings, Engine } from "./engine.ts";
 import { localName } from "./images.ts";
@@ -10,7 +10,9 @@ import { localName } from "./images.ts";
 const STOP_MS_MAX = 60_000;
 
 const LABELS = z.record(z.string(), z.string()).nullish().transform((labels) => labels ?? {});
-const MOUNTS = z.array(z.object({ Type: z.string(), Name: z.string().nullish(), Destination: z.string() })).nullish();
+const MOUNTS = z.array(
+  z.object({ Type: z.string(), Name: z.string().nullish(), Destination: z.string(), RW: z.boolean().optional() }),
+).nullish();
 const PORT = z.object({
   IP: z.string().nullish(),
   PrivatePort: z.number(),
@@ -51,7 +53,12 @@ const INSPECTED = z.object({
     StartedAt: z.string().default(NEVER),
     OOMKilled: z.boolean().default(false),
   }),
-  Config: z.object({ Labels: LABELS, Cmd: z.array(z.string()).nullish(), User: z.string().default("") }),
+  Config: z.object({
+    Labels: LABELS,
+    Cmd: z.array(z.string()).nullish(),
+    User: z.string().default(""),
+    Image: z.string().optional(),
+  }),
   HostConfig: z.object({ NetworkMode: z.string().default(""), Memory: z.number().default(0) }).prefault({}),
   NetworkSettings: z.object({
     Ports: PORT_BINDINGS.nullish(),
@@ -142,14 +149,13 @@ export function containerCalls(client: EngineClient): ContainerCalls {
     },
 
     async remove(id, { keepVolumes = false } = {}) {
+      const operation = "remove the container", path = `/containers/${id}`;
+      if (client.name === "podman" && isAtLeast(client.version, "4")) {
+        // Podman would wait ten seconds for a container that ignores its stop signal. A stopped one rejects the kill.
+        await client.done({ operation, method: "POST", path: `${path}/kill` }).catch(() => {});
+      }
       const query = { force: "true", v: String(!keepVolumes) };
-      const call = {
-        operation: "remove the container",
-        method: "DELETE",
-        path: `/containers/${id}`,
-        query,
-      } as const;
-      await ignoreStatus([404], client.done(call));
+      await ignoreStatus([404], client.done({ operation, method: "DELETE", path, query }));
       stopped.delete(id);
     },
   };
@@ -173,7 +179,9 @@ async function inspectContainer(client: EngineClient, id: string): Promise<Conta
     ports: state === "running" ? publishedPorts(found.NetworkSettings?.Ports ?? []) : [],
     user: found.Config.User,
     program: found.Config.Cmd?.[0] ?? "",
+    readOnlyTargets: found.Mounts?.filter(({ RW }) => RW === false).map(({ Destination }) => Destination),
     imageId: found.Image,
+    imageName: found.Config.Image,
     networkMode: found.HostConfig.NetworkMode,
     networks: Object.entries(found.NetworkSettings?.Networks ?? {}).map(([name, { NetworkID, Aliases }]) => ({
       id: NetworkID,

@@ -1,3 +1,4 @@
+import type { Logger } from "../../../base/mod.ts";
 import { type JobContainer, type JobService, servicePath } from "../../../model/templates/mod.ts";
 import { withDefaultLimits } from "../default_limits.ts";
 import {
@@ -26,7 +27,7 @@ import { checkPodmanSupport, resolveHostGateway } from "./podman_job.ts";
 import { ServiceContainers, serviceLabels, toInstances } from "./services.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
 import { type NetworkSettings, UserNetworks } from "./user_networks.ts";
-import { resolveUser, withOwnedVolumes } from "./volume_owner.ts";
+import { protectOwners, resolveUser, withOwnedVolumes } from "./volume_owner.ts";
 import { DockerVolumes } from "./volume_store.ts";
 import { containerJobOf, exitReason, pullImage, uncoveredVolumes, workloadLabels } from "./workload.ts";
 import { isRunner, UNSUPPORTED_HOST_EXIT_CODE } from "./runner/container.ts";
@@ -47,6 +48,7 @@ export interface DockerDriverDeps extends Ownership {
   readonly aliasOf?: Engine;
   /** Without it, containers share the engine's default network. */
   readonly network?: NetworkSettings;
+  readonly log?: Logger;
 }
 
 /** Runs each space as a container in Docker, or in Podman through the same API. */
@@ -56,6 +58,10 @@ export class DockerDriver implements Driver {
   readonly files: DriverFiles;
   readonly volumes: DockerVolumes;
   storageDirectory: string | undefined;
+  layerDirectory: string | undefined;
+  idRange: string | undefined;
+  /** The limits that the last warning named. */
+  #ignoredLimits = "";
   readonly #deps: DockerDriverDeps;
   readonly #engine: Engine;
   readonly #services: ServiceContainers;
@@ -80,11 +86,22 @@ export class DockerDriver implements Driver {
   }
 
   async probe(): Promise<void> {
-    const { identity, storage } = await this.#engine.info();
+    const { identity, storage, idRange, ignoredLimits = [] } = await this.#engine.info();
     this.storageDirectory = storage?.isLocal ? storage.directory : undefined;
+    this.layerDirectory = storage?.isLocal ? storage.layerDirectory : undefined;
+    this.idRange = idRange;
     if (identity !== "" && (await this.#deps.aliasOf?.info().catch(() => undefined))?.identity === identity) {
       throw new DriverError("rejected", "Docker's address leads to Podman, which is already in use");
     }
+    const limits = ignoredLimits.join(", ");
+    if (limits !== "" && limits !== this.#ignoredLimits) {
+      this.#deps.log?.warn("The container engine ignores resource limits, so one space can exhaust this host", {
+        driver: this.name,
+        limits,
+        remedy: "Enable these cgroup controllers. A rootless engine needs cgroup v2, with the controllers delegated",
+      });
+    }
+    this.#ignoredLimits = limits;
   }
 
   async instances(spaceId?: string): Promise<Instance[]> {
@@ -207,6 +224,7 @@ export class DockerDriver implements Driver {
   /** Falls back to the archive API, which loses the owners, if the image has no `tar`. */
   async #readWithOwners({ id }: InstanceRef, { name, target }: MountedVolume): Promise<ReadableStream<Uint8Array>> {
     const image = (await this.#engine.container(id))?.imageId ?? "";
+    await protectOwners(this.#engine, [name]);
     try {
       return await this.#engine.readVolume({ name, image, signal: new AbortController().signal });
     } catch (error) {

@@ -12,8 +12,18 @@ export interface EngineInfo {
   readonly memoryBytes: number;
   /** Host name and data directory, which reveal two addresses of one engine. "" if unknown. */
   readonly identity: string;
-  /** Its data directory, and whether that is on this machine. */
-  readonly storage?: { readonly directory: string; readonly isLocal: boolean };
+  readonly storage?: {
+    /** Its data directory, which holds the volumes. */
+    readonly directory: string;
+    /** The directory with images and containers' own files, if it is another one. */
+    readonly layerDirectory?: string;
+    /** The directories are on this machine. */
+    readonly isLocal: boolean;
+  };
+  /** The job keys whose limits the engine does not enforce, such as `memory`. */
+  readonly ignoredLimits?: readonly string[];
+  /** For rootless Podman, a sentence that names the user and group IDs that its containers can use. */
+  readonly idRange?: string;
 }
 
 /** A container as the engine lists it. */
@@ -44,6 +54,9 @@ export interface ContainerDetails extends Container {
   /** The first word of its command. */
   readonly program: string;
   readonly imageId: string;
+  /** The name by which it was created. With the containerd image store, the ID is gone once that name is rebuilt. */
+  readonly imageName?: string;
+  readonly readOnlyTargets?: readonly string[];
   /** The mount points of host directories. */
   readonly bindTargets: readonly string[];
   readonly networkMode: string;
@@ -85,6 +98,12 @@ export interface Volume {
   readonly labels: Readonly<Record<string, string>>;
 }
 
+/** Settings of a new volume. */
+export interface VolumeSettings {
+  /** The volume will receive a copy of another, so the engine must not derive its owner from an image. */
+  readonly isCopy?: boolean;
+}
+
 /** A notification that a container started, stopped or was removed. */
 export interface ContainerEvent {
   readonly containerId: string;
@@ -123,7 +142,9 @@ export interface Engine {
   installTool(id: string, tool: ToolArchive): Promise<void>;
   volumes(labels: Readonly<Record<string, string>>): Promise<Volume[]>;
   /** Leaves an existing volume unchanged. */
-  createVolume(volume: Volume): Promise<void>;
+  createVolume(volume: Volume, options?: VolumeSettings): Promise<void>;
+  /** Checks whether the next container to mount this volume would reset its owner if it is empty, as on Podman 5. */
+  resetsOwner?(name: string): Promise<boolean>;
   /** Deletes a volume and its contents. */
   removeVolume(name: string): Promise<void>;
   /** Archives a volume as tar. Entry names start with `volume/`. */

@@ -20,6 +20,10 @@ const PERMANENT = new RegExp(
   "i",
 );
 
+/** How Podman, runc and crun report a user or group ID that the user namespace of a rootless engine lacks. */
+const UNMAPPED_ID =
+  /insufficient UIDs|unmapped (user|group)|(chown|set(res)?[ug]id|setgroups|setup user).*invalid argument/is;
+
 /** Details that do not help users: IDs, paths on the host, and the layers that passed an error on. */
 const NOISE = new RegExp(
   [
@@ -35,8 +39,10 @@ const NOISE = new RegExp(
 export class ResponseError extends DriverError {
   readonly status: number;
 
-  constructor(status: number, { subject, reason }: { subject: string; reason: string }) {
-    super(kindOf(status, reason), `${subject}: ${sanitize(reason) || `status ${status}`}`);
+  constructor(status: number, { subject, reason, idRange }: { subject: string; reason: string; idRange?: string }) {
+    const message = `${subject}: ${sanitize(reason) || `status ${status}`}`;
+    const isUnmapped = idRange !== undefined && UNMAPPED_ID.test(reason);
+    super(isUnmapped ? "rejected" : kindOf(status, reason), isUnmapped ? `${message}. ${idRange}` : message);
     this.status = status;
   }
 }

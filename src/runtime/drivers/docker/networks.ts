@@ -1,12 +1,15 @@
 import { packTar } from "modern-tar";
 import { z } from "zod";
-import { type Call, type EngineClient, ignoreStatus } from "./client.ts";
+import { type Call, type EngineClient, ignoreStatus, isAtLeast } from "./client.ts";
 import type { Engine } from "./engine.ts";
 import { localName } from "./images.ts";
 
 /** Has one empty file as its program, so that no code can run with access to several users' networks. */
 export const PLACEHOLDER_IMAGE = "localhost/knot-placeholder";
 const PLACEHOLDER_PROGRAM = "placeholder";
+
+/** From this version of Podman, isolation can also keep out networks that are not isolated, such as the default one. */
+const STRICT_ISOLATION_VERSION = "4.6";
 
 const LISTED = z.array(z.object({
   Id: z.string(),
@@ -50,6 +53,17 @@ export function networkCalls(client: EngineClient): NetworkCalls {
     },
 
     async createNetwork({ name, subnet, labels }) {
+      const call = { operation: `create network "${name}"`, method: "POST" } as const;
+      if (client.name === "podman" && isAtLeast(client.version, STRICT_ISOLATION_VERSION)) {
+        // The Docker-compatible endpoint ignores the value of `isolate`.
+        const body = { name, labels, driver: "bridge", dns_enabled: true, subnets: [{ subnet }] };
+        const create = (isolate: string) =>
+          client.done({ ...call, path: "/libpod/networks/create", body: { ...body, options: { isolate } } });
+        // The CNI backend has no strict mode.
+        return await create("strict").catch((error) =>
+          /strict/.test(error.message) ? create("true") : Promise.reject(error)
+        );
+      }
       // Docker isolates bridge networks from each other by default.
       const Options = client.name === "podman" ? { isolate: "true" } : {};
       const body = {
@@ -60,7 +74,7 @@ export function networkCalls(client: EngineClient): NetworkCalls {
         Labels: labels,
         Options,
       };
-      await client.done({ operation: `create network "${name}"`, method: "POST", path: "/networks/create", body });
+      await client.done({ ...call, path: "/networks/create", body });
     },
 
     async holdNetwork(network, name) {

@@ -1,5 +1,6 @@
 import { PODMAN_UNSUPPORTED_KEYS } from "../../../model/templates/mod.ts";
 import { type ContainerJob, DriverError } from "../driver.ts";
+import { isAtLeast } from "./client.ts";
 import type { Engine } from "./engine.ts";
 
 const HOST_GATEWAY = /(?<=:)host-gateway$/;
@@ -20,7 +21,7 @@ export async function resolveHostGateway(
   network: string,
 ): Promise<readonly string[]> {
   if (engine.name !== "podman" || !hosts.some((entry) => HOST_GATEWAY.test(entry))) return hosts;
-  if ((await engine.info()).version.localeCompare(HOST_GATEWAY_VERSION, "en", { numeric: true }) >= 0) return hosts;
+  if (isAtLeast((await engine.info()).version, HOST_GATEWAY_VERSION)) return hosts;
   const networkName = ["", "bridge"].includes(network) ? "podman" : network;
   const { gateway = "127.0.0.1" } = (await engine.networks()).find(({ name }) => name === networkName) ?? {};
   return hosts.map((entry) => entry.replace(HOST_GATEWAY, gateway));

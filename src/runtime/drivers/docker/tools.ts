@@ -12,7 +12,11 @@ export const TOOLS_MOUNT: Mount = { source: TOOLS_VOLUME, target: "/.knot", mode
 /** The previous version stays, because an editor that was started before an upgrade still reads its files. */
 const VERSIONS_KEPT = 2;
 
-const INSPECTED = z.object({ Image: z.string(), Mounts: z.array(z.object({ Name: z.string().optional() })) });
+const INSPECTED = z.object({
+  Image: z.string(),
+  Config: z.object({ Image: z.string().optional() }).optional(),
+  Mounts: z.array(z.object({ Name: z.string().optional() })),
+});
 const CREATED = z.object({ Id: z.string() });
 
 /** Returns a function that makes a tool available in a container. */
@@ -29,7 +33,7 @@ export function toolInstaller(client: EngineClient): (containerId: string, tool:
     });
 
   return async (id, tool) => {
-    const { Image, Mounts } = await client.json(INSPECTED, {
+    const { Image, Config, Mounts } = await client.json(INSPECTED, {
       operation: "inspect a container",
       path: `/containers/${id}/json`,
     });
@@ -37,7 +41,12 @@ export function toolInstaller(client: EngineClient): (containerId: string, tool:
     if (!Mounts.some(({ Name }) => Name === TOOLS_MOUNT.source)) {
       return await files.writeFiles(id, "/", tool.pack(TOOLS_MOUNT.target.slice(1)));
     }
-    const done = installing.get(tool.marker) ?? fillVolume(Image, tool).finally(() => installing.delete(tool.marker));
+    // The containerd image store forgets an image's ID when its name is rebuilt, even while containers use it.
+    const install = () =>
+      fillVolume(Image, tool).catch((error) =>
+        Config?.Image && /no such image/i.test(error.message) ? fillVolume(Config.Image, tool) : Promise.reject(error)
+      );
+    const done = installing.get(tool.marker) ?? install().finally(() => installing.delete(tool.marker));
     installing.set(tool.marker, done);
     await done;
   };

@@ -1,5 +1,6 @@
 import { Mutex } from "../../../base/mod.ts";
 import { DriverError, type SpaceIdentity } from "../driver.ts";
+import { isAtLeast } from "./client.ts";
 import type { ContainerDetails, Engine } from "./engine.ts";
 import { LABELS } from "./labels.ts";
 import { freeSubnets } from "./subnets.ts";
@@ -58,7 +59,7 @@ export class UserNetworks {
    * default network. Returns undefined if its job names a network.
    */
   async attach(container: ContainerDetails, { userId, spaceName }: SpaceIdentity): Promise<NetworkLease | undefined> {
-    if (!this.#wantsPrivateNetwork(container)) return undefined;
+    if (!await this.#wantsPrivateNetwork(container)) return undefined;
     const lease = await this.acquire(userId);
     try {
       const alias = spaceName.toLowerCase();
@@ -92,9 +93,12 @@ export class UserNetworks {
   }
 
   /** Containers of knot 0.2 lack the label, and qualify if they use the engine's default network. */
-  #wantsPrivateNetwork({ labels, networkMode, networks }: ContainerDetails): boolean {
+  async #wantsPrivateNetwork({ labels, networkMode, networks }: ContainerDetails): Promise<boolean> {
     if (labels[LABELS.network] !== undefined) return labels[LABELS.network] === "private";
-    if (this.#engine.name === "docker") return ["", "default"].includes(networkMode);
+    // Podman and Docker 26.1 or later report the default mode as "bridge".
+    if (this.#engine.name === "docker" && !isAtLeast((await this.#engine.info()).version, "26.1")) {
+      return ["", "default"].includes(networkMode);
+    }
     return networkMode === "bridge" && networks.every(({ name }) => isImplicit(name));
   }
 

@@ -6,6 +6,7 @@ import { scriptOutput, scriptTest } from "../script.ts";
 import { type EngineClient, ignoreStatus } from "./client.ts";
 import type { Engine, HelperSpec } from "./engine.ts";
 import { commandCalls } from "./process.ts";
+import { withoutDevices } from "./without_devices.ts";
 
 const MOUNT_POINT = "/volume";
 /** Bounds the reading or writing of an archive, and the life of a helper whose server has crashed. */
@@ -48,7 +49,7 @@ export function volumeArchiveCalls(client: EngineClient): Pick<Engine, "readVolu
         method: "PUT",
         path: `/containers/${id}/archive`,
         query,
-        body: archive,
+        body: client.idRange === undefined ? archive : ReadableStream.from(withoutDevices(archive)),
         timeoutMs: ARCHIVE_TIMEOUT_MS,
         signal: spec.signal,
       });

@@ -4,6 +4,7 @@ import { runScript } from "../script.ts";
 import { TOOLS_MOUNT } from "./tools.ts";
 import type { Engine, HelperSpec } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
+import { protectOwners } from "./volume_owner.ts";
 import { containerJobOf, pullImage } from "./workload.ts";
 import { removeLeftovers, removeWorkers, startWorker, type WorkerNetworks } from "./workers.ts";
 
@@ -69,6 +70,7 @@ export class DockerVolumes implements DriverVolumes {
   }
 
   async read(volume: VolumeAccess): Promise<ReadableStream<Uint8Array>> {
+    await protectOwners(this.#engine, [volume.name]);
     return await this.#engine.readVolume(await this.#helperSpecOf(volume));
   }
 
@@ -76,7 +78,7 @@ export class DockerVolumes implements DriverVolumes {
     await this.#engine.createVolume({
       name: volume.name,
       labels: spaceLabels(this.#ownership, volume.workload.spaceId),
-    });
+    }, { isCopy: true });
     await this.#engine.writeVolume(await this.#helperSpecOf(volume), archive);
   }
 

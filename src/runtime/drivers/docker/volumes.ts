@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type EngineClient, ignoreStatus } from "./client.ts";
+import { type EngineClient, ignoreStatus, isAtLeast } from "./client.ts";
 import { labelFilter } from "./containers.ts";
 import type { Engine } from "./engine.ts";
 import { removeVolumeHelpers } from "./volume_archives.ts";
@@ -14,7 +14,11 @@ const SIZES = z.object({
   Volumes: z.array(z.object({ Name: z.string(), UsageData: z.object({ Size: z.number() }).nullish() })).nullish(),
 });
 
-type VolumeCalls = Pick<Engine, "volumes" | "createVolume" | "removeVolume" | "volumeSizes">;
+const PODMAN_VOLUME = z.object({ NeedsChown: z.boolean().optional() });
+/** Earlier versions of Podman set a volume's owner only at its first mount. */
+const RESETS_OWNER_VERSION = "5.1";
+
+type VolumeCalls = Pick<Engine, "volumes" | "createVolume" | "resetsOwner" | "removeVolume" | "volumeSizes">;
 
 /** Implements the engine's volume endpoints. */
 export function volumeCalls(client: EngineClient): VolumeCalls {
@@ -25,9 +29,17 @@ export function volumeCalls(client: EngineClient): VolumeCalls {
       return (Volumes ?? []).map(({ Name, Labels }) => ({ name: Name, labels: Labels ?? {} }));
     },
 
-    async createVolume({ name, labels }) {
-      const body = { Name: name, Labels: labels };
+    async createVolume({ name, labels }, { isCopy = false } = {}) {
+      // Podman never changes the owner of a volume that was created with one.
+      const DriverOpts = isCopy && client.name === "podman" ? { o: "uid=0,gid=0" } : undefined;
+      const body = { Name: name, Labels: labels, DriverOpts };
       await client.done({ operation: `create volume "${name}"`, method: "POST", path: "/volumes/create", body });
+    },
+
+    async resetsOwner(name) {
+      if (client.name !== "podman" || !isAtLeast(client.version, RESETS_OWNER_VERSION)) return false;
+      const call = { operation: `inspect volume "${name}"`, path: `/libpod/volumes/${encodeURIComponent(name)}/json` };
+      return (await ignoreStatus([404], client.json(PODMAN_VOLUME, call)))?.NeedsChown === true;
     },
 
     async removeVolume(name) {

@@ -11,6 +11,7 @@ import { TOOLS_MOUNT } from "./tools.ts";
 import type { UserNetworks } from "./user_networks.ts";
 import { containerJobOf, pullImage } from "./workload.ts";
 import { HELPER_LABEL } from "./volume_archives.ts";
+import { protectOwners } from "./volume_owner.ts";
 
 const WORKER_LABELS = { "knot.worker": "true" };
 /** A quarter of the default weight, so that reading in the background yields to the spaces. */
@@ -38,8 +39,9 @@ export async function startWorker(
   );
   if (missing) throw new DriverError("rejected", `Cannot read volume "${missing}": it does not exist`);
   for (const name of Object.values(spec.volumes).filter((name) => !existing.has(name))) {
-    await engine.createVolume({ name, labels: spaceLabels(ownership, spaceId) });
+    await engine.createVolume({ name, labels: spaceLabels(ownership, spaceId) }, { isCopy: true });
   }
+  await protectOwners(engine, job.container.mounts.map(({ source }) => source).filter((name) => existing.has(name)));
   const name = workerName(spec.purpose, spaceId);
   for (const other of await engine.containers(WORKER_LABELS)) if (other.name === name) await engine.remove(other.id);
   using lease = online && container.network === "" ? await networks?.acquire(workload.userId) : undefined;
