@@ -56,6 +56,23 @@ jobs:
           deno task demo --check --binary dist/knot --image debian:stable-slim | tee "$RUNNER_TEMP/demo.log"
           if grep "No space was started" "$RUNNER_TEMP/demo.log"; then exit 1; fi
 
+  current-docker:
+    # The other engine tests run on Debian's Docker 20.10. These start a private daemon of the runner's Docker.
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: denoland/setup-deno@v2
+        with:
+          deno-version: ${{ env.DENO_VERSION }}
+          cache: true
+      - run: sudo apt-get update && sudo apt-get install -y busybox-static
+      - run: dockerd --version
+      - name: Run the driver suite, the volume owners and the behavior of spaces
+        run: |
+          sudo -E "$(command -v deno)" test -A tests/engines/docker_test.ts
+          sudo -E "$(command -v deno)" test -A tests/spaces/space_behavior_test.ts --filter "on docker"
+
   windows-client:
     runs-on: windows-2025
     timeout-minutes: 20

@@ -88,7 +88,7 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
       `${name}.replaced-0a`,
       next,
     ]);
-    await assertDriverError(engine.rename(running, name), "transient", /in use/i);
+    await assertDriverError(engine.rename(running, name), "transient", /in use|UNIQUE/i);
   });
 
   test("lists the containers with all of the labels, with their exit codes", async ({ engine, spec, labels, name }) => {
@@ -232,7 +232,9 @@ export function testEngine(title: string, open: () => Promise<EngineFixture>): E
 
   test("reports a container's resource usage", async ({ engine, started }) => {
     const usage = await engine.usage(await started({ memoryBytes: 64 * 1024 ** 2 }));
-    assert.equal(usage.memoryLimitBytes, 64 * 1024 ** 2);
+    // An engine that ignores the limit says so, and knot does not report it as applied.
+    const isIgnored = (await engine.info()).ignoredLimits?.includes("memory");
+    assert.equal(usage.memoryLimitBytes, isIgnored ? 0 : 64 * 1024 ** 2);
     assert.ok(usage.cpuPercent >= 0 && usage.memoryBytes > 0, JSON.stringify(usage));
   });
 

@@ -1,22 +1,26 @@
 /** Tests that need a real engine, because they inspect a container from inside. */
 import assert from "node:assert/strict";
-import { DriverError, type EngineName, openEngine } from "../../src/runtime/drivers/mod.ts";
-import { type DriverTarget, testDriver } from "../conformance/driver_suite.ts";
+import { unpackTar } from "modern-tar";
+import { shell } from "../support/netns/shell.ts";
+import { DriverError, openEngine } from "../../src/runtime/drivers/mod.ts";
+import { testDriver } from "../conformance/driver_suite.ts";
 import { until } from "../../tools/local_cluster/deadline.ts";
 import { dockerDriver } from "../fakes/docker_driver.ts";
 import { assertDriverError, bytes, type EngineTest, outputOf, tarOf, testEngine } from "./engine_suite.ts";
-import { startEngine, TEST_IMAGE } from "../support/engines/real_engine.ts";
+import { type OwnerTarget, testOwners } from "./owner_suite.ts";
+import { type EngineVariant, startEngine, TEST_IMAGE } from "../support/engines/real_engine.ts";
 
 /** Exceeds the buffers between a command and the client. */
 const OUTPUT_BYTES = 50_000_000;
 
 /** Declares all tests for a private engine, which is started for them. */
-export function testRealEngine(name: EngineName): EngineTest {
-  let target: DriverTarget;
+export function testRealEngine(name: EngineVariant): EngineTest {
+  let target: OwnerTarget;
   const test = testEngine(name, async () => {
     const server = await startEngine(name);
     const engine = openEngine(server);
-    target = { driver: dockerDriver(engine), image: TEST_IMAGE };
+    await engine.info(); // As the driver's probe does before anything else.
+    target = { driver: dockerDriver(engine), image: TEST_IMAGE, engine, real: server };
     return {
       engine,
       image: TEST_IMAGE,
@@ -29,6 +33,28 @@ export function testRealEngine(name: EngineName): EngineTest {
   });
 
   testDriver(name, () => target);
+  testOwners(name, () => target);
+
+  test("writes a volume whose archive has devices, and names the ID range for an owner outside it", async ({ engine, name, labels }) => {
+    const spec = { name, image: TEST_IMAGE, signal: new AbortController().signal };
+    const write = (directory: string) => {
+      const tar = new Deno.Command("tar", { args: ["-C", directory, "-c", "volume"], stdout: "piped" }).spawn();
+      return engine.writeVolume(spec, tar.stdout).finally(() => tar.status);
+    };
+    await using stack = new AsyncDisposableStack();
+    const directory = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
+    const long = "n".repeat(120);
+    await shell([
+      `cd ${directory}; mkdir volume; cd volume; mknod null c 1 3; mknod ${long} b 7 0; ln null link; echo a >a; echo z >z`,
+    ]);
+    await engine.createVolume({ name, labels }, { isCopy: true });
+    await write(directory);
+    const files = (await unpackTar(await engine.readVolume(spec))).filter(({ header }) => header.type === "file");
+    assert.deepEqual(files.map(({ header }) => header.name).sort(), ["volume/a", "volume/z"]);
+    await shell([`chown 3000000 ${directory}/volume/a`]);
+    if ((await engine.info()).idRange === undefined) await write(directory);
+    else await assertDriverError(write(directory), "rejected", /user IDs 0 to 65536.*subuid/);
+  });
 
   test("applies hostname, environment, user and capabilities", async ({ engine, started }) => {
     const id = await started({

@@ -1,7 +1,6 @@
-import type { EngineName } from "../../../src/runtime/drivers/mod.ts";
 import { type ApiClient, Cluster, until } from "../../support/mod.ts";
 import { OLD_KEY } from "../../support/encryption_keys.ts";
-import { startEngine } from "../../support/engines/real_engine.ts";
+import { type EngineVariant, type RealEngine, startEngine } from "../../support/engines/real_engine.ts";
 import { snapshotFlags } from "../../support/engines/snapshots.ts";
 import { DEADLINE_MS, Workstation } from "../../support/engines/ssh_client.ts";
 
@@ -10,7 +9,7 @@ export const ENCRYPT_KEY = OLD_KEY;
 
 /** A server's roles. */
 export interface Role {
-  readonly engine?: EngineName;
+  readonly engine?: EngineVariant;
   /** Makes it a snapshot server, with these further flags. */
   readonly stores?: readonly string[];
 }
@@ -35,8 +34,9 @@ export async function startSnapshotFixture(roles: readonly Role[]): Promise<Snap
   await using stack = new AsyncDisposableStack();
   const directory = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
   const machines = roles.map(() => stack.use(new AsyncDisposableStack()));
+  const hostFlag = ({ name, host }: RealEngine) => [`--${name}-host`, host];
   const flags = await Array.fromAsync(roles, async ({ engine, stores }, index) => [
-    ...engine ? [`--${engine}-host`, machines[index].use(await startEngine(engine)).host] : [],
+    ...engine ? hostFlag(machines[index].use(await startEngine(engine))) : [],
     ...snapshotFlags(stores && `${directory}/${index}`),
     ...stores ?? [],
     `--encrypt=${ENCRYPT_KEY}`,

@@ -1,11 +1,19 @@
 import { directClient } from "../../../src/base/mod.ts";
 import { type EngineName, openEngine } from "../../../src/runtime/drivers/mod.ts";
+import { imitateDocker29 } from "./docker29_proxy.ts";
+import { podman5 } from "./podman5.ts";
 
 /** Docker is up in two seconds on an idle machine. */
 const START_MS_MAX = 60_000;
 const POLL_MS = 50;
 /** A busybox image. Podman gives every imported image this registry and tag. */
 export const TEST_IMAGE = "localhost/knot-test:latest";
+
+/**
+ * An engine to test. `docker` and `podman` are the installed ones. `podman5` is conda-forge's, and `docker29` is the
+ * installed Docker behind a proxy that imitates version 29.
+ */
+export type EngineVariant = EngineName | "podman5" | "podman5-rootless" | "docker29";
 
 /** A temporary container engine. Disposing of it removes all its processes and mounts. */
 export interface RealEngine extends AsyncDisposable {
@@ -24,19 +32,22 @@ export interface RealEngine extends AsyncDisposable {
  * existing namespace to use instead of an empty one
  */
 export async function startEngine(
-  name: EngineName,
+  variant: EngineVariant,
   { volumeDiskBytes, prelude = ":", networkNamespace }: {
     networkNamespace?: string;
     volumeDiskBytes?: number;
     prelude?: string;
   } = {},
 ): Promise<RealEngine> {
+  const name = variant.startsWith("docker") ? "docker" : "podman";
   const directory = await Deno.makeTempDir({ prefix: `knot-${name}-` });
   const socket = `${directory}/engine.sock`;
   const mountDisk = volumeDiskBytes
     ? `mount --mkdir -t tmpfs -o size=${volumeDiskBytes} tmpfs ${directory}/data/volumes; `
     : "";
-  const { command, files } = { docker, podman }[name](directory, socket);
+  const { command, files } = variant.startsWith("podman5")
+    ? podman5(podman(directory, socket), { directory, isRootless: variant === "podman5-rootless" })
+    : { docker, podman }[name](directory, socket);
   for (const [file, text] of Object.entries(files)) await Deno.writeTextFile(`${directory}/${file}`, text);
   // The inner shell is PID 1 of the namespaces. EOF on its stdin ends them, even if the test crashes; a line restarts them.
   const inside =
@@ -51,7 +62,9 @@ export async function startEngine(
   }).spawn();
   const input = process.stdin.getWriter();
   const host = `unix://${socket}`;
+  const proxy = variant === "docker29" ? imitateDocker29(socket) : undefined;
   const stop = async () => {
+    proxy?.[Symbol.dispose]();
     await removeContainers(name, host);
     await input.close();
     await process.status;
@@ -64,7 +77,7 @@ export async function startEngine(
   try {
     await waitUntilReady(name, host);
     await importImage(socket);
-    return { name, host, restart, [Symbol.asyncDispose]: stop };
+    return { name, host: proxy?.host ?? host, restart, [Symbol.asyncDispose]: stop };
   } catch (cause) {
     const log = await Deno.readTextFile(`${directory}/log`).catch(() => "");
     await stop();
@@ -72,7 +85,8 @@ export async function startEngine(
   }
 }
 
-interface LaunchConfig {
+/** How to start an engine. */
+export interface LaunchConfig {
   readonly command: string;
   /** File contents by name. */
   readonly files: Readonly<Record<string, string>>;
@@ -132,6 +146,7 @@ async function waitUntilReady(name: EngineName, host: string): Promise<void> {
 async function importImage(socket: string): Promise<void> {
   const root = await Deno.makeTempDir();
   try {
+    await Deno.chmod(root, 0o755);
     for (const directory of ["bin", "tmp", "etc", "root"]) await Deno.mkdir(`${root}/${directory}`);
     await Deno.copyFile("/bin/busybox", `${root}/bin/busybox`);
     const listed = await new Deno.Command("/bin/busybox", { args: ["--list"] }).output();
@@ -139,7 +154,7 @@ async function importImage(socket: string): Promise<void> {
     for (const command of commands) if (command !== "busybox") await Deno.symlink("busybox", `${root}/bin/${command}`);
     const tar = new Deno.Command("tar", { args: ["-C", root, "-c", "."], stdout: "piped" }).spawn();
     using client = directClient({ proxy: { transport: "unix", path: socket } });
-    const url = `http://localhost/v1.41/images/create?fromSrc=-&repo=${encodeURIComponent(TEST_IMAGE)}`;
+    const url = `http://localhost/images/create?fromSrc=-&repo=${encodeURIComponent(TEST_IMAGE)}`;
     const response = await fetch(url, { client, method: "POST", body: tar.stdout });
     const output = await response.text();
     await tar.status;

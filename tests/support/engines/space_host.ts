@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { type Engine, type EngineName, openEngine } from "../../../src/runtime/drivers/mod.ts";
+import { type Engine, openEngine } from "../../../src/runtime/drivers/mod.ts";
 import { ADMIN, type ApiClient, FatalCheckError, type Server, until, withServer } from "../mod.ts";
-import { type RealEngine, startEngine, TEST_IMAGE } from "./real_engine.ts";
+import { type EngineVariant, type RealEngine, startEngine, TEST_IMAGE } from "./real_engine.ts";
 
 export const DEADLINE_MS = 120_000;
 /** A job line with a command that runs until SIGTERM. */
@@ -95,7 +95,7 @@ export class HostedSpace {
 
 /** Runs `body` with a fresh server and engine. `binary` selects another release. */
 export async function withSpaceHost(
-  name: EngineName,
+  name: EngineVariant,
   body: (host: SpaceHost) => Promise<void>,
   { binary }: { binary?: string } = {},
 ): Promise<void> {
@@ -103,5 +103,5 @@ export async function withSpaceHost(
   using engine = openEngine(real);
   await withServer(async (server) => {
     await body(new SpaceHost(server, await server.api.signIn(ADMIN.email, ADMIN.password), real, engine));
-  }, { args: [`--${name}-host`, real.host], binary });
+  }, { args: [`--${real.name}-host`, real.host], binary });
 }

@@ -36,7 +36,7 @@ export async function loadImage({ host }: RealEngine, name: string, config: obje
     ),
   ]);
   using client = Deno.createHttpClient({ proxy: { transport: "unix", path: host.replace("unix://", "") } });
-  const response = await fetch("http://localhost/v1.41/images/load", { client, method: "POST", body: archive.slice() });
+  const response = await fetch("http://localhost/images/load", { client, method: "POST", body: archive.slice() });
   assert.match(await response.text(), /Loaded image/);
   return tag;
 }
