@@ -4,6 +4,7 @@ import { type ByteStream, messagesOf, sendJson, StreamError } from "../../src/ch
 import {
   damagedError,
   type FileListing,
+  type PathQuery,
   type RepositoryAccess,
   type RepositoryKey,
   type RepositoryStore,
@@ -102,6 +103,25 @@ export class MemoryRepositories implements RepositoryStore {
   async prune({ id }: RepositoryKey, resticIds: readonly string[]): Promise<void> {
     const { snapshots } = await this.#intact(id);
     for (const resticId of resticIds) snapshots.delete(resticId);
+  }
+
+  /** The reserve of a real server is enough for a deletion, which then frees the disk. */
+  makeRoom(id: string): Promise<void> {
+    this.isFull = false;
+    return this.discardInbox(id);
+  }
+
+  async purge(key: RepositoryKey, keptResticIds: readonly string[]): Promise<void> {
+    const { snapshots } = await this.#intact(key.id);
+    await this.prune(key, [...snapshots.keys()].filter((resticId) => !keptResticIds.includes(resticId)));
+  }
+
+  async find(
+    { id }: RepositoryKey,
+    query: PathQuery,
+  ): Promise<string[]> {
+    const { snapshots } = await this.#intact(id);
+    return query.resticIds.filter((resticId) => query.paths.some((path) => path in snapshots.get(resticId)!));
   }
 
   async check({ id }: RepositoryKey): Promise<void> {

@@ -41,6 +41,8 @@ const CAPABILITIES = {
   history: SINCE_0_5,
   /** Cancels the restores, snapshots and setups of its spaces on request. */
   cancellation: SINCE_0_5,
+  /** Searches and deletes snapshots, and leaves excluded paths out of them. */
+  snapshot_deletion: SINCE_0_5,
   /** Builds and uses prebuilds, and neither moves nor transfers them. */
   prebuilds: SINCE_0_5,
 } as const;

@@ -86,7 +86,7 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
       idle_warning keep_until_ms setup setup_request setup_cancelled rebuild devcontainer former_owners former_ids
       upstream_container_id upstream_paths volume_data volume_loss volume_loss_dismissed volume_replacement
       move move_state move_cancelled move_proven aborted_transfers
-      snapshot_request snapshot_state snapshot_cancelled restore restore_cancelled
+      snapshot_request snapshot_state snapshot_cancelled snapshot_excludes restore restore_cancelled
       restore_state seed is_seeded recovered_as`,
   },
   lost_edit: { other: "record_id fields" },

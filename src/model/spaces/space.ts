@@ -158,6 +158,8 @@ export const SpaceFields = z.object({
   volume_data: z.record(z.string(), z.object({ id: z.string(), type: z.string() })).catch({}),
   /** The directories that upstream knot resolved the template's `paths` to, with its own home and working directory. */
   upstream_paths: z.record(z.string(), z.string()).catch({}),
+  /** Absolute paths that snapshots leave out. Forks, recoveries and undeletes inherit them. */
+  snapshot_excludes: z.array(z.string()).optional().catch(undefined),
   /** The IDs that an undeleted space has had, the latest first. */
   former_ids: z.array(z.string()).catch([]),
   wanted: DesiredFields.catch(NEVER_STARTED),

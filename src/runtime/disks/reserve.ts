@@ -17,8 +17,8 @@ export interface DiskReserve {
 }
 
 /** Returns the reserve of a data directory, without creating it. */
-export function dataDirReserve(dataDir: string): DiskReserve {
-  const path = join(dataDir, RESERVE_FILE);
+export function dataDirReserve(dataDir: string, fileName: string = RESERVE_FILE): DiskReserve {
+  const path = join(dataDir, fileName);
   return {
     heldBytes: () => Deno.stat(path).then(({ size }) => size, () => 0),
     async resize(bytes) {

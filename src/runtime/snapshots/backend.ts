@@ -26,6 +26,12 @@ export interface StoredPath {
   readonly path: string;
 }
 
+/** Absolute paths to look for in stored snapshots. */
+export interface PathQuery {
+  readonly resticIds: readonly string[];
+  readonly paths: readonly string[];
+}
+
 /** An entry of a snapshot, in the names of the REST API. */
 export interface SnapshotFile {
   readonly name: string;
@@ -87,6 +93,12 @@ export interface RepositoryStore {
   discardInbox(id: string): Promise<void>;
   /** Deletes snapshots, and the data that no other one uses. */
   prune(key: RepositoryKey, resticIds: readonly string[]): Promise<void>;
+  /** Frees enough disk space to write the catalog and to purge, even on a full disk. Empties the inbox. */
+  makeRoom(id: string): Promise<void>;
+  /** Deletes all snapshots except the given ones. Unlike {@link prune}, it leaves no unused data, or else throws. */
+  purge(key: RepositoryKey, keptResticIds: readonly string[]): Promise<void>;
+  /** Returns those of the snapshots that contain any of the paths. Throws unless it could read all of them. */
+  find(key: RepositoryKey, query: PathQuery, signal?: AbortSignal): Promise<string[]>;
   /** Verifies the structure and a percentage of the data. */
   check(key: RepositoryKey, percent: number): Promise<void>;
   list(key: RepositoryKey, at: StoredPath, signal?: AbortSignal): Promise<FileListing>;
@@ -108,6 +120,8 @@ export interface RepositoryAccess {
   readonly password: string;
   /** Absolute paths under {@link VOLUMES_ROOT}. */
   readonly paths: readonly string[];
+  /** Paths within those, which are neither saved nor changed by a restore. An excluded volume is saved as empty. */
+  readonly excluded?: readonly string[];
   readonly onProgress: (progress: ByteProgress) => void;
 }
 

@@ -13,12 +13,13 @@ import {
   REPOSITORY_KIND,
   repositoryOf,
   spaceIdOf,
+  type StorageServer,
   storageServers,
 } from "./repository.ts";
 import type { StoreClient } from "./store_client.ts";
 
 /** Less than the time that the CLI waits for a response. */
-const CATALOG_TIMEOUT_MS = 8_000;
+export const CATALOG_TIMEOUT_MS = 8_000;
 
 /** The part of a snapshot that one repository holds: either the space's own volumes, or one volume of its owner. */
 export interface SnapshotPart extends CatalogEntry {
@@ -76,10 +77,8 @@ export class Histories {
         return [];
       })
     ));
-    const ownFirst = parts.flat().reverse().sort((a, b) => Number(b.isOwn) - Number(a.isOwn));
-    const snapshots = [...Map.groupBy(ownFirst, ({ id }) => id).values()].sort(([a], [b]) => b.at_ms - a.at_ms);
     return {
-      snapshots,
+      snapshots: snapshotsOf(parts.flat()),
       warnings: [...warnings],
       hasOwnRepository: repositories.some(({ subject }) => spaceIdOf(subject)),
     };
@@ -87,20 +86,31 @@ export class Histories {
 
   async #partsIn(repository: Repository): Promise<SnapshotPart[]> {
     const { node, client, clock } = this.#deps;
-    const servers = storageServers(node).filter(({ storageId }) => storageId === repository.storage_id);
-    const reachable = servers.filter(({ isReachable }) => isReachable);
-    const server = reachable.find(({ id }) => id === repository.server_id) ?? reachable.at(0);
-    if (servers.length === 0) throw new Error("No server of the cluster has their storage");
-    const entries = server &&
-      await withTimeout(
-        clock,
-        CATALOG_TIMEOUT_MS,
-        client.call(server.id, { op: "catalog", repositoryId: repository.id }),
-      );
-    if (!entries) throw new Error(`The snapshot server ${(server ?? servers[0]).hostname} is unreachable`);
+    const server = readerOf(node, repository);
+    const entries = await withTimeout(
+      clock,
+      CATALOG_TIMEOUT_MS,
+      client.call(server.id, { op: "catalog", repositoryId: repository.id }),
+    );
+    if (!entries) throw new Error(`The snapshot server ${server.hostname} is unreachable`);
     const isOwn = spaceIdOf(repository.subject) !== undefined;
     return CatalogEntry.array().parse(entries).map((entry) => ({ ...entry, repository, serverId: server.id, isOwn }));
   }
+}
+
+/** Returns a reachable server that can read a repository, preferably its writer. Throws if there is none. */
+export function readerOf(node: Node, repository: Repository): StorageServer {
+  const servers = storageServers(node).filter(({ storageId }) => storageId === repository.storage_id);
+  if (servers.length === 0) throw new Error("No server of the cluster has their storage");
+  const reachable = servers.filter(({ isReachable }) => isReachable);
+  if (reachable.length === 0) throw new Error(`The snapshot server ${servers[0].hostname} is unreachable`);
+  return reachable.find(({ id }) => id === repository.server_id) ?? reachable[0];
+}
+
+/** Groups parts, which are in order of admission, into snapshots. The newest comes first. */
+export function snapshotsOf(parts: readonly SnapshotPart[]): Snapshot[] {
+  const ownFirst = parts.toReversed().sort((a, b) => Number(b.isOwn) - Number(a.isOwn));
+  return [...Map.groupBy(ownFirst, ({ id }) => id).values()].sort(([a], [b]) => b.at_ms - a.at_ms);
 }
 
 /**
@@ -156,6 +166,15 @@ export function directoriesOf(snapshot: Snapshot): string[] {
   return snapshot.flatMap(({ volumes }) => volumes.map(({ directory }) => directory)).sort();
 }
 
+/** Lists the paths that parts lack because their owner excluded them, as paths in the space. */
+export function exclusionsOf(parts: readonly Pick<CatalogEntry, "volumes" | "excluded">[]): string[] {
+  return parts.flatMap(({ volumes, excluded = [] }) =>
+    volumes.flatMap(({ path: root, directory }) =>
+      excluded.filter((path) => isWithin(path, root)).map((path) => posix.join(directory, posix.relative(root, path)))
+    )
+  ).sort();
+}
+
 /** Checks whether a normalized absolute path is `directory` or below it. */
 export function isWithin(path: string, directory: string): boolean {
   return `${path}/`.startsWith(posix.join(directory, "/"));
@@ -175,4 +194,10 @@ export function locate(snapshot: Snapshot, path: string): SavedPath {
     "file_not_found",
     `"${path}" is in none of the snapshot's volumes: ${directoriesOf(snapshot).join(", ")}`,
   );
+}
+
+/** Returns where a stored snapshot keeps a volume's share of a path, which is all of it if it is mounted below the path. */
+export function storedPathOf(volume: SavedVolume, path: string): string | undefined {
+  if (isWithin(volume.directory, path)) return volume.path;
+  return isWithin(path, volume.directory) ? posix.join(volume.path, posix.relative(volume.directory, path)) : undefined;
 }

@@ -34,6 +34,8 @@ export { repositoriesWithoutBackup, trackPasswordBackup } from "./password_backu
 export { isRemoteStorage, listRepositories, needsRepair, REPOSITORY_KIND, repositoryOf } from "./repository.ts";
 export { openRestic } from "./restic/open.ts";
 export { SnapshotInfo, type SnapshotList, type SnapshotListing } from "./service/browser.ts";
+export { DeletionInput, DeletionReport, type FoundSnapshot, SearchReport } from "./service/deletions.ts";
+export { Exclusions } from "./service/exclusions.ts";
 export { SnapshotError } from "./service/operation.ts";
 export { isRecoverable, RecoveryInput, RecoveryPlan } from "./service/recovery.ts";
 export { ForkInput, RestoreInput } from "./service/requests.ts";

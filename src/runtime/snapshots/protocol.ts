@@ -45,6 +45,8 @@ const NewEntry = z.object({
   files: z.number(),
   bytes: z.number(),
   volumes: z.array(SavedVolume),
+  /** The paths of the stored snapshot that were left out at the owner's request. */
+  excluded: z.array(z.string()).optional(),
 });
 
 /** An admitted snapshot. Its time comes from the snapshot server's clock, never from the worker. */
@@ -52,6 +54,18 @@ export const CatalogEntry = NewEntry.extend({ restic_id: resticId, at_ms: z.numb
 
 /** An admitted snapshot. */
 export type CatalogEntry = Readonly<z.output<typeof CatalogEntry>>;
+
+/** The response to `inventory`: the listed snapshots of a repository, and those that users have deleted. */
+export const Inventory = z.object({
+  entries: z.array(CatalogEntry),
+  /** Deleted, but the repository may still hold their data. */
+  deleting: z.array(CatalogEntry).default([]),
+  /** The IDs of the latest snapshots whose data has been erased. */
+  deleted_ids: z.array(z.string()).default([]),
+});
+
+/** The response to `inventory`. */
+export type Inventory = Readonly<z.output<typeof Inventory>>;
 
 const ofRepository = z.object({ repositoryId: z.string() });
 const ofPath = ofRepository.extend({ resticId, path: z.string().startsWith("/") });
@@ -77,6 +91,12 @@ export const StoreRequest = z.discriminatedUnion("op", [
   ofRepository.extend({ op: z.literal("suspect") }),
   ofPath.extend({ op: z.literal("list") }),
   ofPath.extend({ op: z.literal("dump") }),
+  // The following requests need the capability `snapshot_deletion`.
+  ofRepository.extend({ op: z.literal("inventory") }),
+  /** Responds with the IDs of the snapshots that contain any of the paths. */
+  ofRepository.extend({ op: z.literal("find"), paths: z.array(ofPath.shape.path).min(1) }),
+  /** Deletes snapshots, erases their data and responds with the number of freed bytes. */
+  ofRepository.extend({ op: z.literal("purge"), ids: z.array(z.string()) }),
 ]);
 
 /** A request of {@link STORE_SERVICE}. */

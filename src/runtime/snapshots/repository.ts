@@ -66,7 +66,7 @@ export function needsRepair({ damage, is_discarded }: Repository): boolean {
 }
 
 /** Returns the subjects of a space's own volumes: the current one, then those from before each undelete. */
-export function spaceSubjects({ space_id, former_ids }: Space): string[] {
+export function spaceSubjects({ space_id, former_ids }: Pick<Space, "space_id" | "former_ids">): string[] {
   return [space_id, ...former_ids].map((id) => SPACE_PREFIX + id);
 }
 

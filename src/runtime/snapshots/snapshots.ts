@@ -2,13 +2,16 @@
 
 import { z } from "zod";
 import type { SnapshotConfig } from "../../config/mod.ts";
-import { OwnerIndex, type Sealer } from "../../model/accounts/mod.ts";
+import { OwnerIndex, type Principal, type Sealer } from "../../model/accounts/mod.ts";
+import type { Space } from "../../model/spaces/mod.ts";
 import type { RepositoryStore, SnapshotWorkers } from "./backend.ts";
 import { Histories } from "./history.ts";
 import { SnapshotController, type SnapshotControllerDeps } from "./host/controller.ts";
 import { PROGRESS_SERVICE, type SnapshotLinks, STORE_SERVICE, StoreRequest } from "./protocol.ts";
 import { REPOSITORY_KIND } from "./repository.ts";
 import { SnapshotBrowser } from "./service/browser.ts";
+import { SnapshotDeletions } from "./service/deletions.ts";
+import { setExclusions } from "./service/exclusions.ts";
 import type { OperationDeps } from "./service/operation.ts";
 import { Recoveries } from "./service/recovery.ts";
 import { SnapshotRequests } from "./service/requests.ts";
@@ -40,8 +43,11 @@ export interface SnapshotsDeps
 export interface Snapshots {
   readonly browser: SnapshotBrowser;
   readonly requests: SnapshotRequests;
+  readonly deletions: SnapshotDeletions;
   readonly recoveries: Recoveries;
   readonly status: SnapshotStatus;
+  /** Replaces the paths that a space's snapshots leave out, and returns them normalized. */
+  setExclusions(principal: Principal, space: Space, input: unknown): Promise<string[]>;
   start(): void;
   close(): Promise<void>;
 }
@@ -60,8 +66,10 @@ export function createSnapshots(deps: SnapshotsDeps): Snapshots {
   return {
     browser: new SnapshotBrowser(shared),
     requests: new SnapshotRequests(shared),
+    deletions: new SnapshotDeletions(shared),
     recoveries: new Recoveries(shared),
     status: new SnapshotStatus({ ...shared, localProgress }),
+    setExclusions: (principal, space, input) => setExclusions(shared, principal, space, input),
     start() {
       server?.start();
       controller.start();

@@ -29,8 +29,8 @@ export interface SnapshotFixture extends AsyncDisposable {
   destroy(index: number): Promise<void>;
 }
 
-/** Starts a {@link SnapshotFixture}. */
-export async function startSnapshotFixture(roles: readonly Role[]): Promise<SnapshotFixture> {
+/** Starts a {@link SnapshotFixture}, optionally with the executable of an earlier release. */
+export async function startSnapshotFixture(roles: readonly Role[], binary?: string): Promise<SnapshotFixture> {
   await using stack = new AsyncDisposableStack();
   const directory = stack.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }));
   const machines = roles.map(() => stack.use(new AsyncDisposableStack()));
@@ -42,7 +42,7 @@ export async function startSnapshotFixture(roles: readonly Role[]): Promise<Snap
     `--encrypt=${ENCRYPT_KEY}`,
   ]);
   const cluster = stack.use(
-    await Cluster.start({ servers: roles.length, transport: "udp", serverArgs: (index) => flags[index] }),
+    await Cluster.start({ servers: roles.length, transport: "udp", binary, serverArgs: (index) => flags[index] }),
   );
   const api = (await cluster.signIn()).at(-1)!;
   const machine = stack.use(await Workstation.create(api));

@@ -8,26 +8,32 @@ import { printJson } from "../../io/print_json.ts";
 import { tableOf, timeCell } from "../../io/table.ts";
 import { addressOf } from "../space.ts";
 import { saveDownload } from "../volume_files.ts";
+import { type DeleteOptions, deleteSnapshots, editExclusions, searchSnapshots } from "./delete.ts";
 
 const HELP = `
 Browsing and downloading also work while the space's host is down.
+--containing and --delete reach all spaces of the owner, including deleted ones, and NAME may be a deleted space.
 
 Examples:
   knot spaces snapshots web-shop
   knot spaces snapshots web-shop --snapshot 3fa85f64 --path /home/dev
-  knot spaces snapshots web-shop --path /home/dev/notes.txt --output notes.txt`;
+  knot spaces snapshots web-shop --path /home/dev/notes.txt --output notes.txt
+  knot spaces snapshots web-shop --delete 3fa85f64 9b1deb4d
+  knot spaces snapshots web-shop --containing /home/dev/.env --delete
+  knot spaces snapshots web-shop --exclude /home/dev/.cache`;
 
-interface BrowseOptions {
+const BROWSING = ["snapshot", "path", "output"], NOT_EXCLUDING = [...BROWSING, "containing", "delete"];
+
+interface BrowseOptions extends DeleteOptions {
   readonly snapshot?: string;
   readonly path?: string;
   readonly output?: string;
-  readonly json?: true;
 }
 
 /** Creates `knot spaces snapshots`. */
 export function snapshotsCommand(io: Io): Command {
   return new Command("snapshots")
-    .description("list a space's snapshots, or browse and download the files of one")
+    .description("list, browse, search and delete a space's snapshots, or exclude paths")
     .argument("<NAME>", "name or ID")
     .option("--snapshot <ID>", 'list the files of this snapshot (default with --path: "latest")')
     .option("--path <PATH>", "absolute path of a file or directory in the space")
@@ -35,9 +41,28 @@ export function snapshotsCommand(io: Io): Command {
       new Option("-o, --output <FILE>", "download --path to FILE, or - for standard output; a directory as tar")
         .conflicts("json"),
     )
+    .addOption(
+      new Option("--containing <PATH>", "list the snapshots that contain this absolute path").conflicts(BROWSING),
+    )
+    .addOption(
+      new Option("--delete [ID...]", "permanently delete these snapshots, or all that --containing finds").conflicts(
+        BROWSING,
+      ),
+    )
+    .addOption(
+      new Option("--exclude <PATH...>", "leave these files or directories out of later snapshots").conflicts(
+        NOT_EXCLUDING,
+      ),
+    )
+    .addOption(new Option("--include <PATH...>", "save these excluded paths again").conflicts(NOT_EXCLUDING))
+    .addOption(new Option("--exclusions", "list the excluded paths").conflicts(NOT_EXCLUDING))
+    .option("-y, --yes", "skip the confirmation of --delete")
     .option("--json", "print as JSON")
     .addHelpText("after", HELP)
     .action((name: string, options: BrowseOptions) => {
+      if (options.delete) return deleteSnapshots(io, name, options);
+      if (options.containing !== undefined) return searchSnapshots(io, name, options);
+      if (options.exclude ?? options.include ?? options.exclusions) return editExclusions(io, name, options);
       if (options.output !== undefined) return download(io, name, { ...options, output: options.output });
       return (options.snapshot ?? options.path) === undefined
         ? listSnapshots(io, name, options)

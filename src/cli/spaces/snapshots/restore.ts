@@ -68,7 +68,7 @@ async function restore(
     );
   }
   if (!undo && path === undefined && !await lacksFiles(io, name, errorPrefix)) {
-    io.stderr(CONSEQUENCES);
+    io.stderr(CONSEQUENCES + await describeExclusions(io, name, { snapshot, errorPrefix }));
     if (!yes && io.stdinIsTerminal && !await confirm(io, `Restore space "${name}"?`)) {
       throw new CommandFailure("The space was not restored");
     }
@@ -87,6 +87,22 @@ async function restore(
     throw new CommandFailure(`${errorPrefix}: another request replaced the restore`);
   }
   return report;
+}
+
+/** Returns a line about the paths that a snapshot lacks because they were excluded, or "" if there are none. */
+async function describeExclusions(
+  io: Io,
+  id: string,
+  { snapshot, errorPrefix }: { snapshot?: string; errorPrefix: string },
+): Promise<string> {
+  const { snapshots } = await remoteOf(io).request("GET /api/spaces/:id/snapshots", { id, errorPrefix });
+  const selected = snapshots.find((one) =>
+    snapshot === "latest" ? one.has_space_volumes : one.snapshot_id === snapshot
+  );
+  const paths = selected?.excluded_paths?.join(", "); // Servers before 0.5 omit the field.
+  return paths
+    ? `The snapshot excludes ${printable(paths)}. In the replaced volumes, those paths will be missing.\n`
+    : "";
 }
 
 /** Checks whether a space is a fork or recovered space that never received its files, and so has nothing to lose. */

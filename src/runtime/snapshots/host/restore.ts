@@ -3,8 +3,9 @@
 import { findSpace, pendingSeedOf, type RestoreAction, waitUntil } from "../../../model/spaces/mod.ts";
 import { parseBinding, updateSpace } from "../../volumes/mod.ts";
 import type { RestoreMode, SnapshotWorker } from "../backend.ts";
-import { findSnapshot, findWholeSnapshot, type History, locate, type SnapshotPart } from "../history.ts";
+import { exclusionsOf, findSnapshot, findWholeSnapshot, type History, locate, type SnapshotPart } from "../history.ts";
 import { spaceIdOf } from "../repository.ts";
+import { excludedBelow, excludedPaths, hasParents } from "./exclusions.ts";
 import { freeze, prepareUndo } from "./restore_transitions.ts";
 import { stoppedSinceMs } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";
@@ -24,8 +25,7 @@ export async function restore(deps: HostDeps, task: Task, action: RestoreAction)
     case "fork":
       return await copySource(deps, task, action.request);
     case "path":
-      await restorePath(deps, task, action);
-      return [];
+      return await restorePath(deps, task, action);
     case "volumes":
       await stopForSwitch(deps, task, action.volumes);
       await deps.replacements.rebind(space, action.volumes, task.signal);
@@ -72,12 +72,17 @@ async function restoreVolumes(deps: HostDeps, task: Task, snapshotId: string): P
     }
     await stopForSwitch(deps, task, names);
   });
+  const missing = exclusionsOf(parts).join(", ");
+  const whereKept = pendingSeedOf(space)
+    ? ""
+    : ". The previous volumes still have them: undo the restore to get them back";
   const isMounted = (binding: string) =>
     parseBinding(binding).owner === "image" ? !driver.capabilities.shared : runtime.declared.has(binding);
   return [
     ...ofUser.notes,
     ...volumes.filter(({ binding }) => !isMounted(binding))
       .map(({ directory }) => `The space no longer mounts ${directory}, so those files are in an unused volume`),
+    ...missing === "" ? [] : [`The snapshot excludes ${missing}, so those files are missing${whereKept}`],
     ...parts.every(({ is_complete }) => is_complete) ? [] : ["The snapshot lacks files that could not be read"],
   ];
 }
@@ -110,13 +115,13 @@ function userVolumesToRecover(
 
 /**
  * Restores one file or directory in place. Before it overwrites anything, it takes a snapshot of the current files for
- * the undo, and downloads the old files once to prove that they are readable.
+ * the undo, and downloads the old files once to prove that they are readable. Excluded files are not in that snapshot, so it leaves them alone.
  */
 async function restorePath(
   deps: HostDeps,
   task: Task,
   action: Extract<RestoreAction, { kind: "path" }>,
-): Promise<void> {
+): Promise<string[]> {
   const { space, signal } = task;
   const { part, volume, path } = locate(findSnapshot(await deps.histories.of(space), action.snapshot_id), action.path);
   const runtime = await runtimeOf(deps, space);
@@ -127,6 +132,9 @@ async function restorePath(
       `The space does not have the volume of ${volume.directory}. Start the space, or download the files instead`,
     );
   }
+  const unsaved = [...await excludedPaths(deps, space, current), ...part.excluded ?? []];
+  const excluded = excludedBelow(unsaved, { path, shown: action.path });
+  const mode = action.mode === "mirror" && await hasParents(deps, part, excluded) ? "mirror" : "merge";
   const { id, error, isComplete } = await takeSnapshot(deps, task, "restore");
   if (error || !isComplete) {
     throw new Error(
@@ -141,7 +149,7 @@ async function restorePath(
     volumes,
     signal,
   });
-  await download(deps, task, { worker, part, paths: [path], mode: "rehearse" });
+  await download(deps, task, { worker, part, paths: [path], excluded, mode: "rehearse" });
   const undo = {
     kind: "path",
     snapshot_id: id,
@@ -153,13 +161,25 @@ async function restorePath(
     return prepareUndo(current, undo);
   });
   task.report("restoring");
-  await download(deps, task, { worker, part, paths: [path], mode: action.mode });
+  await download(deps, task, { worker, part, paths: [path], excluded, mode });
+  return [
+    ...exclusionsOf([{ volumes: [current], excluded }]).map((path) =>
+      `${path} is excluded from snapshots, and was left as it is`
+    ),
+    ...mode === action.mode ? [] : ["Files that were added since stay, because a new directory holds excluded ones"],
+  ];
 }
 
 function download(
   { client }: HostDeps,
   { signal, report }: Task,
-  { worker, part, paths, mode }: { worker: SnapshotWorker; part: SnapshotPart; paths: string[]; mode: RestoreMode },
+  { worker, part, mode, ...files }: {
+    worker: SnapshotWorker;
+    part: SnapshotPart;
+    paths: string[];
+    excluded?: string[];
+    mode: RestoreMode;
+  },
 ): Promise<void> {
   const request = { op: "read", repositoryId: part.repository.id } as const;
   const step = mode === "rehearse" ? "verifying" : "restoring";
@@ -167,7 +187,7 @@ function download(
     part.serverId,
     { request, signal },
     (channel) =>
-      worker.restore({ ...channel, paths, onProgress: (progress) => report(step, progress) }, part.restic_id, mode),
+      worker.restore({ ...channel, ...files, onProgress: (progress) => report(step, progress) }, part.restic_id, mode),
   );
 }
 

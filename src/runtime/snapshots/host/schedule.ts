@@ -73,6 +73,7 @@ function retryDelayMs(failures: number, intervalMs: number): number {
 
 function needsAnotherCopy(space: Space, { savedAtMs, isOnHost, servers }: Coverage): boolean {
   if (savedAtMs === undefined) return space.snapshot_state?.subjects?.length !== 0;
+  if (savedAtMs < stoppedSinceMs(space)!) return true; // A user has deleted the snapshot of the stopped space.
   return isOnHost && servers.some((server) => server.isReachable && !sharesFailureDomain(space, server));
 }
 

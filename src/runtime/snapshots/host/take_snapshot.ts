@@ -6,6 +6,7 @@ import { findSpace, type SnapshotState, volumeLossOf } from "../../../model/spac
 import { updateSpace } from "../../volumes/mod.ts";
 import type { SnapshotWorker } from "../backend.ts";
 import { coverageOf, NO_VOLUMES } from "../coverage.ts";
+import { excludedPaths } from "./exclusions.ts";
 import { rankServers, stoppedSinceMs, type Trigger } from "./schedule.ts";
 import type { HostDeps, Task } from "./task.ts";
 import { runtimeOf, type VolumeGroup, volumeGroups, workerMounts } from "./volumes.ts";
@@ -102,10 +103,12 @@ async function saveGroup(
   if (server === undefined) throw new Error("The snapshot server has become unreachable");
   const request = { op: "upload", subjects, name, userId: space.user_id } as const;
   return await client.withChannel(server.id, { request, signal }, async ({ repositoryId, parentId, ...channel }) => {
+    const excluded = (await Array.fromAsync(group.volumes, (volume) => excludedPaths(deps, space, volume))).flat();
     const startedMs = clock.monotonicMs(), idleBefore = idleSinceMs(deps, group);
     const { uploadId, isComplete, ...totals } = await worker.backUp({
       ...channel,
       paths: group.volumes.map(({ path }) => path),
+      excluded,
       onProgress: (progress) => report("saving", progress),
     }, parentId);
     const entry = {
@@ -115,6 +118,7 @@ async function saveGroup(
       is_complete: isComplete,
       is_stopped: idleBefore !== Infinity && idleBefore === idleSinceMs(deps, group),
       volumes: group.volumes.map(({ binding, path, directory }) => ({ binding, path, directory })),
+      ...excluded.length > 0 && { excluded },
     };
     signal.throwIfAborted();
     report("verifying");

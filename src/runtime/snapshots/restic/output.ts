@@ -68,6 +68,8 @@ function parseLine(line: string): ResticMessage {
 
 /** Collects the message that best explains a failure of restic. */
 export class Diagnosis {
+  /** restic only warns of a snapshot that it cannot load, and exits with 0 as if it had processed all of them. */
+  hasSkippedSnapshots = false;
   #damage: string | undefined;
   #firstError: string | undefined;
   #lastText: string | undefined;
@@ -78,6 +80,7 @@ export class Diagnosis {
       text.replace(/^Fatal: /, "").split("\n")[0].replace(LONG_ID, "$1").trim().slice(0, DIAGNOSTIC_LENGTH_MAX),
     );
     if (line === "") return;
+    this.hasSkippedSnapshots ||= /^(Ignoring "|could not load snapshots)/.test(line);
     if (!text.includes(TRANSIENT) && DAMAGE.some((pattern) => pattern.test(text))) this.#damage ??= line;
     if (message.message_type === "text") this.#lastText = line;
     else this.#firstError ??= line;

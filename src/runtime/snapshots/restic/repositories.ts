@@ -1,12 +1,12 @@
 /** A snapshot server's repositories, which only its own restic writes. */
 
-import { statfs } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { type ByteStream, fromConn, pipe, StreamError } from "../../../channels/mod.ts";
 import type {
   FileListing,
   KnownRepository,
+  PathQuery,
   RepositoryKey,
   RepositoryStore,
   ReserveBytes,
@@ -15,6 +15,7 @@ import type {
 } from "../backend.ts";
 import type { ResticExecutables } from "./executable.ts";
 import { Diagnosis, parseOutput } from "./output.ts";
+import { DeletionReserve, eraseSnapshots, findInSnapshots } from "./purge.ts";
 import { listenRest } from "./rest_server.ts";
 import { DirectoryStorage, type Storage } from "./storage.ts";
 
@@ -22,6 +23,8 @@ import { DirectoryStorage, type Storage } from "./storage.ts";
 const CATALOG_FILE = "knot.json";
 /** Keeps a listing within one link message. */
 const LISTED_FILES_MAX = 2_000;
+/** With less free disk space, a purge reads the bucket without a cache. */
+const CACHE_ROOM_BYTES = 1024 * 1024 * 1024;
 const COMMAND_TIMEOUT_MS = 12 * 3_600_000;
 /** Long enough for a few retries, so that a hiccup of the storage is not reported as a problem. */
 const TEST_TIMEOUT_MS = 10_000;
@@ -45,6 +48,7 @@ export class ResticRepositories implements RepositoryStore {
   readonly #deps: ResticRepositoriesDeps;
   readonly #storage: Storage;
   readonly #inbox: DirectoryStorage;
+  readonly #reserve: DeletionReserve;
   /** Unique, because several servers may share a bucket. */
   readonly #testFile = `write-test-${crypto.randomUUID()}`;
 
@@ -52,6 +56,7 @@ export class ResticRepositories implements RepositoryStore {
     this.#deps = deps;
     this.#storage = deps.storage;
     this.#inbox = new DirectoryStorage(join(deps.directory, "inbox"));
+    this.#reserve = new DeletionReserve(deps.directory);
   }
 
   open(repositories: readonly KnownRepository[]): Promise<string> {
@@ -92,8 +97,8 @@ export class ResticRepositories implements RepositoryStore {
   }
 
   async freeBytes(): Promise<number> {
-    const { bavail, bsize } = await statfs(this.#deps.directory);
-    return bavail * bsize;
+    // The reserve is part of the space that uploads leave free.
+    return await this.#reserve.availableBytes() + await this.#reserve.heldBytes();
   }
 
   async readCatalog(id: string, signal?: AbortSignal): Promise<string | undefined> {
@@ -136,6 +141,7 @@ export class ResticRepositories implements RepositoryStore {
       await this.#run(key, ["forget", "--no-cache", added]);
       throw error;
     }
+    await this.#reserve.hold();
     return added;
   }
 
@@ -149,6 +155,32 @@ export class ResticRepositories implements RepositoryStore {
     const present = (await this.#namesIn(`${key.id}/snapshots`)).filter((name) => resticIds.includes(name));
     const command = present.length > 0 ? ["forget", "--prune", ...present] : ["prune"];
     await this.#run(key, [...command, ...this.#cacheOption(key)]).finally(() => this.discardInbox(key.id));
+  }
+
+  async makeRoom(id: string): Promise<void> {
+    await this.discardInbox(id);
+    await this.#reserve.releaseIfNeeded();
+  }
+
+  async purge(key: RepositoryKey, keptResticIds: readonly string[]): Promise<void> {
+    const { isLocal } = this.#storage;
+    await this.makeRoom(key.id);
+    await this.#removeStaleLocks(key);
+    // restic ignores the temporary files that it leaves in a directory when it is killed.
+    for await (const { path } of isLocal ? this.#storage.list(key.id) : []) {
+      if (/\/[\da-f]{64}-tmp-\d+$/.test(path)) await this.#storage.remove(path);
+    }
+    const resticIds = (await this.#namesIn(`${key.id}/snapshots`)).filter((name) => !keptResticIds.includes(name));
+    const hasRoom = await this.#reserve.availableBytes() >= CACHE_ROOM_BYTES;
+    const cache = !isLocal && hasRoom ? this.#cacheOption(key) : ["--no-cache"];
+    const freeBytes = () => isLocal ? this.#reserve.availableBytes() : Promise.resolve(Infinity);
+    await eraseSnapshots((args) => this.#stream(key, [...args, ...cache]), { resticIds, freeBytes })
+      .finally(() => this.discardInbox(key.id));
+    await this.#reserve.hold();
+  }
+
+  find(key: RepositoryKey, query: PathQuery, signal?: AbortSignal): Promise<string[]> {
+    return findInSnapshots((args) => this.#stream(key, args, signal), query);
   }
 
   check(key: RepositoryKey, percent: number): Promise<void> {
@@ -249,7 +281,7 @@ export class ResticRepositories implements RepositoryStore {
     const { success, code } = await child.status;
     signal.throwIfAborted();
     await storage.verify();
-    if (!success) throw (await diagnosis).toError(code);
+    if (!success || (await diagnosis).hasSkippedSnapshots) throw (await diagnosis).toError(code);
   }
 }
 

@@ -23,6 +23,7 @@ import {
 } from "../backend.ts";
 import type { ResticExecutables } from "./executable.ts";
 import { Diagnosis, parseOutput, type ResticMessage } from "./output.ts";
+import { literalPattern } from "./purge.ts";
 import { shellScript } from "../../../base/mod.ts";
 import workerScript from "./worker.sh" with { type: "text" };
 
@@ -92,7 +93,10 @@ async function resticTool(executable: string): Promise<Tool> {
 }
 
 async function backUp(launch: Launch, access: RepositoryAccess, parentId: string | undefined): Promise<Upload> {
-  const args = ["backup", "--host", "knot", ...parentId ? ["--parent", parentId] : ["--force"], ...access.paths];
+  const { paths, excluded = [] } = access;
+  // An excluded volume keeps its root, so that a restore still gives it its owner and mode.
+  const excludes = excluded.map((path) => `--exclude=${literalPattern(path)}${paths.includes(path) ? "/*" : ""}`);
+  const args = ["backup", "--host", "knot", ...parentId ? ["--parent", parentId] : ["--force"], ...excludes, ...paths];
   // A running space deletes files between their listing and their reading.
   const { exitCode, summary, errors, diagnosis } = await run(
     launch,
@@ -117,7 +121,9 @@ async function restore(
     `--target=${mode === "rehearse" ? "rehearsal" : VOLUMES_ROOT}`,
     "--sparse",
     ...mode === "mirror" ? ["--delete"] : [],
-    ...access.paths.map((path) => `--include=${path.slice(VOLUMES_ROOT.length).replace(/[\\*?[\]]/g, "\\$&")}`),
+    ...access.paths.map((path) => `--include=${literalPattern(path.slice(VOLUMES_ROOT.length))}`),
+    // restic rejects `--exclude` beside `--include`, but accepts negated patterns.
+    ...(access.excluded ?? []).map((path) => `--include=!${literalPattern(path.slice(VOLUMES_ROOT.length))}`),
   ];
   // A worker that may not run as root cannot change a mount point.
   const { exitCode, summary, errors, diagnosis } = await run(

@@ -7,7 +7,15 @@ import { StreamError, toReadableStream, wrapStream } from "../../../channels/mod
 import type { Principal } from "../../../model/accounts/mod.ts";
 import type { Space } from "../../../model/spaces/mod.ts";
 import type { FileListing, SnapshotFile } from "../backend.ts";
-import { directoriesOf, findSnapshot, isWithin, locate, type SavedPath, type Snapshot } from "../history.ts";
+import {
+  directoriesOf,
+  exclusionsOf,
+  findSnapshot,
+  isWithin,
+  locate,
+  type SavedPath,
+  type Snapshot,
+} from "../history.ts";
 import { auditSpace, authorized, type OperationDeps, rejectIf, snapshotId, spacePath, validated } from "./operation.ts";
 
 /** A snapshot, in the names of the REST API. */
@@ -21,6 +29,7 @@ export const SnapshotInfo = z.object({
   /** False if it only holds volumes of the user, from which single paths can be restored. */
   has_space_volumes: z.boolean(),
   directories: z.array(z.string()),
+  excluded_paths: z.array(z.string()).describe("The files and directories that the owner had excluded"),
   files: z.number(),
   bytes: z.number(),
 });
@@ -130,6 +139,7 @@ export function describeSnapshot(snapshot: Snapshot): SnapshotInfo {
     is_complete: snapshot.every(({ is_complete }) => is_complete),
     has_space_volumes: isOwn,
     directories: directoriesOf(snapshot),
+    excluded_paths: exclusionsOf(snapshot),
     files: snapshot.reduce((sum, { files }) => sum + files, 0),
     bytes: snapshot.reduce((sum, { bytes }) => sum + bytes, 0),
   };

@@ -5,7 +5,13 @@ import { z } from "zod";
 import { check, type Clock, type Entropy, type ErrorCode } from "../../../base/mod.ts";
 import { StreamError } from "../../../channels/mod.ts";
 import { mixedVersionError } from "../../../cluster/node/mod.ts";
-import { auditEventOf, type AuditService, type Principal, type Rejection } from "../../../model/accounts/mod.ts";
+import {
+  auditEventOf,
+  type AuditService,
+  hasScopedToken,
+  type Principal,
+  type Rejection,
+} from "../../../model/accounts/mod.ts";
 import { authorize, findSpace, type Space, type SpaceAction, type SpaceService } from "../../../model/spaces/mod.ts";
 import type { CoverageDeps } from "../coverage.ts";
 import type { StoreClient } from "../store_client.ts";
@@ -77,6 +83,15 @@ export function authorized(
   const access = authorize(node, principal, space, action);
   rejectIf(access.kind !== "allowed" && access);
   return space;
+}
+
+/**
+ * Throws for a scoped token. Programs in spaces and coding agents get such tokens, and must not be able to destroy the
+ * history of the files that they work on.
+ */
+export function rejectScopedToken(principal: Principal, action: string): void {
+  const reason = `${action} requires an unscoped token or the web UI`;
+  rejectIf(hasScopedToken(principal) && { kind: "forbidden", code: "scope_missing", reason });
 }
 
 /** Validates a user's input. */

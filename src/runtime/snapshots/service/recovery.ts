@@ -116,6 +116,7 @@ export class Recoveries {
       alternatives: all.filter((other) => offered.includes(other) && other.snapshot_id !== snapshot.snapshot_id),
       warnings: [
         ...history.warnings,
+        ...snapshot.excluded_paths.map((path) => `${path} was excluded from the snapshot, and is not recovered`),
         ...receivesTemplateValues(this.#deps.node, space)
           ? []
           : [describeLostAccess(this.#deps.node, space, "gets its files back but cannot start")],

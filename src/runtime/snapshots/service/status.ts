@@ -102,7 +102,8 @@ export class SnapshotStatus {
     // Losing the last snapshot server must raise the alert, not silence it.
     const isExempt = disabled !== undefined && (last === undefined || servers.length > 0);
     if (isExempt || !state?.has_started || last?.subjects?.length === 0) return undefined;
-    if (savedAtMs !== undefined && last !== undefined && last.saved_stop_ms === stoppedSinceMs(space)) return 0;
+    const stoppedMs = stoppedSinceMs(space);
+    if (stoppedMs !== undefined && last?.saved_stop_ms === stoppedMs && (savedAtMs ?? 0) >= stoppedMs) return 0;
     return Math.max(0, this.#deps.node.agreedWallMs() - (savedAtMs ?? space.created_at_ms));
   }
 

@@ -6,6 +6,9 @@ import type { ReserveBytes } from "../backend.ts";
 /** Left free for pruning, and for a database on the same disk. */
 const DISK_RESERVE_BYTES = 256 * 1024 * 1024;
 
+/** What an owner can do about a full repository. Deleting files from the space frees nothing that is already saved. */
+const REMEDIES = "Delete snapshots (knot spaces snapshots NAME --delete ID), exclude large paths (--exclude PATH)";
+
 /** The size limits of a snapshot server. */
 export type SizeLimits = Pick<SnapshotConfig, "maxBytes" | "maxRepositoryBytes">;
 
@@ -39,7 +42,12 @@ export class Capacity {
       if (this.#storedBytes() + pending > maxBytes) throw limitError("The server's snapshots", maxBytes, "max_size");
       // Admission copies an upload, so each needs its size twice.
       if (2 * (this.#receivedBytes - receivedBefore) > freeBytes - DISK_RESERVE_BYTES) {
-        throw new StreamError("limit", `The snapshot server's disk is too full (${formatBytes(freeBytes)} free)`);
+        throw new StreamError(
+          "limit",
+          `The snapshot server's disk is too full (${
+            formatBytes(freeBytes)
+          } free). ${REMEDIES}, or ask an admin to free disk space`,
+        );
       }
     };
   }
@@ -54,6 +62,6 @@ function limitError(subject: string, limit: number, key: string): StreamError {
     "limit",
     `${subject} would exceed their limit of ${
       formatBytes(limit)
-    }. Delete large files, or ask an admin to raise server.snapshots.${key}`,
+    }. ${REMEDIES}, or ask an admin to raise server.snapshots.${key}`,
   );
 }

@@ -1,6 +1,5 @@
 /** Prunes, checks and expires repositories. The caller holds the repository's write lock. */
 
-import type { Logger } from "../../../base/mod.ts";
 import { StreamError } from "../../../channels/mod.ts";
 import type { Node } from "../../../cluster/node/mod.ts";
 import type { SnapshotConfig } from "../../../config/mod.ts";
@@ -12,9 +11,9 @@ import {
   spaceOf,
   volumeLossOf,
 } from "../../../model/spaces/mod.ts";
-import type { RepositoryStore } from "../backend.ts";
 import type { CatalogEntry } from "../protocol.ts";
 import { historySubjects, type Repository, REPOSITORY_KIND, spaceIdOf } from "../repository.ts";
+import { finishPurge, type PurgeDeps } from "./purge.ts";
 import { expiredEntries } from "./retention.ts";
 import type { StoredRepository } from "./stored_repository.ts";
 
@@ -26,11 +25,9 @@ const RECHECK_INTERVAL_MS = 86_400_000;
 const CHECK_PERCENT = 10;
 
 /** Dependencies of this file's functions. */
-export interface MaintenanceDeps {
+export interface MaintenanceDeps extends PurgeDeps {
   readonly node: Node;
-  readonly store: RepositoryStore;
   readonly config: Pick<SnapshotConfig, "keep">;
-  readonly log: Logger;
 }
 
 /** Does whatever is due for a repository. `elapsedMs` is the server's running time since the previous call. */
@@ -60,6 +57,7 @@ export async function maintain(deps: MaintenanceDeps, repository: StoredReposito
   if (isDue(catalog.pruned_at_ms, PRUNE_INTERVAL_MS)) {
     await repository.lock.deleteUnlessBeingRead(() => prune(deps, repository));
   }
+  if (catalog.deleting?.length) await repository.lock.deleteUnlessBeingRead(() => finishPurge(deps, repository));
 }
 
 /**

@@ -9,6 +9,7 @@ import { type AccessGrant, type CatalogEntry, type StoreRequest, UPLOAD_DISCARDE
 import { listRepositories, type Repository, REPOSITORY_KIND, storageServers } from "../repository.ts";
 import { Capacity, type SizeLimits } from "./capacity.ts";
 import { check, maintain, type MaintenanceDeps, recordDamage } from "./maintenance.ts";
+import { findPaths, inventoryOf, purge } from "./purge.ts";
 import { StorageMonitor, type StorageMonitorDeps } from "./storage_monitor.ts";
 import { StoredRepository, type StoredRepositoryDeps } from "./stored_repository.ts";
 
@@ -19,8 +20,8 @@ const FIRST_MAINTENANCE_DELAY_MS = 15_000;
 const CATALOG_TIMEOUT_MS = 6_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 const PASSWORD_BYTES = 32;
-/** Maximum number of snapshots per repository, so that a catalog fits into one link message. */
-const ENTRIES_MAX = 2_000;
+/** Maximum number of snapshots per repository and length of their entries, so that a catalog fits into one link message. */
+const ENTRIES_MAX = 2_000, ENTRIES_LENGTH_MAX = 1_500_000;
 /** Maximum number of concurrent listings and downloads, each of which is a restic process. */
 const BROWSERS_MAX = 16;
 /** Maximum number of repositories in maintenance at a time, so that one long check does not stop all pruning. */
@@ -95,6 +96,19 @@ export class SnapshotServer {
         return await respond(await this.#monitored(this.#admitUpload(repository, request, signal)));
       case "catalog":
         return await respond(await this.#listEntries(repository, signal));
+      case "inventory":
+        return await respond(await inventoryOf(repository, signal));
+      case "find":
+        return await this.#browse(
+          repository,
+          signal,
+          () => findPaths(this.#deps, repository, { paths: request.paths, signal }).then(respond),
+        );
+      case "purge":
+        if (!this.#owned().some((owned) => owned.id === id)) throw new Error("Another server writes the repository");
+        return await respond(
+          await purge(this.#deps, repository, { ids: request.ids, signal }).finally(() => this.#capacity.release(id)),
+        );
       case "suspect":
         return await respond(await this.#suspect(repository));
       case "read":
@@ -135,8 +149,12 @@ export class SnapshotServer {
     const repository = await this.#find(request, signal) ?? await this.#findOrCreate(request, signal);
     await repository.lock.upload(signal, async () => {
       const { entries } = await repository.readCatalog(signal);
-      if (entries.length >= ENTRIES_MAX) {
-        throw new StreamError("limit", `The space has ${ENTRIES_MAX} snapshots. Wait until older ones are pruned`);
+      if (entries.length >= ENTRIES_MAX || JSON.stringify(entries).length >= ENTRIES_LENGTH_MAX) {
+        throw new StreamError(
+          "limit",
+          `The repository is full with ${entries.length} snapshots. Delete some (knot spaces snapshots NAME --delete ID), ` +
+            "or wait until they are pruned",
+        );
       }
       const reserve = this.#capacity.begin(repository.record, await store.freeBytes());
       const stream = incoming.accept({ ...grantOf(repository), parentId: entries.at(-1)?.restic_id });

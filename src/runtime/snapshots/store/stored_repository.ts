@@ -12,6 +12,9 @@ const Catalog = z.looseObject({
   entries: z.array(CatalogEntry.loose()),
   /** The restic IDs of snapshots that an unfinished prune has yet to delete. */
   expired_ids: z.array(z.string()),
+  /** The snapshots that users have deleted: those whose data is not yet erased, and the IDs of the others. */
+  deleting: z.array(CatalogEntry.loose()).optional(),
+  deleted_ids: z.array(z.string()).optional(),
   pruned_at_ms: z.number(),
   checked_at_ms: z.number(),
   /** Running time of the server since the repository's space or user was deleted. */

@@ -3,11 +3,15 @@ import { z } from "zod";
 import { Permission, type Principal } from "../../../model/accounts/mod.ts";
 import { describeForkPlacement, findSpace, type Space } from "../../../model/spaces/mod.ts";
 import {
+  DeletionInput,
+  DeletionReport,
+  Exclusions,
   ForkInput,
   RecoveryInput,
   RecoveryPlan,
   RestoreInput,
   RestoreReport,
+  SearchReport,
   SnapshotError,
   SnapshotInfo,
   SnapshotReport,
@@ -34,7 +38,7 @@ const SPACE_PLACED = {
 
 /** Creates the routes of snapshots, restores, forks and recoveries. */
 export function snapshotRoutes(deps: ApiDeps, auth: AuthMiddleware) {
-  const { browser, requests, recoveries, status } = deps.spaces.snapshots;
+  const { browser, deletions, setExclusions, requests, recoveries, status } = deps.spaces.snapshots;
   const access = auth.permit(Permission.UseSpaces, { or: [Permission.ManageSpaces] });
   const onSpace =
     <T>(handle: (c: Context<SignedIn>, principal: Principal, space: Space) => Promise<T>) => (c: Context<SignedIn>) =>
@@ -66,6 +70,32 @@ export function snapshotRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       summary: "List the space's snapshots, newest first",
       response: z.object({ snapshots: z.array(SnapshotInfo), warnings: z.array(text) }),
     }, onSpace((_c, principal, space) => browser.list(principal, space))),
+    route("GET /api/spaces/:id/snapshots/search", {
+      access: auth.permit(Permission.UseSpaces, { secret: true, or: [Permission.ManageSpaces] }),
+      summary: "Find the snapshots that contain a path, in all spaces of the space's owner",
+      query: ["path"],
+      response: SearchReport,
+    }, (c) => deletions.search(c.var.principal, c.req.param("id"), c.req.query()).catch(throwRejection)),
+    route("POST /api/spaces/:id/snapshots/delete", {
+      access,
+      summary: "Delete snapshots and erase their data. Requires an unscoped token",
+      body: DeletionInput,
+      response: DeletionReport,
+    }, async (c) => {
+      const input = await readBody(c);
+      return await deletions.delete(c.var.principal, c.req.param("id"), input).catch(throwRejection);
+    }),
+    route("GET /api/spaces/:id/snapshots/exclusions", {
+      access,
+      summary: "List the paths that the space's snapshots leave out",
+      response: Exclusions,
+    }, (c) => ({ paths: spaceIn(c, deps).snapshot_excludes ?? [] })),
+    route("PUT /api/spaces/:id/snapshots/exclusions", {
+      access,
+      summary: "Replace the paths that the space's snapshots leave out. Requires an unscoped token",
+      body: Exclusions,
+      response: Exclusions,
+    }, onSpace(async (c, principal, space) => ({ paths: await setExclusions(principal, space, await readBody(c)) }))),
     route("GET /api/spaces/:id/snapshots/:snapshot/files", {
       access,
       summary: "List a directory of a snapshot",

@@ -24,8 +24,10 @@ export type FormPage = (c: Context<SignedIn>, site: Site, state: FormState) => R
 const RECREATION = "The container is recreated, so running programs end and files outside volumes are lost.";
 
 /** Confirms the restore of a snapshot or of one path. */
-export const restorePage: FormPage = (c, site, state) => {
+export const restorePage: FormPage = async (c, site, state) => {
   const { snapshot_id, path } = state.values;
+  const { snapshots } = await site.spaces.snapshots.browser.list(c.var.principal, state.space);
+  const excluded = snapshots.find((snapshot) => snapshot.snapshot_id === snapshot_id)?.excluded_paths.join(", ");
   const text = path === undefined && pendingSeedOf(state.space)
     ? (
       <p>
@@ -43,6 +45,11 @@ export const restorePage: FormPage = (c, site, state) => {
         <p>
           <strong>{RECREATION}</strong>
         </p>
+        {excluded && (
+          <p class="notice warn">
+            {`The snapshot excludes ${excluded}. In the replaced volumes, those paths will be missing.`}
+          </p>
+        )}
       </>
     )
     : (
@@ -52,7 +59,7 @@ export const restorePage: FormPage = (c, site, state) => {
         this.
       </p>
     );
-  return formPage(c, site, state, { title: `Restore ${state.space.name}?`, yes: "Restore", text });
+  return await formPage(c, site, state, { title: `Restore ${state.space.name}?`, yes: "Restore", text });
 };
 
 /** Confirms that the last restore or undo is to be reverted. */

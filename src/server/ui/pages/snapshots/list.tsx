@@ -69,6 +69,13 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
           )}
         </OperationNotice>
       )}
+      <div class="row">
+        <p class="grow quiet">
+          {space.snapshot_excludes?.length ? `Not saved: ${space.snapshot_excludes.join(", ")}` : ""}
+        </p>
+        {view.can("history_files") && <a href={`${base}/snapshots/search`}>Find a path…</a>}
+        <a href={`${base}/snapshots/exclusions`}>Exclude paths…</a>
+      </div>
       {snapshots.length > 0 ? <SnapshotTable {...{ view, snapshots, nowMs, canRestore }} /> : (
         <div class="card empty">
           <h2>No snapshots to show</h2>
@@ -105,6 +112,7 @@ const SnapshotTable: FC<{ view: SpaceView; snapshots: readonly SnapshotInfo[]; n
         {canRestore && (pendingSeedOf(space) ? canSeed : has_space_volumes) &&
           link("Restore", `restore?snapshot_id=${id}`)}
         {canSeed && link("Fork", `fork?snapshot_id=${id}`)}
+        {link("Delete", `snapshots/delete?snapshot_id=${id}`)}
       </div>
     );
   };

@@ -9,6 +9,7 @@ import { snapshotsPath } from "../../parts/space_snapshots.tsx";
 import type { SignedIn, Site } from "../../site.ts";
 import type { SpaceHandler } from "../../space_view.ts";
 import { browsePage, downloadFromSnapshot } from "./browse.tsx";
+import { deletePage, exclusionsPage, searchPage, submitDeletion, submitExclusions } from "./delete.tsx";
 import { forkPage, type FormPage, type FormState, recoverPage, restorePage, undoPage } from "./forms.tsx";
 import { snapshotsPage } from "./list.tsx";
 
@@ -27,6 +28,11 @@ export function snapshotRoutes(site: Site, withSpace: WithSpace): Hono<SignedIn>
   };
   routes.get("/:id/snapshots", withSpace("history", flashingRejections(snapshotsPage, () => "/spaces")));
   routes.post("/:id/snapshots", withSpace("manage", flashingRejections(takeSnapshot)));
+  routes.get("/:id/snapshots/search", withSpace("history_files", searchPage));
+  routes.get("/:id/snapshots/delete", withSpace("manage", flashingRejections(deletePage)));
+  routes.post("/:id/snapshots/delete", withSpace("manage", flashingRejections(submitDeletion)));
+  routes.get("/:id/snapshots/exclusions", withSpace("manage", exclusionsPage));
+  routes.post("/:id/snapshots/exclusions", withSpace("manage", submitExclusions));
   routes.get("/:id/snapshots/:snapshot", withSpace("history_files", flashingRejections(browsePage)));
   routes.get("/:id/snapshots/:snapshot/download", withSpace("history_files", flashingRejections(downloadFromSnapshot)));
   form(
