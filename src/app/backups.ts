@@ -5,7 +5,7 @@ import { BackupSchedule, createBackup } from "../ops/backup/mod.ts";
 import type { KnotConfig } from "../config/mod.ts";
 import type { ClusterNode } from "../cluster/node/mod.ts";
 import type { SnapshotStore } from "../cluster/storage/mod.ts";
-import { trackPasswordBackup } from "../runtime/snapshots/mod.ts";
+import { markBackedUp, repositoriesWithoutBackup, REPOSITORY_KIND } from "../runtime/snapshots/mod.ts";
 
 /** Streams a backup of an open store. */
 export function backUp({ server: { encrypt, hostname } }: KnotConfig, store: SnapshotStore): AsyncIterable<Uint8Array> {
@@ -20,12 +20,19 @@ export function scheduleBackups(
   store: SnapshotStore,
 ): BackupSchedule | undefined {
   if (config.server.backup.dir === "") return undefined;
-  return new BackupSchedule({
+  const schedule = new BackupSchedule({
     config: config.server.backup,
     nodeId: node.status().nodeId,
-    createBackup: () => trackPasswordBackup(node, () => backUp(config, store)),
+    createBackup: () => backUp(config, store),
+    listUrgent: () => repositoriesWithoutBackup(node).map(({ id }) => id),
+    onSaved: (repositoryIds) => markBackedUp(node, repositoryIds),
+    diskFile: `${config.server.dataDir}/backup-disk`,
     isReady: () => node.status().readiness.kind === "ready",
     clock,
     log: logger("backup"),
   });
+  node.onChange(({ kind, id }) => {
+    if (kind === REPOSITORY_KIND && !node.get(kind, id)?.fields.is_backed_up) schedule.wake();
+  });
+  return schedule;
 }

@@ -1,5 +1,6 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Clock, type Logger, pause } from "../../base/mod.ts";
+import { assertMounted, type Clock, type Logger, mountPointOf, pause, writeDurableFile } from "../../base/mod.ts";
 import type { BackupConfig } from "../../config/mod.ts";
 import { saveBackup } from "./create.ts";
 
@@ -8,6 +9,10 @@ const HOUR_MS = 3_600_000;
 const RETRY_MS = 5 * 60_000;
 /** Interval between checks whether an empty server has received its data. */
 const READY_POLL_MS = 1_000;
+/** Delay of an extra backup, so that the repositories of a space and of its owner's volumes share one. */
+const EXTRA_DELAY_MS = 3_000;
+/** Marks the name of an extra backup. */
+const EXTRA = ".extra";
 
 /** Dependencies of {@link BackupSchedule}. */
 export interface BackupScheduleDeps {
@@ -17,17 +22,29 @@ export interface BackupScheduleDeps {
   readonly createBackup: () => AsyncIterable<Uint8Array>;
   /** False while the server has no data worth backing up. */
   readonly isReady: () => boolean;
+  /** Lists the IDs of the records that cannot wait for the next regular backup: new snapshot repositories. */
+  readonly listUrgent: () => string[];
+  /** Reports that a backup with those records is safely on disk. */
+  readonly onSaved: (urgentIds: readonly string[]) => Promise<void>;
+  /** The file that remembers on which disk the directory is. */
+  readonly diskFile: string;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Periodic backups with retention. The file names are the only state, so restarts do not shift the schedule. */
+/**
+ * Periodic backups with retention. The times come from the file names, so restarts do not shift the schedule.
+ *
+ * An urgent record gets an extra backup in between. The next backup of either kind replaces that file, and it does not
+ * count towards `keep`, because a few new spaces would otherwise push a week of backups out.
+ */
 export class BackupSchedule implements AsyncDisposable {
   readonly #deps: BackupScheduleDeps;
   readonly #prefix: string;
   readonly #stop = new AbortController();
   readonly #running: Promise<void>;
   #lastSuccessMs = 0;
+  #wake = new AbortController();
 
   constructor(deps: BackupScheduleDeps) {
     this.#deps = deps;
@@ -40,6 +57,11 @@ export class BackupSchedule implements AsyncDisposable {
     return this.#lastSuccessMs;
   }
 
+  /** Takes an extra backup within seconds, if there are still urgent records then. */
+  wake(): void {
+    this.#wake.abort();
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort();
     await this.#running;
@@ -50,36 +72,62 @@ export class BackupSchedule implements AsyncDisposable {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       let delayMs = RETRY_MS;
+      const { signal: woken } = this.#wake = new AbortController();
       try {
         delayMs = isReady() ? await this.#backUpIfDue() : READY_POLL_MS;
       } catch (error) {
         if (!signal.aborted) log.error("Scheduled backup failed", { directory: config.dir, reason: String(error) });
       }
-      await pause(clock, Math.min(delayMs, HOUR_MS), signal); // Waking hourly catches changes of the wall clock.
+      // Waking hourly catches changes of the wall clock.
+      await pause(clock, Math.min(delayMs, HOUR_MS), AbortSignal.any([signal, woken]));
+      if (woken.aborted) await pause(clock, EXTRA_DELAY_MS, signal);
     }
   }
 
   /** Returns the delay until the next backup. */
   async #backUpIfDue(): Promise<number> {
-    const { clock, config: { dir, intervalHours, keep, recipients }, createBackup, log } = this.#deps;
+    const { clock, config: { dir, intervalHours, keep, recipients }, createBackup, listUrgent, onSaved, log } =
+      this.#deps;
     const nowMs = clock.wallMs();
-    await Deno.mkdir(dir, { recursive: true, mode: 0o700 });
+    await this.#prepareDirectory();
     const names = (await Array.fromAsync(Deno.readDir(dir), ({ name }) => name))
       .filter((name) => name.startsWith(this.#prefix));
     // Files dated in the future mean that some clock is wrong. They neither postpone a backup nor get deleted.
     const backups = names.filter((name) => parseTime(name) <= nowMs).sort().reverse();
     this.#lastSuccessMs = backups.length > 0 ? parseTime(backups[0]) : 0;
     const dueInMs = this.#lastSuccessMs + intervalHours * HOUR_MS - nowMs;
-    if (dueInMs > 0) return dueInMs;
+    const isExtra = dueInMs > 0, urgentIds = listUrgent();
+    if (isExtra && urgentIds.length === 0) return dueInMs;
 
     const time = new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, "");
-    const path = join(dir, `${this.#prefix}${time}.backup${recipients.length > 0 ? ".age" : ""}`);
-    const bytes = await saveBackup(createBackup(), path, { recipients, signal: this.#stop.signal });
-    const obsolete = [...backups.slice(keep - 1), ...names.filter((name) => name.endsWith(".partial"))];
+    const file = `${this.#prefix}${time}${isExtra ? EXTRA : ""}.backup${recipients.length > 0 ? ".age" : ""}`;
+    const path = join(dir, file),
+      bytes = await saveBackup(createBackup(), path, { recipients, signal: this.#stop.signal });
+    await onSaved(urgentIds);
+    const obsolete = [
+      ...isExtra ? [] : backups.slice(keep - 1),
+      ...names.filter((name) => name !== file && (name.endsWith(".partial") || name.includes(EXTRA))),
+    ];
     for (const name of obsolete) await Deno.remove(join(dir, name));
-    this.#lastSuccessMs = nowMs;
+    if (!isExtra) this.#lastSuccessMs = nowMs;
     log.info("Scheduled backup completed", { path, bytes, removed: obsolete.length });
-    return intervalHours * HOUR_MS;
+    return isExtra ? dueInMs : intervalHours * HOUR_MS;
+  }
+
+  /** Creates the directory, and throws if its disk is not mounted. Any other disk will do, because a backup is complete. */
+  async #prepareDirectory(): Promise<void> {
+    const { config: { dir }, diskFile } = this.#deps;
+    const [knownDir, knownPoint] = existsSync(diskFile) ? (await Deno.readTextFile(diskFile)).split("\n") : [];
+    if (knownDir !== dir) await assertMounted(dir);
+    const point = await mountPointOf(dir);
+    if (knownDir === dir && point !== knownPoint && knownPoint.startsWith(join(point, "/"))) {
+      throw new Error(`The disk at ${knownPoint} is not mounted. Mount it, or delete ${diskFile} to do without it`);
+    }
+    await Deno.mkdir(dir, { recursive: true, mode: 0o700 });
+    // The backup matters most when the data directory's disk is full, so it does not depend on this write.
+    if (knownDir !== dir || point !== knownPoint) {
+      await writeDurableFile(diskFile, `${dir}\n${point}\n`).catch(() => {});
+    }
   }
 }
 

@@ -30,7 +30,7 @@
  * @module
  */
 export * from "./backend.ts";
-export { repositoriesWithoutBackup, trackPasswordBackup } from "./password_backups.ts";
+export { markBackedUp, repositoriesWithoutBackup, trackPasswordBackup } from "./password_backups.ts";
 export { isRemoteStorage, listRepositories, needsRepair, REPOSITORY_KIND, repositoryOf } from "./repository.ts";
 export { openRestic } from "./restic/open.ts";
 export { SnapshotInfo, type SnapshotList, type SnapshotListing } from "./service/browser.ts";

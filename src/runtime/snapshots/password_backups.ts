@@ -13,10 +13,14 @@ export async function* trackPasswordBackup(
   node: Node,
   backUp: () => AsyncIterable<Uint8Array>,
 ): AsyncGenerator<Uint8Array> {
-  const covered = repositoriesWithoutBackup(node);
+  const covered = repositoriesWithoutBackup(node).map(({ id }) => id);
   yield* backUp();
-  // A failed write only leaves the warning in place.
-  for (const { id } of covered) {
+  await markBackedUp(node, covered);
+}
+
+/** Records that a backup holds the passwords of the repositories. A failed write only leaves the warning in place. */
+export async function markBackedUp(node: Node, repositoryIds: readonly string[]): Promise<void> {
+  for (const id of repositoryIds) {
     await node.write([{ op: "update", kind: REPOSITORY_KIND, id, fields: { is_backed_up: true } }]);
   }
 }
