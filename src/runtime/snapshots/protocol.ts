@@ -85,6 +85,8 @@ export const StoreRequest = z.discriminatedUnion("op", [
     name: z.string(),
     ageMs: z.number().nonnegative(),
   }),
+  /** Stops an admission that has not stored the upload yet. The response to `admit` says whether that was in time. */
+  ofRepository.extend({ op: z.literal("cancel"), uploadId: resticId }),
   ofRepository.extend({ op: z.literal("read") }),
   ofRepository.extend({ op: z.literal("catalog") }),
   /** Reports that a worker found the repository damaged, which the server then checks itself. */

@@ -99,6 +99,8 @@ export interface StorageServer {
   readonly zone: string;
   readonly storageId: string;
   readonly isReachable: boolean;
+  /** False while the server reports that it cannot use its storage. */
+  readonly isUsable: boolean;
 }
 
 /** Lists the snapshot servers, nearest first. */
@@ -107,7 +109,8 @@ export function storageServers(node: Node): StorageServer[] {
   return node.status().members.toSorted((a, b) => distanceMs(a) - distanceMs(b)).flatMap((member) => {
     const { id, metadata } = member, storageId = metadata?.services?.snapshotStorage;
     if (!storageId) return [];
-    return [{ id, hostname: metadata.hostname, zone: metadata.zone, storageId, isReachable: !isGone(member) }];
+    const { hostname, zone, services } = metadata;
+    return [{ id, hostname, zone, storageId, isReachable: !isGone(member), isUsable: !services?.snapshotStorageError }];
   });
 }
 

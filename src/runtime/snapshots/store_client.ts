@@ -45,6 +45,19 @@ export class StoreClient {
     return response;
   }
 
+  /** Has an upload admitted. `signal` asks the server to stop, but only `lifetime` ends the wait for its verdict. */
+  async admit(
+    serverId: string,
+    request: StoreRequest<"admit">,
+    { signal, lifetime }: { signal: AbortSignal; lifetime: AbortSignal },
+  ): Promise<void> {
+    const { repositoryId, uploadId } = request;
+    // If this request fails, as it does on a 0.4 server, the admission runs to its end.
+    const cancel = () => void this.call(serverId, { op: "cancel", repositoryId, uploadId }).catch(() => {});
+    signal.addEventListener("abort", cancel);
+    await this.call(serverId, request, lifetime).finally(() => signal.removeEventListener("abort", cancel));
+  }
+
   /** Opens a worker's channel for the duration of `use`, and reports any damage that it finds to the server. */
   async withChannel<T>(
     serverId: string,

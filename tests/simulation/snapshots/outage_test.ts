@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { OPERATOR } from "../../../src/model/accounts/mod.ts";
+import { operationsOf } from "../../../src/model/spaces/mod.ts";
 import { listRepositories } from "../../../src/runtime/snapshots/mod.ts";
 import { SnapshotCluster } from "./cluster.ts";
 
@@ -42,4 +44,31 @@ Deno.test("while the storage does not respond, the known snapshots are still lis
   const id = await cluster.save("one");
   cluster.stores[2].readCatalog = () => new Promise(() => {});
   assert.equal((await cluster.snapshots())[0].snapshot_id, id);
+});
+
+Deno.test("a snapshot goes to another server while the nearest one cannot use its storage", async () => {
+  using cluster = await SnapshotCluster.start();
+  await cluster.save("one");
+  cluster.describe(cluster.hosts[2], { services: { snapshotStorageError: "The snapshot disk is not mounted" } });
+  assert.ok(await cluster.save("two"));
+  assert.equal(cluster.stores[1].repositories.size, 1);
+});
+
+Deno.test("a snapshot whose admission waits for the storage can be cancelled", async () => {
+  using cluster = await SnapshotCluster.start();
+  await cluster.save("one");
+  const store = cluster.stores[2], before = await cluster.snapshots();
+  const operation = () => operationsOf(cluster.hosts[1].disk, cluster.space()).find(({ kind }) => kind === "snapshot")!;
+  let isWaiting = false;
+  Object.assign(store, {
+    sizeOf: () => new Promise(() => {}),
+    admit(_key: unknown, _uploadId: string, signal: AbortSignal) {
+      isWaiting = true;
+      return new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason)));
+    },
+  });
+  await cluster.during(cluster.entry.snapshots.requests.snapshot(OPERATOR, cluster.space()));
+  await cluster.until(() => isWaiting);
+  await cluster.settle(cluster.entry.operations.cancel(OPERATOR, cluster.space(), operation().id));
+  assert.deepEqual([operation().phase, await cluster.snapshots()], ["cancelled", before]);
 });

@@ -78,9 +78,9 @@ function needsAnotherCopy(space: Space, { savedAtMs, isOnHost, servers }: Covera
 }
 
 /**
- * Orders the reachable snapshot servers by preference. A server whose storage survives the loss of the space's host
- * comes first. Among equals, the one with the subject's newest snapshot wins, because only changes are uploaded to it,
- * and then one in the space's zone.
+ * Orders the reachable snapshot servers by preference. Those that can use their storage come first, and among them a
+ * server whose storage survives the loss of the space's host. Among equals, the one with the subject's newest snapshot
+ * wins, because only changes are uploaded to it, and then one in the space's zone.
  */
 export function rankServers(
   space: Space,
@@ -90,6 +90,7 @@ export function rankServers(
   const savedAtMs = ({ id }: StorageServer) =>
     Math.max(-1, ...repositories.filter(({ server_id }) => server_id === id).map(({ saved_at_ms }) => saved_at_ms));
   return servers.filter(({ isReachable }) => isReachable).sort((a, b) =>
+    Number(b.isUsable) - Number(a.isUsable) ||
     Number(sharesFailureDomain(space, a)) - Number(sharesFailureDomain(space, b)) || savedAtMs(b) - savedAtMs(a) ||
     Number(b.zone === space.zone) - Number(a.zone === space.zone)
   );

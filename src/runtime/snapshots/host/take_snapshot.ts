@@ -123,7 +123,7 @@ async function saveGroup(
     signal.throwIfAborted();
     report("verifying");
     const ageMs = clock.monotonicMs() - startedMs;
-    await client.call(server.id, { op: "admit", repositoryId, uploadId, entry, name, ageMs }, lifetime);
+    await client.admit(server.id, { op: "admit", repositoryId, uploadId, entry, name, ageMs }, { signal, lifetime });
     return { isComplete };
   });
 }

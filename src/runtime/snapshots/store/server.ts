@@ -18,6 +18,8 @@ const MAINTENANCE_INTERVAL_MS = 3_600_000;
 const FIRST_MAINTENANCE_DELAY_MS = 15_000;
 /** How long a listing of snapshots waits for the storage. The member that asks gives up after eight seconds. */
 const CATALOG_TIMEOUT_MS = 6_000;
+/** How long the error of a failed admission waits for the repository to be measured, which needs the storage too. */
+const MEASURE_TIMEOUT_MS = 3_000;
 const CLOSE_TIMEOUT_MS = 1_000;
 const PASSWORD_BYTES = 32;
 /** Maximum number of snapshots per repository and length of their entries, so that a catalog fits into one link message. */
@@ -45,6 +47,8 @@ export class SnapshotServer {
   readonly #maintenance: WorkQueue;
   /** The running time of this server that each repository's next maintenance has to account for. */
   readonly #elapsedMs = new Map<string, number>();
+  /** For each repository with an admission in progress, the function that cancels it if the upload ID matches. */
+  readonly #admissions = new Map<string, (uploadId: string) => void>();
   readonly #closing = new AbortController();
   readonly #creation = new Mutex();
   /**
@@ -94,6 +98,8 @@ export class SnapshotServer {
     switch (request.op) {
       case "admit":
         return await respond(await this.#monitored(this.#admitUpload(repository, request, signal)));
+      case "cancel":
+        return await respond(this.#admissions.get(id)?.(request.uploadId));
       case "catalog":
         return await respond(await this.#listEntries(repository, signal));
       case "inventory":
@@ -216,17 +222,34 @@ export class SnapshotServer {
   }
 
   async #admit(repository: StoredRepository, { uploadId, entry, name, ageMs }: StoreRequest<"admit">): Promise<void> {
-    const { node, store } = this.#deps, { id } = repository;
+    const { node, store, clock } = this.#deps, { id } = repository, cancel = new AbortController();
     const at_ms = Math.round(node.agreedWallMs() - ageMs);
+    this.#admissions.set(id, (cancelledId) => {
+      if (cancelledId === uploadId) {
+        cancel.abort(new StreamError(UPLOAD_DISCARDED, "A user has cancelled the snapshot"));
+      }
+    });
     try {
-      const catalog = await repository.readCatalog();
-      const restic_id = await store.admit(repository.key, uploadId);
+      const catalog = await repository.readCatalog(cancel.signal);
+      const restic_id = await store.admit(repository.key, uploadId, cancel.signal);
       await repository.writeCatalog({ ...catalog, entries: [...catalog.entries, { ...entry, restic_id, at_ms }] });
       await repository.update({ name, saved_at_ms: at_ms, is_complete: entry.is_complete });
-    } finally {
+    } catch (error) {
       // A rejected upload can also leave data behind, until the next prune.
-      await store.sizeOf(id).then((bytes) => repository.update({ bytes })).finally(() => this.#capacity.release(id));
+      await withTimeout(clock, MEASURE_TIMEOUT_MS, this.#measure(repository));
+      throw error;
+    } finally {
+      this.#admissions.delete(id);
     }
+    await this.#measure(repository);
+  }
+
+  /** Records a repository's size after an admission. A failure does not change whether the snapshot was saved. */
+  async #measure(repository: StoredRepository): Promise<void> {
+    const { store, log } = this.#deps, { id } = repository;
+    await store.sizeOf(id).then((bytes) => repository.update({ bytes }))
+      .catch((error) => log.warn("Cannot measure a snapshot repository", { repository: id, error: String(error) }));
+    this.#capacity.release(id);
   }
 
   async #discardUpload({ id }: StoredRepository): Promise<void> {
