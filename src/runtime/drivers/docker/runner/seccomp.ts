@@ -1,4 +1,4 @@
-/** The system calls that container engines allow by default. */
+/** System calls that Docker's default profile (github.com/moby/profiles) allows too. */
 const ORDINARY_CALLS = `
   _llseek _newselect accept accept4 access adjtimex alarm arch_prctl bind brk cacheflush cachestat capget capset chdir
   chmod chown chown32 clock_adjtime clock_adjtime64 clock_getres clock_getres_time64 clock_gettime clock_gettime64
@@ -28,12 +28,11 @@ const ORDINARY_CALLS = `
   sendmsg sendto set_robust_list set_thread_area set_tid_address set_tls setfsgid setfsgid32 setfsuid setfsuid32
   setgid setgid32 setgroups setgroups32 setitimer setpgid setpriority setregid setregid32 setresgid setresgid32
   setresuid setresuid32 setreuid setreuid32 setrlimit setsid setsockopt setuid setuid32 setxattr shmat shmctl shmdt
-  shmget shutdown sigaction sigaltstack signal signalfd signalfd4 sigpending sigprocmask sigreturn sigsuspend
-  socketcall socketpair splice stat stat64 statfs statfs64 statx symlink symlinkat sync sync_file_range syncfs sysinfo
-  tee tgkill time timer_create timer_delete timer_getoverrun timer_gettime timer_gettime64 timer_settime
-  timer_settime64 timerfd_create timerfd_gettime timerfd_gettime64 timerfd_settime timerfd_settime64 times tkill
-  truncate truncate64 ugetrlimit umask uname unlink unlinkat utime utimensat utimensat_time64 utimes vfork vmsplice
-  wait4 waitid waitpid write writev`;
+  shmget shutdown sigaltstack signalfd signalfd4 sigprocmask sigreturn socketpair splice stat stat64 statfs statfs64
+  statx symlink symlinkat sync sync_file_range syncfs sysinfo tee tgkill time timer_create timer_delete
+  timer_getoverrun timer_gettime timer_gettime64 timer_settime timer_settime64 timerfd_create timerfd_gettime
+  timerfd_gettime64 timerfd_settime timerfd_settime64 times tkill truncate truncate64 ugetrlimit umask uname unlink
+  unlinkat utime utimensat utimensat_time64 utimes vfork vmsplice wait4 waitid waitpid write writev`;
 
 /** The calls that a nested engine needs. The kernel confines them to the runner's user namespace. */
 const NAMESPACE_CALLS = `
@@ -42,14 +41,26 @@ const NAMESPACE_CALLS = `
 
 /** Unlike EPERM, this makes runc continue without a keyring, and C libraries fall back to older calls. */
 const ENOSYS = 38;
-/** Reaches the hypervisor regardless of network namespaces. */
-const AF_VSOCK = 40;
+/** Differs from the default error, because runc drops a rule that has the default's effect. */
+const EAFNOSUPPORT = 97;
+/** The kernel's cryptography interface (CVE-2026-31431). All socket families below it are allowed. */
+const AF_ALG = 38;
+/**
+ * The later families except AF_VSOCK (40), which reaches the hypervisor regardless of network namespaces. They are listed
+ * because a filter sees 64 bits and the kernel 32, so "greater than 40" would let 2^32 + AF_ALG pass.
+ */
+const LATER_FAMILIES = [39, 41, 42, 43, 44, 45];
 /** PER_LINUX, PER_LINUX32, the ADDR_NO_RANDOMIZE that debuggers set, and the query. */
 const PERSONALITIES = [0, 0x8, 0x40000, 0xffffffff];
 
 /** Returns the runner's seccomp profile as JSON. Engines cannot extend their default profile, only replace it. */
 export function seccompProfile(): string {
   const action = "SCMP_ACT_ALLOW";
+  const allowIf = (name: string, op: string, value: number) => ({
+    action,
+    names: [name],
+    args: [{ index: 0, op, value }],
+  });
   return JSON.stringify({
     defaultAction: "SCMP_ACT_ERRNO",
     defaultErrnoRet: ENOSYS,
@@ -60,12 +71,12 @@ export function seccompProfile(): string {
     syscalls: [
       { action, names: (ORDINARY_CALLS + NAMESPACE_CALLS).trim().split(/\s+/) },
       { action: "SCMP_ACT_ERRNO", names: ["keyctl"], errnoRet: ENOSYS }, // Docker 20.10 ignores the default.
-      { action, names: ["socket"], args: [{ index: 0, op: "SCMP_CMP_NE", value: AF_VSOCK }] },
-      ...PERSONALITIES.map((value) => ({
-        action,
-        names: ["personality"],
-        args: [{ index: 0, op: "SCMP_CMP_EQ", value }],
-      })),
+      // 32-bit programs can create sockets with this call, whose arguments no filter can read. Docker leaves it to AppArmor
+      // or SELinux, which not every host has. Without this rule, the runtime allows it along with "socket".
+      { action: "SCMP_ACT_ERRNO", names: ["socketcall"], errnoRet: EAFNOSUPPORT },
+      allowIf("socket", "SCMP_CMP_LT", AF_ALG),
+      ...LATER_FAMILIES.map((family) => allowIf("socket", "SCMP_CMP_EQ", family)),
+      ...PERSONALITIES.map((value) => allowIf("personality", "SCMP_CMP_EQ", value)),
     ],
   });
 }
