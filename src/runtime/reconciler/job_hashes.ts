@@ -1,7 +1,7 @@
 import type { Node } from "../../cluster/node/mod.ts";
 import type { Template } from "../../model/resources/mod.ts";
 import { shortHash, type Space } from "../../model/spaces/mod.ts";
-import type { JobContainer } from "../../model/templates/mod.ts";
+import { type JobContainer, withoutRunnerHome } from "../../model/templates/mod.ts";
 import { type ReadyJob, type RenderingDeps, tryRenderSpaceJob } from "./rendering.ts";
 
 type Deps = RenderingDeps & { readonly node: Node };
@@ -51,7 +51,7 @@ export class JobHashes {
 /** Hashes a job independently of key order. The default container name is not part of the job. */
 function hashJob(template: Template, job: ReadyJob): string {
   if ("nomad" in job) return shortHash(job.nomad);
-  const { container, pull, podOverlay } = job;
+  const { pull, podOverlay } = job, container = withoutRunnerHome(job.container);
   const services = job.services?.map((
     { name, container, pull, healthCheck },
   ) => [name, fieldsOf(container), pull, healthCheck]);

@@ -10,6 +10,9 @@ import type { VolumeSet } from "./volumes.ts";
 export const RUNNER_IMAGE = "localhost/knot-runner:latest";
 
 const DEFAULT_IMAGE = "mcr.microsoft.com/devcontainers/base:debian";
+/** What `${localEnv:HOME}` means in a devcontainer.json. */
+const RUNNER_HOME = "/home/dev";
+const HOME_SUFFIX = "knot-runner-home";
 /** The nested engine first gives its own containers 10 s. */
 const STOP_GRACE_PERIOD_MS = 30_000;
 
@@ -57,6 +60,7 @@ export function withRunner(
     "/workspaces": own("knot-workspaces"),
     "/var/lib/engine-volumes": own("knot-docker-volumes"),
     "/var/lib/engine": cacheVolume(spaceId),
+    ...!hasOwnHome(container) && { [RUNNER_HOME]: own(HOME_SUFFIX) },
   };
   const mounts = [...container.mounts];
   for (const [target, volume] of Object.entries(required)) {
@@ -65,6 +69,24 @@ export function withRunner(
     mounts.push({ source: volume.name, target, modes: [] });
   }
   return { stopGracePeriodMs: STOP_GRACE_PERIOD_MS, ...container, mounts, runner };
+}
+
+/**
+ * Removes the home volume that {@link withRunner} has added. Runners of knot 0.4 lack it, and comparing jobs without it
+ * keeps an upgrade from offering their spaces an update.
+ */
+export function withoutRunnerHome(container: JobContainer): JobContainer {
+  if (container.runner === undefined) return container;
+  const mounts = container.mounts.filter(({ source, target }) =>
+    target !== RUNNER_HOME || !source.endsWith(HOME_SUFFIX)
+  );
+  return { ...container, mounts };
+}
+
+/** Checks whether the job mounts something at or above the runner's home directory. */
+function hasOwnHome({ mounts, tmpfs = {} }: JobContainer): boolean {
+  return [...mounts.map(({ target }) => target), ...Object.keys(tmpfs)]
+    .some((target) => `${RUNNER_HOME}/`.startsWith(`${posix.resolve("/", target)}/`));
 }
 
 function parseRegistries(field: Field): RunnerSettings["registries"] {

@@ -9,12 +9,20 @@ import { declaresDevContainer, RUNNER_IMAGE } from "./devcontainer.ts";
 
 const yaml = new YamlReader(new VirtualClock());
 
-Deno.test("a dev container job needs no image, and gets two volumes and a cache", async () => {
+Deno.test("a dev container job needs no image, and gets three volumes and a cache", async () => {
   const values = { ...JOB_VALUES, space: { ...JOB_VALUES.space, id: crypto.randomUUID() } };
   const job = await renderJob({ job: "devcontainer: true", volumes: "" }, values, yaml);
   assert.ok(job.kind === "ready");
   assert.equal(job.container.image, RUNNER_IMAGE);
-  assert.deepEqual(job.volumes.map(({ name }) => isCacheVolume(name)), [false, false, true]);
+  assert.deepEqual(job.volumes.map(({ name }) => isCacheVolume(name)), [false, false, true, false]);
+});
+
+Deno.test("a dev container job that mounts the runner's home itself gets no volume over it", async () => {
+  for (const line of ["volumes: [/srv/homes:/home]", "volumes: [/srv/dev:/home/dev/]", "tmpfs: [/home/dev]"]) {
+    const job = await renderJob({ job: `devcontainer: true\n${line}`, volumes: "" }, JOB_VALUES, yaml);
+    assert.ok(job.kind === "ready");
+    assert.equal(job.volumes.length, 3, line);
+  }
 });
 
 Deno.test("a dev container job is rejected on schedulers, and with keys that would privilege its runner", async () => {

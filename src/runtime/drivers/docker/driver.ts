@@ -128,6 +128,8 @@ export class DockerDriver implements Driver {
   async prepare(workload: Workload, options: PrepareOptions): Promise<void> {
     const job = containerJobOf(workload);
     for (const definition of [job, ...job.services ?? []]) await pullImage(this.#engine, definition, options);
+    // The update of a stopped space removes its container next.
+    if (job.container.runner !== undefined) await this.#engine.saveRunnerHome?.(workload.spaceId, job.container.image);
   }
 
   async create(workload: Workload, options: CreateOptions): Promise<void> {

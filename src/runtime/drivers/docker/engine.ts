@@ -138,6 +138,11 @@ export interface Engine {
   stop(id: string, options: { graceSeconds: number }): Promise<void>;
   /** Removes a container, even a running one. Its anonymous volumes are deleted unless `keepVolumes` is set. */
   remove(id: string, options?: { keepVolumes?: boolean }): Promise<void>;
+  /**
+   * Keeps the home directory of a space's stopped runner for its successor, unless it is on a volume. Creating that
+   * successor does the same. `image` is any local image.
+   */
+  saveRunnerHome?(spaceId: string, image: string): Promise<void>;
   /** Extracts a tool into the container's `/.knot`. */
   installTool(id: string, tool: ToolArchive): Promise<void>;
   volumes(labels: Readonly<Record<string, string>>): Promise<Volume[]>;

@@ -53,14 +53,20 @@ export function toolInstaller(client: EngineClient): (containerId: string, tool:
 }
 
 /** Gives `write` access to the tools volume through a container that never starts. */
-export async function withToolsVolume(
+export function withToolsVolume(client: EngineClient, image: string, write: VolumeWriter): Promise<void> {
+  return withVolumeFiles(client, { image, volume: TOOLS_MOUNT.source, operation: "install knot's tools" }, write);
+}
+
+type VolumeWriter = (helper: { helperId: string; mountPoint: string }) => Promise<void>;
+
+/** Gives `write` access to any volume through a container that never starts. */
+export async function withVolumeFiles(
   client: EngineClient,
-  image: string,
-  write: (helper: { helperId: string; mountPoint: string }) => Promise<void>,
+  { image, volume, operation }: { image: string; volume: string; operation: string },
+  write: VolumeWriter,
 ): Promise<void> {
-  const operation = "install knot's tools";
   const mountPoint = `/${crypto.randomUUID()}`; // The image cannot have a symbolic link there.
-  const HostConfig = { Binds: [`${TOOLS_MOUNT.source}:${mountPoint}:nocopy,z`], NetworkMode: "none" };
+  const HostConfig = { Binds: [`${volume}:${mountPoint}:nocopy,z`], NetworkMode: "none" };
   const body = { Image: image, Cmd: ["true"], User: "0", HostConfig };
   const { Id } = await client.json(CREATED, { operation, method: "POST", path: "/containers/create", body });
   try {

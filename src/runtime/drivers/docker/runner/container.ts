@@ -6,7 +6,7 @@ import type { Command } from "../../process.ts";
 import { LABELS, type Labels } from "../labels.ts";
 
 /** Root in the nested engine's user namespace, and an unprivileged user outside it. */
-const ENGINE_USER = "100000:100000";
+export const ENGINE_ID = 100_000;
 const TUN_DEVICE = "/dev/net/tun";
 
 /** The exit code of a runner whose last log line says why the host cannot run it. */
@@ -30,7 +30,7 @@ export function runnerSpec(spec: ContainerSpec, runner: RunnerSettings, hostOpti
     ...spec,
     labels: { ...labels, [LABELS.runner]: "true" },
     command: ["/bin/sh", "-c", "exec /opt/knot/engine.sh"],
-    user: ENGINE_USER,
+    user: `${ENGINE_ID}:${ENGINE_ID}`,
     privileged: false,
     capDrop: ["ALL"],
     capAdd: ["CAP_SETUID", "CAP_SETGID"],

@@ -1,9 +1,11 @@
-import { BoundedMap, Mutex } from "../../../../base/mod.ts";
+import { BoundedMap, logger, Mutex } from "../../../../base/mod.ts";
 import { RUNNER_IMAGE } from "../../../../model/templates/mod.ts";
 import type { EngineClient } from "../client.ts";
 import type { Engine } from "../engine.ts";
+import { LABELS } from "../labels.ts";
 import { writeRootFiles } from "./archive.ts";
 import { isRunner, runnerCommand, runnerSpec } from "./container.ts";
+import { saveHome } from "./home.ts";
 import { explainAppArmor, hostSecurityOptions } from "./host_security.ts";
 import { RunnerImage } from "./image.ts";
 import { RUNNER_FILES } from "./scripts.ts";
@@ -16,7 +18,7 @@ const KNOWN_CONTAINERS_MAX = 4_096;
  * Every command for a runner passes through here, so that no caller can execute one as its root.
  */
 export function withRunners<E extends Engine>(client: EngineClient, engine: E): E {
-  const image = new RunnerImage(client);
+  const image = new RunnerImage(client, logger("runner"));
   const known = new BoundedMap<string, boolean>(KNOWN_CONTAINERS_MAX);
   /** Podman must not read the seccomp profile while another creation rewrites it. */
   const createLock = new Mutex();
@@ -27,14 +29,21 @@ export function withRunners<E extends Engine>(client: EngineClient, engine: E): 
     return known.get(id) ?? false;
   };
 
-  const calls: Pick<Engine, "hasImage" | "pull" | "create" | "start" | "run"> = {
-    hasImage: (name) => name === RUNNER_IMAGE ? image.isCurrent() : engine.hasImage(name),
+  const saveRunnerHome = async (spaceId: string, helperImage: string) => {
+    for (const container of await engine.containers({ [LABELS.space]: spaceId })) {
+      if (isRunner(container) && container.state === "stopped") await saveHome(client, container.id, helperImage);
+    }
+  };
+
+  const calls: Pick<Engine, "hasImage" | "pull" | "create" | "start" | "run" | "saveRunnerHome"> = {
+    hasImage: (name) => name === RUNNER_IMAGE ? image.isUsable() : engine.hasImage(name),
     pull: (name, options) => name === RUNNER_IMAGE ? image.ensure(options.signal) : engine.pull(name, options),
 
-    create(spec, settings) {
+    async create(spec, settings) {
       const { runner } = spec;
-      if (runner === undefined) return engine.create(spec, settings);
-      return createLock.run(async () => {
+      if (runner === undefined) return await engine.create(spec, settings);
+      await saveRunnerHome(spec.labels[LABELS.space], spec.image);
+      return await createLock.run(async () => {
         const options = await hostSecurityOptions(client, spec.image);
         return await engine.create(runnerSpec(spec, runner, options), settings).catch(explainAppArmor);
       });
@@ -45,6 +54,8 @@ export function withRunners<E extends Engine>(client: EngineClient, engine: E): 
       await writeRootFiles(client, { id, path: "/" }, RUNNER_FILES);
       await engine.start(id).catch(explainAppArmor);
     },
+
+    saveRunnerHome,
 
     run: async (id, command) => await engine.run(id, await isRunnerId(id) ? runnerCommand(command) : command),
   };

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { stripVTControlCharacters } from "node:util";
 import { z } from "zod";
 import dockerfile from "../../../../../deploy/runner/Dockerfile" with { type: "text" };
-import { Mutex } from "../../../../base/mod.ts";
+import { type Logger, Mutex } from "../../../../base/mod.ts";
 import { RUNNER_IMAGE } from "../../../../model/templates/mod.ts";
 import { type Call, type EngineClient, ignoreStatus } from "../client.ts";
 import { jsonLines } from "../stream.ts";
@@ -25,21 +25,38 @@ export class RunnerImage {
   readonly #version = createHash("sha256").update(dockerfile).digest("hex");
   /** Spaces that start together wait for one build. */
   readonly #buildLock = new Mutex();
+  readonly #log: Logger;
+  /** Set after a failed build, so that not every new space waits for the same failure. */
+  #acceptsEarlierImage = false;
 
-  constructor(client: EngineClient) {
+  constructor(client: EngineClient, log: Logger) {
     this.#client = client;
+    this.#log = log;
   }
 
-  /** Checks whether the engine has the image of this release's Dockerfile. */
-  async isCurrent(): Promise<boolean> {
+  /** Checks whether the engine has the image of this release's Dockerfile, or an earlier one that cannot be replaced. */
+  async isUsable(): Promise<boolean> {
     const call = { operation: "inspect the runner image", path: `/images/${RUNNER_IMAGE}/json` };
     const image = await ignoreStatus([404], this.#client.json(INSPECTED, call));
-    return image?.Config.Labels?.[VERSION_LABEL] === this.#version;
+    return image !== undefined && (this.#acceptsEarlierImage || image.Config.Labels?.[VERSION_LABEL] === this.#version);
   }
 
-  /** Builds the image unless it is current. */
+  /**
+   * Builds the image unless it is usable. If the build fails, as it does in a closed network, the image of an earlier
+   * release stays in use until the server restarts. knot's scripts work with every release's image.
+   */
   async ensure(signal?: AbortSignal): Promise<void> {
-    await this.#buildLock.run(async () => await this.isCurrent() || await this.#build(signal));
+    await this.#buildLock.run(async () => {
+      if (await this.isUsable()) return;
+      try {
+        await this.#build(signal);
+      } catch (error) {
+        if (!(error instanceof DriverError) || error.kind === "unavailable" || signal?.aborted) throw error;
+        this.#acceptsEarlierImage = true;
+        if (!await this.isUsable()) throw error;
+        this.#log.warn("Using the runner image of an earlier release until the next restart", { error: error.message });
+      }
+    });
   }
 
   async #build(signal?: AbortSignal): Promise<void> {

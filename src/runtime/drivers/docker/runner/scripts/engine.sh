@@ -2,6 +2,15 @@
 # The runner's main process. Checks the host, creates the user namespace, and runs Docker in it.
 # shellcheck source=library.sh
 . /opt/knot/library.sh
+# shellcheck source=files.sh
+. /opt/knot/files.sh
+
+# The space cannot reach outside hosts in these subnets. The defaults of RootlessKit and Docker (10.0.2.0/24,
+# 172.16.0.0/12 and 192.168.0.0/16) are common in company networks, so these are link-local (RFC 3927) or reserved
+# for benchmarks (RFC 2544). They avoid the parts of those ranges that cloud services and VPN clients use.
+UPLINK_SUBNET=169.254.213.0/24
+BRIDGE_ADDRESS=198.19.63.1/24
+NETWORK_POOL=198.19.64.0/18
 
 # The server shows the last log line as the reason for this exit code.
 unsupported() {
@@ -21,52 +30,33 @@ check_host() {
   esac
 }
 
-prepare_volumes() {
-  # After a transfer, the previous owner's containers, images and build cache must not be readable.
-  if [ "$(cat /var/lib/engine/owner 2>/dev/null)" != "$KNOT_RUNNER_OWNER" ]; then
-    find /var/lib/engine -mindepth 1 -delete
-    echo "$KNOT_RUNNER_OWNER" >/var/lib/engine/owner
-  fi
-  rm -rf $SHARED/run
-  install -d -o dev -g dev /workspaces /var/lib/engine/state $SHARED/run
-  mount --mkdir --bind /var/lib/engine/state $STATE
-  # Unless its data root is a mount point, Docker mounts over it, which would put the volumes into the cache.
-  mount --mkdir --bind /var/lib/engine/docker /var/lib/engine/docker
-  mount --mkdir --bind /var/lib/engine-volumes /var/lib/engine/docker/volumes
-  mount --mkdir --rbind /usr $SHARED/usr
-  cp /opt/knot/docker.sh $SHARED/docker
-  [ ! -e $STATE/target ] || touch $RESUMING
-}
-
-prepare_home() {
-  # Many configurations mount these from the developer's machine, and fail if they are missing.
-  install -d -o dev -g dev -m 700 /home/dev/.ssh /home/dev/.docker
-  touch /home/dev/.gitconfig
-  [ -e /home/dev/.docker/config.json ] || echo "$KNOT_RUNNER_DOCKER_CONFIG" >/home/dev/.docker/config.json
-  chown dev: /home/dev/.gitconfig /home/dev/.docker/config.json
-}
-
-trust_certificates() {
-  cat /etc/ssl/certs/ca-certificates.crt - <<<"$KNOT_RUNNER_CA" >$SHARED/ca.pem
-  mount --bind $SHARED/ca.pem /etc/ssl/certs/ca-certificates.crt
-}
-
 export XDG_RUNTIME_DIR=$ROOTLESS
 if [ "$1" != namespaced ]; then
   check_host
   rm -rf $ROOTLESS
   mkdir $ROOTLESS
-  exec rootlesskit --state-dir=$ROOTLESS/rootlesskit --net=slirp4netns --mtu=65520 --disable-host-loopback \
-    --port-driver=builtin --copy-up=/etc --copy-up=/run "$0" namespaced
+  exec rootlesskit --state-dir=$ROOTLESS/rootlesskit --net=slirp4netns --cidr=$UPLINK_SUBNET --mtu=65520 \
+    --disable-host-loopback --port-driver=builtin --copy-up=/etc --copy-up=/run "$0" namespaced
 fi
 
 rm -rf /run/docker* /run/containerd /run/xtables.lock
 prepare_volumes
-prepare_home
+# The user controls the files in the home directory, and needs a running space to repair them.
+adopt_home || echo "knot: Cannot copy the previous home directory from /var/lib/engine-volumes. The next start retries" >&2
+prepare_home || echo "knot: Cannot create .ssh, .docker and .gitconfig in /home/dev" >&2
+configure_docker_cli || echo "knot: Cannot write the template's registry logins and proxy settings" >&2
 [ -z "$KNOT_RUNNER_CA" ] || trust_certificates
-unwrap_environment # For proxy settings.
-exec env -- "${entries[@]}" HOME=$ROOTLESS PATH=$PATH dockerd --group=dev --log-level=error \
+mkfifo -m 666 $PORT_EVENTS
+(/opt/knot/ports.sh &)
+
+set -- /usr/bin/env HOME=$ROOTLESS PATH=/opt/knot/bin:$PATH dockerd --group=dev --log-level=error \
   --host=unix:///run/docker.sock --host=unix://$SHARED/run/docker.sock \
   --add-runtime=knot=/opt/knot/runc.sh --default-runtime=knot --log-driver=local \
   --data-root=/var/lib/engine/docker --exec-root=/run/docker --pidfile=/run/docker.pid \
+  --bip=$BRIDGE_ADDRESS --default-address-pool=base=$NETWORK_POOL,size=24 \
   ${KNOT_RUNNER_MIRROR:+"--registry-mirror=$KNOT_RUNNER_MIRROR"}
+# Docker gets the job's variables for their proxy settings. Exporting them keeps their values out of the process list.
+unwrap_environment
+for entry in "${entries[@]}"; do export "${entry?}" 2>/dev/null || true; done
+# Each container makes containerd log several lines, some of them about the cgroups that a space never has.
+exec "$@" 2> >(trap '' TERM && exec /usr/bin/grep --line-buffered -vE 'level=info|msg="(loading|failed to .*) cgroup' >&2)

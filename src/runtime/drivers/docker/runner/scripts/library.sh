@@ -9,6 +9,11 @@ SHARED=/.knot-runner
 STATE=$SHARED/state
 # Exists from the space's start until setup has tried to start an existing dev container.
 RESUMING=$SHARED/run/resuming
+# A pipe. Each line makes ports.sh look at the containers again.
+PORT_EVENTS=/run/knot-port-events
+# Configurations of the Docker CLI with the template's registry logins, which must stay off the volumes.
+CLI_CONFIGS=$SHARED/docker-configs
+[ ! -e $CLI_CONFIGS/runner/config.json ] || export DOCKER_CONFIG=$CLI_CONFIGS/runner
 
 # Sets $container, $user, $folder, $built_workspace and $built_config, if a dev container was built.
 read_target() {
