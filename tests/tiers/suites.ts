@@ -66,7 +66,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "devcontainers",
     tier: "system",
-    nightly: ["configurations", "operations"],
+    nightly: ["configurations", "operations", "upgrade", "workspace"],
     needs: [...DEV_CONTAINERS, "chromium", "code-server", "restic"],
   },
   {

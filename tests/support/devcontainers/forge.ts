@@ -5,6 +5,8 @@ import { runShell } from "../run_shell.ts";
 
 /** An address that exists only in the network namespace of each test engine, which has no route out. */
 export const FORGE_HOST = "10.99.0.1";
+/** Serves the same images as a mirror of Docker Hub, but only to the user "git" with {@link GIT_TOKEN}. */
+export const HUB_MIRROR = `https://${FORGE_HOST}:8443`;
 /** The access token for the repositories. */
 export const GIT_TOKEN = "t0ken with $pecial\\characters";
 
@@ -90,5 +92,9 @@ function nginxConfig(directory: string): string {
         }
         proxy_pass http://unix:/run/registry.sock;
       }
+    } server {
+      listen ${FORGE_HOST}:8443 ssl; ssl_certificate tls.pem; ssl_certificate_key tls.key;
+      access_log off; proxy_buffering off; auth_basic hub; auth_basic_user_file htpasswd;
+      location /v2/ { proxy_pass http://unix:/run/registry.sock; }
     } }`;
 }

@@ -19,11 +19,17 @@ export interface Lab {
   readonly templateId: string;
 }
 
-/** Starts a lab, whose parts are added to `stack`. */
+/**
+ * Starts a lab, whose parts are added to `stack`.
+ *
+ * @param options `binary` selects another release; `settings` are YAML lines for the template's `devcontainer` key;
+ * `environment` adds to its variables
+ */
 export async function startLab(
   stack: AsyncDisposableStack,
   names: readonly ["docker", ...EngineName[]],
   moreArgs: (directory: string) => readonly string[] = () => [],
+  { binary, settings = "", environment = [] }: { binary?: string; settings?: string; environment?: string[] } = {},
 ): Promise<Lab> {
   const forge = stack.use(await Forge.create()), engines: RealEngine[] = [];
   for (const name of names) {
@@ -37,16 +43,19 @@ export async function startLab(
     return [`--${name}-host`, host, "--zone", name, ...moreArgs(`${forge.directory}/${name}`)];
   };
   const progress = new ProgressWatch({ stalledAfterMs: TIMEOUT_MS }); // The servers are idle while a runner works.
-  const cluster = stack.use(await Cluster.start({ servers: names.length, transport: "wss", serverArgs, progress }));
+  const cluster = stack.use(
+    await Cluster.start({ servers: names.length, transport: "wss", serverArgs, progress, binary }),
+  );
   const [api] = await cluster.signIn();
   const machine = stack.use(await Workstation.create(api, cluster.servers[0].settings.certificates?.caFile));
   await machine.run(`printf %s '${GIT_TOKEN}' | knot spaces git-credentials set ${FORGE_HOST}`);
   await api.request("PUT", "/api/users/whoami/ssh-public-key", { ssh_public_key: await machine.run("cat .ssh/*.pub") });
   const starter = STARTER_TEMPLATES.find(({ name }) => name === "Dev container")!;
   const job = starter.job.replace(
-    "devcontainer:\n",
-    `$&  default_image: ${BASE_IMAGE}\n  ca_certificates: ${JSON.stringify(forge.certificate)}\n`,
-  );
+    /^devcontainer:\n( .*\n)*/,
+    (key) =>
+      `${key}  default_image: ${BASE_IMAGE}\n  ca_certificates: ${JSON.stringify(forge.certificate)}\n${settings}`,
+  ).replace("environment:\n", (key) => key + environment.map((entry) => `  - ${entry}\n`).join(""));
   const { template_id } = await api.create("/api/templates?wait=30s", { ...starter, job });
   return { forge, engines, cluster, api, machine, templateId: template_id };
 }

@@ -7,7 +7,7 @@ import { type Files, type Forge, FORGE_HOST, writeFiles } from "./forge.ts";
 
 /** Has Git, psql and glibc. Like the official images, it names its user in a label. */
 export const BASE_IMAGE = `${FORGE_HOST}/acme/base`;
-const POSTGRES_IMAGE = `${FORGE_HOST}/acme/postgres`;
+export const POSTGRES_IMAGE = `${FORGE_HOST}/acme/postgres`;
 const FEATURES = `${FORGE_HOST}/acme/features`;
 
 /** The repository. Its application serves the table `orders` on port 8000, at `/cgi-bin/orders`. */

@@ -17,7 +17,8 @@ export async function programRoot(directory: string, patterns: readonly string[]
 
 /**
  * Fills a directory with Debian's PostgreSQL. Its command `start-postgres` serves `/var/lib/postgresql/data` on port
- * 5432 to the role `postgres`, without a password. `psql` and `pg_isready` are on the default PATH.
+ * 5432 to the role `postgres`, without a password. `psql` and `pg_isready` are on the default PATH. Like the
+ * official image, it reads POSTGRES_USER and POSTGRES_DB.
  */
 export async function postgresRoot(directory: string): Promise<void> {
   const version = await runShell("ls /usr/lib/postgresql | tail -n 1"), home = `/usr/lib/postgresql/${version}`;
@@ -37,7 +38,10 @@ export async function postgresRoot(directory: string): Promise<void> {
 export PGDATA=/var/lib/postgresql/data
 [ "$(id -u)" != 0 ] || { chown dev $PGDATA; exec su dev -c "exec $0"; }
 chmod 700 $PGDATA
-[ -e $PGDATA/PG_VERSION ] || ${home}/bin/initdb --username=postgres --auth=trust --no-sync
+if [ ! -e $PGDATA/PG_VERSION ]; then
+  ${home}/bin/initdb --username="\${POSTGRES_USER:-postgres}" --auth=trust --no-sync
+  [ -z "$POSTGRES_DB" ] || echo "create database $POSTGRES_DB" | ${home}/bin/postgres --single -F postgres
+fi
 printf 'local all all trust\\nhost all all all trust\\n' >$PGDATA/pg_hba.conf
 exec ${home}/bin/postgres -h '*' -c jit=off
 `;
