@@ -247,6 +247,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     copies,
     losses,
     collector,
+    localCopies,
     sealer,
     audit,
     clock,

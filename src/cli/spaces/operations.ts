@@ -146,7 +146,7 @@ function describeFailedStart(
 
 function describeCancelled(name: string, { kind, phase, message }: OperationReport): string {
   if (phase !== "cancelled" || (kind !== "fork" && kind !== "recovery")) return message;
-  return `${message}. Space "${name}" has no files: fill it with knot spaces restore, or delete it`;
+  return `${message}. Space "${name}" has no files: delete it, or fill it from a snapshot with knot spaces restore`;
 }
 
 function printLines(io: Io, lines: readonly string[]): void {

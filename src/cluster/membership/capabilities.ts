@@ -39,6 +39,8 @@ const CAPABILITIES = {
   compared_settings: SINCE_0_5,
   /** Keeps earlier versions of templates, variables, roles and groups, and answers queries for them. */
   history: SINCE_0_5,
+  /** Forks a space on its own host by copying its volumes. */
+  local_forks: SINCE_0_5,
   /** Cancels the restores, snapshots and setups of its spaces on request. */
   cancellation: SINCE_0_5,
   /** Searches and deletes snapshots, and leaves excluded paths out of them. */

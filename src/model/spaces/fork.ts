@@ -1,4 +1,4 @@
-/** Creates spaces whose volumes are filled from another space's snapshot. The caller authorizes the request. */
+/** Creates spaces whose volumes are filled from another space's volumes or snapshot. The caller authorizes the request. */
 
 import { created, type CreateOutcome, OPERATOR, type Principal, type Rejection } from "../accounts/mod.ts";
 import type { Node, Value, Write } from "../../cluster/node/mod.ts";
@@ -40,7 +40,7 @@ export function forkSpace(
   const host = hostForCopy(deps, source, zone);
   if ("kind" in host) return Promise.resolve(host);
   const { name: _sourceName, ...fields } = seededFields(deps, seeding, { is_recovery: false });
-  const writes: Write[] = action.kind === "fork"
+  const writes: Write[] = action.kind === "fork" && !action.is_local
     ? [{ op: "update", kind: "space", id, fields: { snapshot_request: action.request } }]
     : [];
   const input = { name, template_id, user_id, selected_node_id: host.node_id };

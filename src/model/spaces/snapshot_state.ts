@@ -26,8 +26,11 @@ const SnapshotState = z.object({
 const RestoreAction = z.discriminatedUnion("kind", [
   /** Replaces the space's own volumes. `force` skips the check of the host's free space. */
   z.object({ kind: z.literal("snapshot"), snapshot_id: z.string(), force: z.boolean().optional() }),
-  /** The same with the snapshot that the seed's source takes for this `snapshot_request`. */
-  z.object({ kind: z.literal("fork"), request: z.number() }),
+  /**
+   * The same with the snapshot that the seed's source takes for this `snapshot_request`. With `is_local`, the host copies
+   * the source's volumes instead, and `request` is 0. Only a host with the capability `local_forks` may be sent that.
+   */
+  z.object({ kind: z.literal("fork"), request: z.number(), is_local: z.boolean().optional() }),
   /** Overwrites one file or directory. `mirror` also deletes the files that the snapshot lacks. */
   z.object({ kind: z.literal("path"), snapshot_id: z.string(), path: z.string(), mode: z.enum(["merge", "mirror"]) }),
   /** Returns to the volumes that a restore superseded, given as runtime names by binding. */
@@ -96,6 +99,19 @@ export function isSnapshotRequested({ snapshot_request = 0, snapshot_state }: Sn
   return snapshot_request > (snapshot_state?.handled?.request ?? 0);
 }
 
+/**
+ * Returns the `snapshot_request` that asks for a new snapshot. It comes from the clock rather than a counter, so that it
+ * also exceeds the requests that other servers have written and this one has not received yet.
+ */
+export function nextSnapshotRequest({ snapshot_request = 0, snapshot_state }: SnapshotFields, nowMs: number): number {
+  return Math.max(Math.round(nowMs), snapshot_request + 1, (snapshot_state?.handled?.request ?? 0) + 1);
+}
+
+/** Checks whether a space's latest restore is a fork that copies its source's volumes on their host. */
+export function isLocalFork({ restore }: SnapshotFields): boolean {
+  return restore?.action.kind === "fork" && restore.action.is_local === true;
+}
+
 /** Returns the phase of a space's latest restore, if it ever had one. */
 export function restorePhaseOf({ restore, restore_state }: SnapshotFields): RestorePhase | undefined {
   return restore && (restore.id === restore_state?.id ? restore_state.phase : "pending");
@@ -136,7 +152,8 @@ export function blockedByRestore(space: SnapshotFields): string | undefined {
   const cause = space.restore_cancelled === space.restore?.id
     ? `The ${seed.is_recovery ? "recovery" : "fork"} was cancelled`
     : space.restore_state?.reason;
-  return `The space has no files yet. ${cause}. Restore one of its snapshots to retry.`;
+  const remedy = isLocalFork(space) ? "Delete it and fork again" : "Restore one of its snapshots to retry";
+  return `The space has no files yet. ${cause}. ${remedy}.`;
 }
 
 /** Checks whether a space that still exists has taken this one's place. */

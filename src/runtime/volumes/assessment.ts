@@ -115,7 +115,7 @@ function holderFacts({ ledger, locator, driver }: Context, entry: LedgerEntry, v
     deletedMs: entry.deleted_ms,
     isDropped: entry.dropped.includes(name),
     protection: protectionOf(locator, entry, name),
-    isPrebuildVolume: entry.is_prebuild && volume.spaceId === spaceId &&
+    isPrebuildVolume: entry.is_prebuild && !has_departed && volume.spaceId === spaceId &&
       Object.values(ownVolumes(entry)).includes(name),
   };
 }

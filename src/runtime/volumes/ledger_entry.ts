@@ -158,6 +158,8 @@ export function setSpace(entry: LedgerEntry, space: LedgerSpace): void {
     const outdated = entry.has_departed ? Object.values(entry.volumes) : entry.dropped;
     for (const name of outdated) entry.former_owners[name] ??= entry.space.user_id;
   }
+  // A member of knot 0.4 can transfer or move a prebuild, which makes it an ordinary space.
+  if (entry.space.user_id !== space.user_id || entry.has_departed) entry.is_prebuild = false;
   entry.space = RestorableFields.parse(space);
   entry.has_departed = false;
   if (space.is_seeded) entry.pending_seed = null;

@@ -67,6 +67,8 @@ export interface CopyRequest extends WorkerContext {
   /** The size of the source's volumes, if it is known. Otherwise they are measured first. */
   readonly bytes?: number;
   readonly onProgress?: (progress: CopyProgress) => void;
+  /** Runs after the last file was read. If it throws, the copy is deleted. */
+  readonly verify?: () => void;
 }
 
 /** The state of a copy. It is `waiting` while the host makes other copies. */
@@ -132,7 +134,7 @@ export class LocalCopies {
       using _sources = await collector.reserve(Object.values(sources), signal);
       using _turn = await this.#queue.lock(signal);
       await fillNewVolumes(collector, { driver, spaceId, names: Object.values(names), signal }, {
-        fill: () => this.#fill(request, { sources, names }),
+        fill: () => this.#fill(request, { sources, names }).then(request.verify),
         commit: () => commit(names),
       });
     } finally {
@@ -174,7 +176,8 @@ export class LocalCopies {
       throw new LocalCopyError("unsupported", `${DRIVER_TITLES[driver.name]} cannot copy volumes directly`);
     }
     const entry = this.#deps.ledger.get(sourceId);
-    if (entry?.engine !== driver.name || entry.has_departed) {
+    if (entry?.has_departed) throw new LocalCopyError("no_source", "The source has moved to another server");
+    if (entry?.engine !== driver.name) {
       throw new LocalCopyError(
         "no_source",
         `The source's volumes are not in this host's ${DRIVER_TITLES[driver.name]}`,

@@ -75,6 +75,15 @@ Deno.test("a deleted prebuild's own volume is deleted once no copy reads it, and
   ]);
 });
 
+Deno.test("a prebuild that an older member has transferred keeps its volumes like any deleted space", async () => {
+  const { server, sourceId: id } = await start();
+  await server.during(server.host.disk.write([{ op: "update", kind: "space", id, fields: { user_id: "bob" } }]));
+  await server.delete(id);
+  await server.clock.run(120 * MINUTE_MS);
+  assert.deepEqual(await server.volumes(), SOURCE_VOLUMES);
+  assert.equal(server.spaces.service.deletedSpaces(OPERATOR).length, 1);
+});
+
 Deno.test("a copy that cannot be made says why, and leaves nothing behind", async () => {
   const { server, engine, copy } = await start(), id = await server.create("copy", "home");
   await assert.rejects(server.during(copy(id, { sourceId: "unknown" })), { kind: "no_source" });

@@ -153,7 +153,9 @@ Deno.test("a snapshot that was requested before a restore saves the earlier file
 
 Deno.test("a fork is cancelled while it waits for its source's snapshot, and never starts empty", async () => {
   using cluster = await SnapshotCluster.start();
-  await cluster.during(cluster.entry.snapshots.requests.fork(OPERATOR, cluster.space(), { name: "copy", start: true }));
+  await cluster.during(
+    cluster.entry.snapshots.requests.fork(OPERATOR, cluster.space(), { name: "copy", zone: "gb", start: true }),
+  );
   await cancel(cluster, "fork", "copy");
   await cluster.until(() => operationOf(cluster, "fork", "copy").phase === "cancelled");
   assert.ok(isOngoing(operationOf(cluster, "snapshot")));

@@ -195,7 +195,8 @@ scenario("a restore, fork or recovery that exceeds the host's free space fails b
   };
   for (const engine of engines) engine.freeKib = 1;
   await assertRejected("shop", requests.restore(OPERATOR, cluster.space(), { snapshot_id }));
-  await assertRejected("copy", requests.fork(OPERATOR, cluster.space(), { name: "copy" }));
+  await assertRejected("copy", requests.fork(OPERATOR, cluster.space(), { name: "copy", snapshot_id }));
+  await assertRejected("far", requests.fork(OPERATOR, cluster.space(), { name: "far", zone: "gb" }));
   engines[0].freeKib = 2;
   await cluster.settle(requests.restore(OPERATOR, cluster.space("copy"), { snapshot_id }));
   assert.equal(cluster.space("copy").restore_state!.phase, "done");

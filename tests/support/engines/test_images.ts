@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { packTar, type TarHeader } from "modern-tar";
+import { runShell } from "../run_shell.ts";
 import type { RealEngine } from "./real_engine.ts";
 
 const FILES = {
@@ -10,8 +11,19 @@ const FILES = {
   "etc/profile": "export PATH=/bin FROM_PROFILE=yes\n",
 };
 
-/** Loads a busybox image with the user `dev` (1000:1001) and an OCI image configuration. Returns its name. */
-export async function loadImage({ host }: RealEngine, name: string, config: object): Promise<string> {
+/**
+ * Loads a busybox image with the user `dev` (1000:1001) and an OCI image configuration. Returns its name.
+ *
+ * @param programs paths of this machine's programs, which the image gets with their libraries
+ */
+export async function loadImage(
+  { host }: RealEngine,
+  name: string,
+  config: object,
+  programs: readonly string[] = [],
+): Promise<string> {
+  const libraries = programs.length > 0 ? (await runShell('ldd "$@"', ...programs)).match(/\/\S+(?= \()/g)! : [];
+  const copied = [...new Set([...programs, ...libraries])];
   const applets = new TextDecoder().decode(
     (await new Deno.Command("/bin/busybox", { args: ["--list"] }).output()).stdout,
   );
@@ -20,9 +32,10 @@ export async function loadImage({ host }: RealEngine, name: string, config: obje
     entry({ name: "tmp/", type: "directory", mode: 0o1777 }),
     entry({ name: "home/dev/", type: "directory", uid: 1000, gid: 1001 }),
     entry({ name: "bin/busybox" }, await Deno.readFile("/bin/busybox")),
-    ...applets.trim().split("\n").filter((applet) => applet !== "busybox")
+    ...applets.trim().split("\n").filter((applet) => applet !== "busybox" && !programs.includes(`/bin/${applet}`))
       .map((applet) => entry({ name: `bin/${applet}`, type: "symlink", linkname: "busybox" })),
     ...Object.entries(FILES).map(([name, text]) => entry({ name }, text)),
+    ...copied.map((path) => entry({ name: path.slice(1) }, Deno.readFileSync(path))),
   ]);
   const tag = `localhost/${name}:latest`;
   const rootfs = { type: "layers", diff_ids: [`sha256:${createHash("sha256").update(layer).digest("hex")}`] };

@@ -132,7 +132,7 @@ export async function awaitSeed(io: Io, { id, name }: { id: string; name: string
   const { reason } = await awaitRestore(
     io,
     id,
-    `Space "${name}" was created without files (retry with knot spaces restore)`,
+    `Space "${name}" was created without files (delete it, or fill it from a snapshot with knot spaces restore)`,
   );
   if (reason) io.stderr(`Warning: ${printable(reason)}\n`);
 }

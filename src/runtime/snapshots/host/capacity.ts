@@ -2,9 +2,8 @@
 
 import { formatBytes } from "../../../base/mod.ts";
 import { findSpace, pendingSeedOf, type RestoreAction, type Space } from "../../../model/spaces/mod.ts";
-import { measureDisk } from "../../disks/mod.ts";
 import { DRIVER_TITLES, usableBytes } from "../../drivers/mod.ts";
-import { existingUserVolumes } from "../../volumes/mod.ts";
+import { existingUserVolumes, measureVolumeDisk } from "../../volumes/mod.ts";
 import { findWholeSnapshot, type Snapshot } from "../history.ts";
 import type { HostDeps, Task } from "./task.ts";
 import { runtimeOf, type SpaceRuntime } from "./volumes.ts";
@@ -17,9 +16,7 @@ export async function assertRestoreFits(deps: HostDeps, { space, signal }: Task,
   const snapshotId = snapshotToCheck(deps, space, action);
   if (!snapshotId) return;
   const runtime = await runtimeOf(deps, space), { driver } = runtime, { storageDirectory: directory } = driver;
-  // Measuring through the engine takes a container, and the image may lack `df`.
-  const usage = (directory && await measureDisk(directory)) ||
-    await driver.volumes.diskUsage?.({ workload: runtime.workload(), signal }).catch(() => undefined);
+  const usage = await measureVolumeDisk({ driver, workload: runtime.workload(), signal });
   if (usage === undefined) return;
   const snapshot = findWholeSnapshot(await deps.histories.of(space), snapshotId);
   const neededBytes = await restoredBytes(deps, space, { snapshot, runtime }), capacityBytes = usableBytes(usage);
@@ -36,7 +33,7 @@ export async function assertRestoreFits(deps: HostDeps, { space, signal }: Task,
 /** Returns the ID of the snapshot that an action fills new volumes from, unless the user has waived the check. */
 function snapshotToCheck({ node }: HostDeps, { seed }: Space, action: RestoreAction): string | undefined {
   if (action.kind === "snapshot") return action.force ? undefined : action.snapshot_id;
-  if (action.kind !== "fork") return undefined;
+  if (action.kind !== "fork" || action.is_local) return undefined;
   const handled = seed && findSpace(node, seed.source_id)?.snapshot_state?.handled;
   return handled && handled.request >= action.request ? handled.snapshot_id : undefined;
 }

@@ -6,6 +6,7 @@ import type { RestoreMode, SnapshotWorker } from "../backend.ts";
 import { exclusionsOf, findSnapshot, findWholeSnapshot, type History, locate, type SnapshotPart } from "../history.ts";
 import { spaceIdOf } from "../repository.ts";
 import { excludedBelow, excludedPaths, hasParents } from "./exclusions.ts";
+import { forkLocally, NOTHING_COPIED } from "./local_fork.ts";
 import { freeze, prepareUndo } from "./restore_transitions.ts";
 import { stoppedSinceMs } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";
@@ -23,12 +24,15 @@ export async function restore(deps: HostDeps, task: Task, action: RestoreAction)
     case "snapshot":
       return await restoreVolumes(deps, task, action.snapshot_id);
     case "fork":
-      return await copySource(deps, task, action.request);
+      if (!action.is_local) return await copySource(deps, task, action.request);
+      return await forkLocally(deps, task, {
+        switchTo: (names) => switchVolumes(deps, task, names),
+        restoreSnapshot: (request) => copySource(deps, task, request),
+      });
     case "path":
       return await restorePath(deps, task, action);
     case "volumes":
-      await stopForSwitch(deps, task, action.volumes);
-      await deps.replacements.rebind(space, action.volumes, task.signal);
+      await switchVolumes(deps, task, action.volumes);
       return [];
   }
 }
@@ -37,7 +41,7 @@ async function copySource(deps: HostDeps, task: Task, request: number): Promise<
   const { handled, subjects } = findSpace(deps.node, task.space.seed?.source_id ?? "")?.snapshot_state ?? {};
   if (!handled || handled.request < request) throw new Error("The source was deleted, or its host is unreachable");
   if (handled.error) throw new Error(`The snapshot of the source failed. ${handled.error}`);
-  if (!subjects?.some(spaceIdOf)) return ["Nothing was copied, because the source has no volumes of its own"];
+  if (!subjects?.some(spaceIdOf)) return [NOTHING_COPIED];
   return await restoreVolumes(deps, task, handled.snapshot_id);
 }
 
@@ -189,6 +193,12 @@ function download(
     (channel) =>
       worker.restore({ ...channel, ...files, onProgress: (progress) => report(step, progress) }, part.restic_id, mode),
   );
+}
+
+/** Stops the space, and gives it volumes that already have their files. */
+async function switchVolumes(deps: HostDeps, task: Task, names: Readonly<Record<string, string>>): Promise<void> {
+  await stopForSwitch(deps, task, names);
+  await deps.replacements.rebind(task.space, names, task.signal);
 }
 
 async function stopForSwitch(

@@ -1,7 +1,7 @@
 import type { Clock, Entropy, Logger } from "../../../base/mod.ts";
 import type { Space } from "../../../model/spaces/mod.ts";
 import type { Claims } from "../../reconciler/mod.ts";
-import type { VolumeCopies, VolumeLosses } from "../../volumes/mod.ts";
+import type { LocalCopies, VolumeCopies, VolumeLosses } from "../../volumes/mod.ts";
 import type { ByteProgress, SnapshotWorkers } from "../backend.ts";
 import type { CoverageDeps } from "../coverage.ts";
 import type { StoreClient } from "../store_client.ts";
@@ -15,6 +15,7 @@ export interface HostDeps extends CoverageDeps, VolumeSourceDeps {
   readonly workers: SnapshotWorkers;
   readonly replacements: VolumeReplacements;
   readonly copies: VolumeCopies;
+  readonly localCopies: LocalCopies;
   readonly losses: VolumeLosses;
   readonly claims: Claims;
   readonly clock: Clock;

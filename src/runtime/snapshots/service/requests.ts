@@ -2,14 +2,17 @@
 
 import { z } from "zod";
 import { emptyAsOmitted } from "../../../base/mod.ts";
-import { mixedVersionError, type Value } from "../../../cluster/node/mod.ts";
+import { hasCapability, mixedVersionError, type Value } from "../../../cluster/node/mod.ts";
 import { type Principal, updated } from "../../../model/accounts/mod.ts";
 import {
+  awaitsHandover,
   checkTemplateAccess,
   conflictOf,
+  hostForCopy,
   hostStateOf,
   newRequestId,
   NewSpace,
+  nextSnapshotRequest,
   pendingSeedOf,
   type RestoreAction,
   type Space,
@@ -94,14 +97,14 @@ export class SnapshotRequests {
     return await this.#requestRestore(principal, space, request, `the files from before the last ${last}`);
   }
 
-  /** Creates the space of a {@link ForkInput}, and returns its ID. Its host then restores the files. */
+  /** Creates the space of a {@link ForkInput}, and returns its ID. Its host then copies or restores the files. */
   async fork(principal: Principal, target: Space, input: unknown): Promise<string> {
     const { service, histories } = this.#deps;
     const source = authorized(this.#deps, principal, target, "manage");
     const { snapshot_id, start, name, zone } = validated(ForkInput, input);
     rejectMixedVersions(this.#deps, "Forking a space");
     const action: RestoreAction = snapshot_id === undefined
-      ? { kind: "fork", request: this.#nextSnapshotRequest(source) }
+      ? this.#forkAction(source, zone)
       : { kind: "snapshot", snapshot_id: findWholeSnapshot(await histories.of(source), snapshot_id)[0].id };
     const outcome = await service.fork(principal, { source, subjects: historySubjects(source), action, name, zone });
     if (outcome.kind !== "created") throw new SnapshotError(outcome);
@@ -117,22 +120,55 @@ export class SnapshotRequests {
     return outcome.id;
   }
 
+  /** Chooses how a fork gets its source's current files: by a copy if it stays on their host, or else from a snapshot. */
+  #forkAction(source: Space, zone: string | undefined): RestoreAction {
+    const obstacle = this.#obstacleToCopy(source, zone), { disabled } = coverageOf(this.#deps, source);
+    if (obstacle !== undefined) {
+      rejectIf(disabled && `The fork needs a snapshot, because ${obstacle}. ${disabled}`, "feature_disabled");
+      return { kind: "fork", request: this.#nextSnapshotRequest(source) };
+    }
+    // The next start removes the former owner's dotfiles, which the new owner could otherwise read in the fork.
+    rejectIf(
+      awaitsHandover(source) && `Space "${source.name}" was transferred. Start it once first`,
+      "feature_disabled",
+    );
+    this.#rejectUnreadable(source);
+    return { kind: "fork", request: 0, is_local: true };
+  }
+
+  /** Returns why a fork cannot copy its source's volumes, as a clause, or undefined if it can. */
+  #obstacleToCopy(source: Space, zone: string | undefined): string | undefined {
+    this.#rejectBusy(source, "snapshot"); // Placement would report an unreachable host less clearly.
+    const host = hostForCopy(this.#deps, source, zone);
+    if ("kind" in host) throw new SnapshotError(host);
+    if (SCHEDULERS.some((name) => name === source.state?.engine)) return "only Docker and Podman can copy volumes";
+    if (host.node_id !== source.node_id) {
+      if (zone && zone !== source.zone) return "it goes to another zone";
+      return "the source's host takes no new spaces, for example because it is cordoned or its disk is full";
+    }
+    const member = this.#deps.node.status().members.find(({ id }) => id === host.node_id);
+    if (member?.self || hasCapability(member?.metadata, "local_forks")) return undefined;
+    return "the source's host must be upgraded to knot 0.5 to copy volumes";
+  }
+
   /** Checks that the host can take a snapshot now, and returns the value that requests one. */
   #nextSnapshotRequest(space: Space): number {
     const { node } = this.#deps;
     const members = node.status().members.filter(({ id }) => id === space.node_id);
     rejectIf(coverageOf(this.#deps, space).disabled, "feature_disabled");
     rejectIf(mixedVersionError({ members }, "snapshots", "Taking a snapshot"), "upgrade_required");
+    this.#rejectUnreadable(space);
+    return nextSnapshotRequest(space, node.agreedWallMs());
+  }
+
+  /** Throws unless the space has files, and its host can read them now. */
+  #rejectUnreadable(space: Space): void {
     this.#rejectBusy(space, "snapshot");
     rejectIf(
       !space.state?.has_started && `Space "${space.name}" has never been started, so it has no files`,
       "no_files",
     );
     rejectIf(space.details?.directories.length === 0 && NO_VOLUMES, "no_files");
-    // The value comes from the clock rather than a counter, so that it also exceeds the requests that other servers
-    // have written and this one has not received yet.
-    const last = Math.max(space.snapshot_request ?? 0, space.snapshot_state?.handled?.request ?? 0);
-    return Math.max(Math.round(node.agreedWallMs()), last + 1);
   }
 
   #restorable(principal: Principal, target: Space): Space {

@@ -5,6 +5,7 @@ import { type Clock, formatBytes, formatRfc3339, withTimeout } from "../../../ba
 import {
   findSpace,
   hostStateOf,
+  isLocalFork,
   isRestoring,
   isSnapshotRequested,
   RESTORE_CANCELLED,
@@ -23,6 +24,14 @@ const STEP_TITLES = {
   saving: "Saving files",
   verifying: "Verifying files",
   restoring: "Restoring files",
+};
+
+/** A local fork only takes a snapshot if it cannot copy the volumes. */
+const LOCAL_FORK_TITLES = {
+  ...STEP_TITLES,
+  preparing: "Preparing the copy, or waiting for other copies on the host",
+  saving: "Saving a snapshot of the source",
+  restoring: "Copying files",
 };
 
 const REVERSAL_OUTCOMES = {
@@ -130,19 +139,24 @@ export class SnapshotStatus {
       reason: "",
       can_undo: !isRestoring(space) && undoActionOf(space) !== undefined,
     };
+    const isLocal = isLocalFork(space);
     if (phase === "pending" || phase === "restoring") {
+      if (isLocal) return { ...report, ...await this.#activity(space, LOCAL_FORK_TITLES) };
       const source = phase === "pending" && restore.action.kind === "fork" && seed &&
         findSpace(this.#deps.node, seed.source_id);
       return { ...report, ...await this.#activity(source || space) };
     }
     const { reason } = space.restore_state!;
     if (reason === RESTORE_CANCELLED) return { ...report, reason, progress: null, message: reason };
-    const done = restore.reversal ? REVERSAL_OUTCOMES[restore.reversal] : "Restored the files";
-    const outcome = { switching: "Switching volumes", done, failed: "The restore failed" }[phase];
+    const done = restore.reversal
+      ? REVERSAL_OUTCOMES[restore.reversal]
+      : `${isLocal ? "Copied" : "Restored"} the files`;
+    const outcome =
+      { switching: "Switching volumes", done, failed: `The ${isLocal ? "fork" : "restore"} failed` }[phase];
     return { ...report, reason, progress: null, message: reason ? `${outcome}. ${reason}` : outcome };
   }
 
-  async #activity(space: Space): Promise<Pick<SnapshotReport, "message" | "progress">> {
+  async #activity(space: Space, titles = STEP_TITLES): Promise<Pick<SnapshotReport, "message" | "progress">> {
     const { node, nodeId, links, localProgress, clock } = this.#deps;
     if (hostStateOf(node, space) !== "reachable") {
       return { message: "Waiting for the space's host, which is unreachable", progress: null };
@@ -156,7 +170,7 @@ export class SnapshotStatus {
     if (progress === undefined) return { message: "Waiting for the space's host", progress: null };
     const { step, done_bytes: done, total_bytes: total } = progress;
     const amount = total > 0 ? `: ${formatBytes(done)} of ${formatBytes(Math.max(done, total))}` : "";
-    return { message: STEP_TITLES[step] + amount, progress };
+    return { message: titles[step] + amount, progress };
   }
 
   #recoveryNotice(space: Space): string {

@@ -33,7 +33,7 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
   const restoring = operations.find(({ kind }) => kind === "restore" || kind === "fork" || kind === "recovery");
   const nowMs = site.clock.wallMs(), isBusy = operations.some(isOngoing);
   const canRestore = view.server.reach === "reached" && !view.conflictWith("restore");
-  const canSave = canRestore && status.isEnabled(space) && space.state?.has_started;
+  const canFork = canRestore && space.state?.has_started, canSave = canFork && status.isEnabled(space);
   const canUndo = canRestore && (await status.restoreReport(space))?.can_undo;
   const live = (
     <div
@@ -49,7 +49,7 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
         {isRecoverable(site.node, space) && snapshots.length > 0 && (
           <a class="button primary" href={`${base}/recover`}>Recover…</a>
         )}
-        {canSave && <a class="button" href={`${base}/fork`}>Fork…</a>}
+        {canFork && <a class="button" href={`${base}/fork`}>Fork…</a>}
         {canSave && <button class="button primary" id="take-snapshot" type="submit">Take snapshot</button>}
       </form>
       {[backup.recovery_notice, backup.snapshot_warning, ...warnings].filter(Boolean).map((text) => (
