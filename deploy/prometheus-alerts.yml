@@ -135,3 +135,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has snapshots whose password is in no backup"
           description: Run knot admin backup, or set server.backup.dir.
+      - alert: KnotPrebuildOverdue
+        expr: knot_prebuild_age_seconds > 2 * knot_prebuild_interval_seconds unless on (instance) knot_cordoned == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Prebuild {{ $labels.entry }} of template {{ $labels.template }} on {{ $labels.instance }} is outdated"
+          description: New spaces have more to catch up on. See knot templates prebuild NAME --status.
+      - alert: KnotPrebuildFailing
+        expr: knot_prebuild_failing == 1 unless on (instance) knot_cordoned == 1
+        for: 2h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Prebuild {{ $labels.entry }} of template {{ $labels.template }} fails on {{ $labels.instance }}"
+          description: The template's page has the error and the log.

@@ -9,6 +9,7 @@ import { openBrowser } from "../support/browser/browser.ts";
 import { newSender, signInAs } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
 import { loseEdit } from "../support/in_process/concurrent_edit.ts";
+import { addPrebuilds } from "../support/in_process/prebuilds_fixture.ts";
 import { addOperations, spaceScene } from "../support/browser/space_scene.ts";
 import { serveUi } from "../support/browser/ui_server.ts";
 
@@ -218,6 +219,22 @@ export async function captureHistory(variantPages: readonly VariantPage[]): Prom
   await capture(variantPages, server.url, Object.fromEntries(names.map((name, at) => [name, paths[at]])));
 }
 
+/** Captures the pages of a template with a prebuild in every state. */
+export async function capturePrebuilds(variantPages: readonly VariantPage[]): Promise<void> {
+  if (!["prebuilds", "prebuilds-list", "prebuilds-new-space"].some(isSelected)) return;
+  await using server = await serveUi();
+  const { templateId } = await addPrebuilds(server), sender = await newSender(server);
+  for (const variantPage of variantPages) {
+    const { page } = variantPage;
+    await signInAs(page, sender);
+    await page.goto(`${server.url}/templates/${templateId}/edit`);
+    await page.locator("summary").filter({ hasText: "Prebuilds" }).click();
+    await take(variantPage, "prebuilds");
+  }
+  const pages = { "prebuilds-list": "/spaces?who=everybody", "prebuilds-new-space": "/spaces/create" };
+  await capture(variantPages, server.url, pages);
+}
+
 if (import.meta.main) {
   await using cluster = await Cluster.start({ servers: 3, transport: "udp" });
   await using browser = await openBrowser();
@@ -250,6 +267,7 @@ if (import.meta.main) {
   const variantPages = await openCameras(browser);
   await captureSpaces(variantPages);
   await captureHistory(variantPages);
+  await capturePrebuilds(variantPages);
   for (const variantPage of variantPages) {
     await visitSignedOutPages(
       variantPage.page,

@@ -92,6 +92,7 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
       template: z.string().min(1).describe("A name from list_templates"),
       repo: z.string().optional().describe("Git URL. The template may run the repository's code"),
       branch: z.string().optional(),
+      no_prebuild: z.boolean().optional().describe("Run the whole setup instead of starting from a prebuild"),
       zone: z.string().optional(),
       custom_fields: z.record(z.string(), z.string()).default({}).describe("Values of the template's custom fields"),
     },

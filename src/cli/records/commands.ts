@@ -11,6 +11,7 @@ import { type Field, type Kind, KINDS } from "./kinds.ts";
 import { isReference, Names } from "./names.ts";
 import { editable, find } from "./record.ts";
 import { type Fields, remoteOf, rowsOf } from "../client/remote.ts";
+import { prebuildCommand } from "./prebuild.ts";
 import { remainingSpacesNotice } from "./remaining_spaces.ts";
 import { servicePasswordCommand } from "./service_password.ts";
 import { templateFileCommands } from "./template_files.ts";
@@ -33,7 +34,9 @@ export function recordCommands(io: Io): Command[] {
       .addCommand(deleteCommand(io, kind));
     if (kind.hasHistory) { for (const more of historyCommands(io, kind)) group.addCommand(more); }
     if (one === "user") group.addCommand(servicePasswordCommand(io));
-    if (one === "template") { for (const more of templateFileCommands(io, kind)) group.addCommand(more); }
+    if (one === "template") {
+      for (const more of [...templateFileCommands(io, kind), prebuildCommand(io)]) group.addCommand(more);
+    }
     return group;
   });
 }

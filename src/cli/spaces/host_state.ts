@@ -9,7 +9,7 @@ export function hasLostHost({ host_state }: AnySpace): boolean {
 
 /** Formats a space's derived status. For a server before 0.5, it is the state unless the host is lost. */
 export function stateCell(space: AnySpace): string {
-  if (space.status !== undefined) return space.status.code;
+  if (space.status !== undefined) return space.status.code + (space.is_prebuild ? " (prebuild)" : "");
   const isStale = hasLostHost(space) && ["running", "starting", "stopping"].includes(space.state);
   return isStale ? "unreachable" : space.state;
 }

@@ -19,6 +19,7 @@ interface CreateOptions {
   readonly repo?: string;
   readonly branch?: string;
   readonly set?: readonly string[];
+  readonly prebuild: boolean;
   readonly start?: true;
   readonly wait: boolean;
 }
@@ -43,17 +44,19 @@ export function createCommand(io: Io): Command {
     .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
     .option("--repo <URL>", "Git repository to clone; for private ones, see git-key and git-credentials")
     .option("--branch <NAME>", "branch or tag to check out")
+    .option("--no-prebuild", "run the whole setup, even if the template has a prebuild of the repository")
     .option("--start", "start the space and wait until it is running")
     .option("--no-wait", "with --start, return without waiting for the start and the setup")
     .option("--json", "print the ID as JSON")
     .addHelpText("after", "\nExample:\n  knot spaces create web-shop --template Node.js --set size=large --start")
-    .action(async (name: string, { template, set = [], start, wait, json, ...given }: CreateOptions) => {
+    .action(async (name: string, { template, set = [], prebuild, start, wait, json, ...given }: CreateOptions) => {
       const remote = remoteOf(io);
       const errorPrefix = `Cannot create space "${name}"`;
       const fields = {
         name,
         template_id: await templateIdOf(remote, { name: template, errorPrefix }),
         ...given,
+        ...!prebuild && { no_prebuild: true },
         zone: await chooseZone(io, template, given.zone),
         custom_fields: set.map((text) => parseCustomField(text)),
       };

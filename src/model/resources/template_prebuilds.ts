@@ -58,7 +58,7 @@ const EntryInput = z.strictObject({
 
 /** The definition of the field. It is private, because users may not know of every repository. */
 export const prebuildsField: Field<PrebuildEntry[]> = {
-  control: "hidden",
+  control: "rows",
   label: "Prebuilds",
   rule: list(EntryInput, ENTRIES_MAX).refine(
     (entries) => new Set(entries.map(prebuildTarget)).size === entries.length,

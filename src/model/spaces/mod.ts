@@ -76,4 +76,5 @@ export * from "./status.ts";
 export { isUpdating } from "./updates.ts";
 export { awaitsHandover } from "./handover.ts";
 export { type PrebuildState, rejectIfPrebuild } from "./prebuild_state.ts";
+export * from "./prebuild_report.ts";
 export * from "./prebuilds.ts";

@@ -27,6 +27,8 @@ export type Prebuild = Space & { readonly prebuild: PrebuildState };
 /** The state of one entry of a template's `prebuilds` on one host. */
 export interface HostPrebuild {
   readonly entry: PrebuildEntry;
+  /** The position of `entry` in the template, from 1. */
+  readonly position: number;
   readonly node_id: string;
   readonly hostname: string;
   readonly zone: string;
@@ -92,6 +94,7 @@ export class PrebuildService {
         const obstacle = mixedVersionError({ members: [member] }, "prebuilds", "Building") ?? whyClosed(node, member);
         return {
           entry,
+          position: template.prebuilds.indexOf(entry) + 1,
           node_id: member.id,
           hostname: member.metadata?.hostname ?? "",
           zone: member.metadata?.zone ?? "",

@@ -86,6 +86,10 @@ async function idIn(fixture: ApiFixture, path: string, by: "id" | "name"): Promi
       return by === "name" ? name : users.idOf(name)!;
     case "templates":
       await templates.create(OPERATOR, { name, platform: "manual" });
+      if (path.endsWith("/prebuilds")) {
+        const prebuilds = [{ repo: "https://git.test/shop.git", user: "root" }];
+        await templates.update(OPERATOR, name, { platform: "docker", job: "image: a", prebuilds });
+      }
       return by === "name" ? name : templates.idOf(name)!;
     default: {
       const collection = collectionAt(fixture, path);

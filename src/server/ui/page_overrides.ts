@@ -57,7 +57,7 @@ export interface PageOverrides<Item extends ResourceMetadata> {
   /** Describes the consequences of a name conflict. */
   conflict?(lost: readonly string[]): string;
   /** Above the form of a record. */
-  notice?(item: Item): Child;
+  notice?(item: Item, principal: Principal): Child;
   /** Further actions below the form. */
   extras?(item: Item, principal: Principal): Child;
   /** Returns the reason that the user cannot delete the record, if any. */

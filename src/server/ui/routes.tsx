@@ -22,6 +22,7 @@ import { searchPage } from "./pages/search.tsx";
 import { serverRoutes } from "./pages/server.tsx";
 import { setupRoutes } from "./pages/setup.tsx";
 import { signInRoutes } from "./pages/sign_in.tsx";
+import { requestPrebuilds } from "./pages/template_prebuilds.tsx";
 import { templatePages } from "./pages/templates.tsx";
 import { terminalPage } from "./pages/terminal.tsx";
 import { accessRoutes, userPages } from "./pages/users.tsx";
@@ -123,6 +124,12 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
   app.use("/users/:id/:part{sessions|tokens}/*", permit(site, Permission.ManageUsers));
   app.route("/users", accessRoutes(site));
   app.post("/templates/starter", guard, permit(site, Permission.ManageTemplates), (c) => addStarterTemplate(c, site));
+  app.post(
+    "/templates/:id/prebuild",
+    guard,
+    permit(site, Permission.ManageTemplates),
+    (c) => requestPrebuilds(c, site),
+  );
   for (const collection of all) {
     const { many, permission } = collection.kind;
     if (permission === undefined) continue; // Per-user resources are on the account page.

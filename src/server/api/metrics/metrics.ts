@@ -10,6 +10,7 @@ import { addWebPortMetrics } from "./web_port_metrics.ts";
 import { addOperationGauges } from "./operation_metrics.ts";
 import { addSecurityMetrics } from "./security_metrics.ts";
 import { addSpaceMetrics } from "./space_metrics.ts";
+import { addPrebuildMetrics } from "./prebuild_metrics.ts";
 import { addSnapshotMetrics } from "./snapshot_metrics.ts";
 import { route } from "../route.ts";
 
@@ -44,6 +45,7 @@ export function createMetrics(deps: ApiDeps): Metrics {
   addSecurityMetrics(registry, deps.accounts);
   addSpaceMetrics(registry, deps);
   addSnapshotMetrics(registry, deps);
+  addPrebuildMetrics(registry, deps);
   if (deps.webProxy) addWebPortMetrics(registry, deps.webProxy);
   if (deps.links) addLinkMetrics(registry, deps.links);
   return {

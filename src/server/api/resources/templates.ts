@@ -2,8 +2,7 @@ import type { Context } from "hono";
 import { z } from "zod";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
 import { LONG_BODY_BYTES_MAX, type Template } from "../../../model/resources/mod.ts";
-import { templateUsage } from "../../../model/spaces/mod.ts";
-import { zoneChoices } from "../../../model/spaces/mod.ts";
+import { PrebuildReport, prebuildReport, templateUsage, zoneChoices } from "../../../model/spaces/mod.ts";
 import { respond, setCopiesHeader } from "../response/respond.ts";
 import { ApiError } from "../response/api_error.ts";
 import { readBody, readText, TEMPLATE_FILE_CHARACTERS_MAX } from "../request/body.ts";
@@ -22,11 +21,12 @@ export function templateRoutes(shared: CollectionRouteDeps) {
   const { node, spaces, resources: { templates, templateFiles: files } } = shared.deps;
   const auth = createAuthMiddleware(shared.deps, Permission.ManageTemplates);
   const manage = auth.permit(Permission.ManageTemplates);
-  const hostsFor = (c: Context<SignedIn>) => {
+  const found = (c: Context<SignedIn>) => {
     const template = templates.get(c.var.principal, c.req.param("id") ?? "");
     if (!template) throw new ApiError(404, "not_found", "No template found with this ID or name");
-    return spaces.service.hostsFor(c.var.principal, template.id);
+    return template;
   };
+  const hostsFor = (c: Context<SignedIn>) => spaces.service.hostsFor(c.var.principal, found(c).id);
   const more = () => {
     const usage = templateUsage(node);
     return ({ id }: Template) => usage.get(id) ?? {};
@@ -98,6 +98,20 @@ export function templateRoutes(shared: CollectionRouteDeps) {
       hostsFor(c).map(({ node_id, hostname, running_spaces, total_spaces }) => (
         { node_id, hostname, running_spaces, total_spaces }
       ))),
+    route("GET /api/templates/:id/prebuilds", {
+      access: manage,
+      summary: "List the state of each of a template's prebuilds on each live host",
+      response: z.object({ prebuilds: z.array(PrebuildReport) }),
+    }, (c) => ({ prebuilds: spaces.service.prebuilds.states(found(c).id).map(prebuildReport) })),
+    route("POST /api/templates/:id/prebuilds", {
+      access: manage,
+      summary: "Ask every host to build a template's prebuilds again",
+      response: z.object({ status: z.boolean() }),
+    }, async (c) => {
+      const outcome = await spaces.service.prebuilds.request(c.var.principal, found(c).id);
+      if (outcome.kind !== "updated") throw rejectionError(outcome, "template");
+      return { status: true };
+    }),
     ...collectionRoutes(templates, shared, { more, warnings: (template) => files.warnings(OPERATOR, template) }),
   ];
 }

@@ -73,6 +73,7 @@ const CommonBody = z.object({
   last_used_at: text.nullable(),
   repo: text,
   branch: text,
+  is_prebuild: yesNo.describe("A host manages this space as a prebuild of its template"),
   setup: z.object({
     status: text,
     step: text,
@@ -200,6 +201,7 @@ function commonBody(deps: ApiDeps, space: Space, clusterStatus: NodeStatus): Imm
     alt_names: [],
     repo: space.repo,
     branch: space.branch,
+    is_prebuild: space.prebuild !== undefined,
     setup: encodeSetup(setupOf(node, space)),
     devcontainer: devContainerOf(space) ?? null,
     custom_fields: space.custom_fields,

@@ -52,6 +52,7 @@ interface Draft {
   readonly repo: string;
   readonly branch: string;
   readonly isTrusted?: boolean;
+  readonly skipsPrebuild?: boolean;
   readonly templateId: string;
   readonly zone: string;
   /** Custom field values by name, including those of previously selected templates. */
@@ -96,6 +97,7 @@ export async function createSpace(c: Context<SignedIn>, site: Site): Promise<Res
     description: draft.description,
     repo: draft.repo,
     branch: draft.branch,
+    no_prebuild: draft.skipsPrebuild,
     template_id: draft.templateId,
     zone: draft.zone === "" ? undefined : draft.zone,
     custom_fields: declaredFields(template, draft.fieldValues),
@@ -119,6 +121,11 @@ function runsRepositoryCode({ resources }: Site, { id }: Template): boolean {
   return declaresDevContainer(resources.templates.get(OPERATOR, id)?.job ?? "");
 }
 
+/** Reads the list as the operator, because it is hidden from users who cannot manage templates. */
+function hasPrebuilds({ resources }: Site, { id }: Template): boolean {
+  return (resources.templates.get(OPERATOR, id)?.prebuilds.length ?? 0) > 0;
+}
+
 function draftOf(form: FormBody, template: Template | undefined): Draft {
   return {
     name: form.line("name"),
@@ -128,6 +135,7 @@ function draftOf(form: FormBody, template: Template | undefined): Draft {
     repo: form.line("repo"),
     branch: form.line("branch"),
     isTrusted: form.flag("trusted"),
+    skipsPrebuild: form.flag("no_prebuild"),
     zone: form.line("zone"),
     fieldValues: fieldValuesIn(form),
   };
@@ -196,6 +204,15 @@ async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, formErro
             />
           </div>
           <RepositoryFields repo={draft.repo} branch={draft.branch} errors={errors} />
+          {hasPrebuilds(site, template) && (
+            <CheckField
+              name="no_prebuild"
+              label="Do not use a prebuild"
+              checked={draft.skipsPrebuild ?? false}
+              errors={errors}
+              hint="Runs the whole setup, which is slower. Choose it for a branch that is older than the prebuilt data."
+            />
+          )}
           {runsRepositoryCode(site, template) && (
             <CheckField
               name="trusted"

@@ -94,7 +94,10 @@ const Head: FC<SpaceProps & { operations: readonly OperationReport[] }> = ({ sit
               {[distanceText(server), `${server.zone}, on ${server.name}`, template?.name ?? "deleted template", owner]
                 .filter((text) => text !== "").join(" · ")}
             </span>
-            {view.can("manage") && site.node.status().members.length > 1 && <a href={movePath(space)}>Move…</a>}
+            {space.prebuild && <span class="tag">Prebuild</span>}
+            {view.can("manage") && !space.prebuild && site.node.status().members.length > 1 && (
+              <a href={movePath(space)}>Move…</a>
+            )}
           </div>
         </div>
         <LiveNews />

@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { KINDS, type Template } from "../../../model/resources/mod.ts";
+import { KINDS, repositoryName, type Template } from "../../../model/resources/mod.ts";
 import { STARTER_TEMPLATES } from "../../../model/templates/mod.ts";
 import { fieldTime, storedTime } from "../clock_time.ts";
 import type { FormBody, Input } from "../form_body.ts";
@@ -7,6 +7,7 @@ import { choicesOf, Controls, inputOf } from "../general_form.tsx";
 import type { FormView } from "../page_overrides.ts";
 import { CodeArea, type Errors, Part } from "../parts/fields.tsx";
 import { itemsOf, numberOf, textOf, wordsOf } from "../values.ts";
+import { PrebuildRows, readPrebuilds } from "./template_prebuild_rows.tsx";
 import {
   CustomFieldRows,
   PortRows,
@@ -74,6 +75,7 @@ export function readTemplate(form: FormBody): Input {
     schedule: readSchedule(form),
     custom_fields: readCustomFields(form),
     ports: readPorts(form),
+    prebuilds: readPrebuilds(form),
   };
 }
 
@@ -151,12 +153,20 @@ function hasError(errors: Errors, names: readonly string[]): boolean {
   return Object.keys(errors).some((field) => names.some((name) => field === name || field.startsWith(`${name}_`)));
 }
 
-/** The ports, schedule and custom field sections. */
+/** The prebuild, ports, schedule and custom field sections. */
 const Rows: FC<{ view: View }> = ({ view }) => {
   const { values, errors } = view;
   const [ports, days, questions] = [values.ports, values.schedule, values.custom_fields].map(itemsOf);
+  const prebuilds = itemsOf(values.prebuilds);
   return (
     <>
+      <Part
+        title="Prebuilds"
+        holds={orNone(prebuilds.map(({ repo }) => repositoryName(textOf(repo))), "none")}
+        open={hasError(errors, ["prebuilds", "prebuild"])}
+      >
+        <PrebuildRows items={prebuilds} errors={errors} />
+      </Part>
       <Part
         title="Ports"
         holds={orNone(ports.map(({ name, port }) => `${textOf(name)} ${numberOf(port)}`.trim()), "none")}

@@ -9,7 +9,8 @@ import { escapedText } from "../parts/escaped_text.ts";
 import { Icon } from "../parts/icon.tsx";
 import { numberOf, textOf } from "../values.ts";
 
-type Item = Readonly<Record<string, unknown>>;
+/** One row's unvalidated values. */
+export type Item = Readonly<Record<string, unknown>>;
 
 /** Empty rows below the filled ones, for browsers without scripts; the others add rows by a button. */
 const SPARE_ROWS = 3;
@@ -20,7 +21,7 @@ const USUAL_PORTS = ["Web 8080 http", "Vite 5173 http", "JupyterLab 8888 http", 
 const DAYS = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"] as const;
 
 /** Form names and labels of row cells, by input name. */
-const CELLS: Readonly<
+export const CELLS: Readonly<
   Record<string, { readonly row: string; readonly cells: Readonly<Record<string, readonly [string, string]>> }>
 > = {
   custom_fields: {
@@ -31,16 +32,28 @@ const CELLS: Readonly<
     row: "Port",
     cells: { name: ["port_name", "Name"], port: ["port_number", "Port"], protocol: ["port_protocol", "Protocol"] },
   },
+  prebuilds: {
+    row: "Prebuild",
+    cells: {
+      repo: ["prebuild_repo", "Repository"],
+      branch: ["prebuild_branch", "Branch"],
+      user: ["prebuild_user", "Builder"],
+      custom_fields: ["prebuild_custom_fields", "Custom field values"],
+      interval_hours: ["prebuild_interval_hours", "Interval (hours)"],
+      zones: ["prebuild_zones", "Only in zones"],
+    },
+  },
 };
 
 /** One more than the limit, so that validation reports it. */
-const ROWS_MAX = 101;
+export const ROWS_MAX = 101;
 
 /** Names of all cells, for the summary of errors: "Sunday: From", "Port 1: Port". */
 export const ROW_LABELS: Readonly<Record<string, string>> = Object.fromEntries([
   ["schedule", "Schedule"],
   ["custom_fields", "Custom fields"],
   ["ports", "Ports"],
+  ["prebuilds", "Prebuilds"],
   ...DAYS.flatMap((label, day) => [
     [`schedule_${day}`, label],
     [`schedule_${day}_from`, `${label}: From`],
@@ -240,20 +253,22 @@ export const PortRows: FC<{ items: readonly Item[]; errors: Errors }> = ({ items
 );
 
 /** `static/form.js` shows the first spare row, and keeps one behind it. */
-const AddButton: FC<{ label: string }> = ({ label }) => (
+export const AddButton: FC<{ label: string }> = ({ label }) => (
   <button class="button" type="button" data-add="">
     <Icon name="plus" />
     {label}
   </button>
 );
 
-const RemoveButton: FC<{ label: string }> = ({ label }) => (
+/** Removes its row; needs scripts. */
+export const RemoveButton: FC<{ label: string }> = ({ label }) => (
   <button class="button plain scripted" type="button" data-remove="" title="Remove" aria-label={label}>
     <Icon name="x" />
   </button>
 );
 
-const Rows: FC<{ name: string; hint?: string; errors: Errors; children?: Child }> = (
+/** A list of rows, with the error of the list as a whole. */
+export const Rows: FC<{ name: string; hint?: string; errors: Errors; children?: Child }> = (
   { name, hint, errors, children },
 ) => (
   <div
@@ -270,7 +285,7 @@ const Rows: FC<{ name: string; hint?: string; errors: Errors; children?: Child }
 );
 
 /** A row cell. Multi-line values set through the API need a control that preserves line breaks. */
-const Cell: FC<
+export const Cell: FC<
   { id: string; name: string; label: string; value: string; type?: "text" | "number" | "time"; errors: Errors }
 > = (
   { id, name, label, value, type = "text", errors },
@@ -293,7 +308,7 @@ const Cell: FC<
 );
 
 /** A row's errors, shown below it to keep the cells aligned. */
-const RowErrors: FC<{ ids: readonly string[]; errors: Errors }> = ({ ids, errors }) => (
+export const RowErrors: FC<{ ids: readonly string[]; errors: Errors }> = ({ ids, errors }) => (
   <>
     {ids.filter((id) => errors[id] !== undefined).map((id) => (
       <p class="error" id={`${id}-error`}>{`${ROW_LABELS[id]} ${errors[id]}`}</p>
@@ -301,10 +316,12 @@ const RowErrors: FC<{ ids: readonly string[]; errors: Errors }> = ({ ids, errors
   </>
 );
 
-function spareClass(items: readonly Item[], at: number): string {
+/** Returns the class that hides a spare row in browsers with scripts. */
+export function spareClass(items: readonly Item[], at: number): string {
   return at < items.length ? "" : "spare";
 }
 
-function withSpares(items: readonly Item[]): Item[] {
+/** Appends the empty rows. */
+export function withSpares(items: readonly Item[]): Item[] {
   return [...items, ...Array.from({ length: SPARE_ROWS }, () => ({}))];
 }

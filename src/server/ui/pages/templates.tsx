@@ -16,6 +16,7 @@ import type { Site } from "../site.ts";
 import { textOf } from "../values.ts";
 import { RemainingStarters, StarterTemplates } from "./starter_templates.tsx";
 import { readTemplate, SUGGESTED, TemplateForm, templateInput } from "./template_form.tsx";
+import { PrebuildsCard } from "./template_prebuilds.tsx";
 import { cellOf, ROW_LABELS } from "./template_rows.tsx";
 
 /** Overrides for `/templates`. */
@@ -30,7 +31,12 @@ export function templatePages(site: Site): PageOverrides<Template> {
     inputOf: templateInput,
     read: readTemplate,
     form: (view) => <TemplateForm view={view} />,
-    notice: ({ id }) => <Reach usage={templateUsage(site.node).get(id)} />,
+    notice: (template, principal) => (
+      <>
+        <Reach usage={templateUsage(site.node).get(template.id)} />
+        <PrebuildsCard site={site} principal={principal} template={template} />
+      </>
+    ),
     keepReason({ id }) {
       const spaces = templateUsage(site.node).get(id)?.usage ?? 0;
       return spaces === 0 ? undefined : asSentence(deletionBlocker(spaces));

@@ -7,7 +7,7 @@ export const Card: FC<{ id: string; title: string; more?: Child; live?: boolean;
   <section class="sheet" id={id} aria-labelledby={`${id}-title`} data-live={live ? "" : undefined}>
     <div class="card-head">
       <h2 id={`${id}-title`} class="grow">{title}</h2>
-      {more === undefined ? null : <span class="quiet">{more}</span>}
+      {more === undefined ? null : <div class="quiet">{more}</div>}
     </div>
     {children}
   </section>

@@ -104,7 +104,7 @@ export async function editPage<Item extends ResourceMetadata>(
         </div>
       )}
       <WithheldNotice grants={item.withheld_grants} />
-      {own.notice?.(item) ?? null}
+      {own.notice?.(item, principal) ?? null}
       <Summary pages={pages} formErrors={formErrors} />
       <form method="post" class="card" action={`${address}/edit`} enctype={enctypeOf(pages)}>
         <input type="hidden" name="base" value={state.base} />

@@ -1,5 +1,5 @@
 import type { FC } from "hono/jsx";
-import { lastUseOf, type OperationReport } from "../../../model/spaces/mod.ts";
+import { lastUseOf, type OperationReport, type SpaceAction } from "../../../model/spaces/mod.ts";
 import { isConnectable, type SpaceView } from "../space_view.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { VolumeLossNotice } from "./volume_loss_notice.tsx";
@@ -29,9 +29,21 @@ export const SpaceRow: FC<
       <div>
         <h2>
           <a href={path}>{space.name}</a>
+          {space.prebuild && (
+            <>
+              {" "}
+              <span class="tag">Prebuild</span>
+            </>
+          )}
         </h2>
         <small>
-          {about.join(" · ")} · <LastSaved {...props} />
+          {about.join(" · ")}
+          {!space.prebuild && (
+            <>
+              {" · "}
+              <LastSaved {...props} />
+            </>
+          )}
         </small>
         {props.showsLastUse && (
           <small>
@@ -75,6 +87,7 @@ export const Glyph: FC<{ name: string; id: string }> = ({ name, id }) => (
 export const SpaceButtons: FC<{ view: SpaceView; isPrimary?: boolean }> = ({ view, isPrimary = false }) => {
   const { space: { space_id: id, name }, path, status, can } = view;
   const isOn = status === "running" || status === "starting";
+  const canAlter = (action: SpaceAction) => can(action) && view.space.prebuild === undefined;
   return (
     <form class="row" method="post" action={`/spaces/${id}/start`} data-act="">
       {!isPrimary && isConnectable(view) && can("terminal") && (
@@ -97,10 +110,10 @@ export const SpaceButtons: FC<{ view: SpaceView; isPrimary?: boolean }> = ({ vie
               </button>
             )
             : null}
-          {can("manage") && <MenuLink path={`/spaces/${id}/edit`} icon="pencil" label="Edit" />}
-          {can("history") && <MenuLink path={snapshotsPath(view.space)} icon="box" label="Snapshots" />}
-          {can("share") && <MenuLink path={`/spaces/${id}/share`} icon="users" label="Share" />}
-          {can("transfer") && <MenuLink path={`/spaces/${id}/transfer`} icon="user" label="Transfer" />}
+          {canAlter("manage") && <MenuLink path={`/spaces/${id}/edit`} icon="pencil" label="Edit" />}
+          {canAlter("history") && <MenuLink path={snapshotsPath(view.space)} icon="box" label="Snapshots" />}
+          {canAlter("share") && <MenuLink path={`/spaces/${id}/share`} icon="users" label="Share" />}
+          {canAlter("transfer") && <MenuLink path={`/spaces/${id}/transfer`} icon="user" label="Transfer" />}
           {can("manage") && <MenuLink path={`/spaces/${id}/delete`} icon="trash-2" label="Delete" />}
         </div>
       </details>
