@@ -166,3 +166,13 @@ scenario("a 0.4 snapshot server is reported as not purged, and no path can be ex
     /requires knot 0.5/,
   );
 });
+
+scenario("a snapshot cannot be deleted while its host may still add parts to it", async (cluster) => {
+  const snapshot_ids = [await cluster.save("secret")], finished = cluster.space().snapshot_state!;
+  const at_ms = Date.parse((await cluster.snapshots())[0].created_at) - 1_000;
+  const subjects = [...finished.subjects!, "volume:home"];
+  await cluster.edit("space", SHOP, { snapshot_state: { ...finished, at_ms, subjects } });
+  await assert.rejects(remove(cluster, { snapshot_ids }), /is still being saved/);
+  await cluster.edit("space", SHOP, { snapshot_state: { ...finished, subjects } });
+  assert.ok((await remove(cluster, { snapshot_ids })).is_purged);
+});

@@ -2,22 +2,14 @@
 
 import { z } from "zod";
 import type { Node } from "../../../cluster/node/mod.ts";
-import { Permission, type Principal } from "../../../model/accounts/mod.ts";
-import { canManageFor, findSpace, hostStateOf, isRestoring, type Space, spaceOf } from "../../../model/spaces/mod.ts";
+import type { Principal } from "../../../model/accounts/mod.ts";
+import { findSpace, hostStateOf, isRestoring, type Space, spaceOf } from "../../../model/spaces/mod.ts";
+import { coverageOf } from "../coverage.ts";
 import type { Snapshot } from "../history.ts";
-import {
-  historySubjects,
-  listRepositories,
-  type Repository,
-  spaceIdOf,
-  spaceSubjects,
-  type StorageServer,
-  storageServers,
-} from "../repository.ts";
+import { historySubjects, type Repository, spaceIdOf, type StorageServer, storageServers } from "../repository.ts";
 import { describeSnapshot, SnapshotInfo } from "./browser.ts";
 import {
   auditSpace,
-  authorized,
   type OperationDeps,
   rejectIf,
   rejectScopedToken,
@@ -26,11 +18,13 @@ import {
   spacePath,
   validated,
 } from "./operation.ts";
+import { type Scope, scopeOf } from "./scope.ts";
 import {
   assertCanDelete,
   type Failure,
   forEachRepository,
   type Listed,
+  type Search,
   searchPath,
   snapshotsIn,
   type Survey,
@@ -84,17 +78,7 @@ export const DeletionReport = z.object({
 /** The outcome of a deletion. */
 export type DeletionReport = z.output<typeof DeletionReport>;
 
-/** The space that a request names, which may be deleted, and the repositories that the request reaches. */
-interface Scope {
-  readonly spaceId: string;
-  readonly name: string;
-  readonly repositories: Repository[];
-  /** Excludes the repositories of a former owner's other spaces and volumes, which only hold parts of snapshots. */
-  isSearched(repository: Repository): boolean;
-  readonly warnings: string[];
-}
-
-/** Searches and deletions. `space` is a name or ID. Methods throw what `SnapshotError.rejectionOf` understands. */
+/** Searches and deletions. Methods throw what `SnapshotError.rejectionOf` understands. */
 export class SnapshotDeletions {
   readonly #deps: OperationDeps;
 
@@ -103,11 +87,11 @@ export class SnapshotDeletions {
   }
 
   /** Finds the snapshots of all spaces of a space's owner that contain a `path`. */
-  async search(principal: Principal, space: string, input: unknown): Promise<SearchReport> {
-    const scope = this.#scope(principal, space, ["history_files"]);
+  async search(principal: Principal, idOrName: string, input: unknown): Promise<SearchReport> {
+    const scope = scopeOf(this.#deps, principal, { idOrName, actions: ["history_files"] });
     const { path } = validated(z.object({ path: spacePath }), input);
     const all = await survey(this.#deps, scope.repositories);
-    const { ids, failures } = await searchPath(this.#deps, searchedPart(all, scope), path);
+    const { ids, failures } = await this.#search(scope, all, path);
     const details = `Searched for ${path} in the snapshots of space ${scope.name} and its owner's other spaces`;
     auditSpace(this.#deps, principal, scope.spaceId, { event: "Snapshot Search", details });
     return {
@@ -119,21 +103,22 @@ export class SnapshotDeletions {
   }
 
   /** Deletes the snapshots of a {@link DeletionInput} and erases their data. Idempotent. */
-  async delete(principal: Principal, space: string, input: unknown): Promise<DeletionReport> {
+  async delete(principal: Principal, idOrName: string, input: unknown): Promise<DeletionReport> {
     const deps = this.#deps, { node } = deps;
     const { snapshot_ids, containing: path, dry_run } = validated(DeletionInput, input);
-    const authorize = () => this.#scope(principal, space, path ? ["manage", "history_files"] : ["manage"]);
-    const scope = authorize();
+    const request = { idOrName, actions: path ? ["manage", "history_files"] as const : ["manage"] as const };
+    const scope = scopeOf(deps, principal, request);
     rejectScopedToken(principal, "Deleting snapshots");
+    const spaces = allSpaces(node);
     const all = await survey(deps, scope.repositories);
-    const search = path === undefined ? undefined : await searchPath(deps, searchedPart(all, scope), path);
+    const search = path === undefined ? undefined : await this.#search(scope, all, path);
     const ids = snapshot_ids ?? search!.ids, snapshots = snapshotsIn(all, ids);
-    rejectUnknown(searchedPart(all, scope), ids, scope.name);
+    rejectUnknown(scope, all, ids);
     const targets = all.listed.filter(({ repository, entries, deleting }) =>
       search?.searched.includes(repository) || [...entries, ...deleting].some(({ id }) => ids.includes(id))
     );
-    const spaces = node.list("space").map((record) => spaceOf(node, record));
-    rejectRestores(node, spaces, snapshots);
+    rejectRestores(node, snapshots);
+    for (const snapshot of snapshots) rejectUnfinished(deps, spaces, snapshot);
     const failures = all.failures.filter(({ repository }) => ids.some((id) => mayHold(node, repository, all, id)));
     const report = {
       snapshots: snapshots.map((snapshot) => describeFound(node, snapshot)),
@@ -144,23 +129,23 @@ export class SnapshotDeletions {
       return { ...report, is_purged: false, not_purged: describeFailures([...failures, ...search?.failures ?? []]) };
     }
 
-    authorize(); // The search may have taken minutes.
+    scopeOf(deps, principal, request); // The caller may have lost access during the search.
     // The entry precedes the deletion, so that a crash leaves no deletion without one.
     const selection = `snapshots ${ids.join(", ") || "(none)"}${path ? ` containing ${path}` : ""}`;
     const details = `Requested the deletion of ${selection} of space ${scope.name}`;
     auditSpace(deps, principal, scope.spaceId, { event: "Snapshot Delete", details });
     failures.push(
       ...await forEachRepository(targets, async ({ repository }) => {
-        const request = { op: "purge", repositoryId: repository.id, ids: Array.from(ids) } as const;
-        const freedBytes = z.number().parse(await deps.client.call(writerOf(node, repository).id, request));
+        const purge = { op: "purge", repositoryId: repository.id, ids: Array.from(ids) } as const;
+        const freedBytes = z.number().parse(await deps.client.call(writerOf(node, repository).id, purge));
         report.freed_bytes += freedBytes;
       }),
     );
     // A snapshot that was saved in the meantime may contain the path too.
-    const after = path && await searchPath(deps, await survey(deps, scope.repositories.filter(scope.isSearched)), path);
+    const after = path ? await this.#search(scope, await survey(deps, scope.repositories), path) : undefined;
     const not_purged = [
-      ...describeFailures([...failures, ...after ? [...searchedPart(all, scope).failures, ...after.failures] : []]),
-      ...(after ? after.ids : []).filter((id) => !ids.includes(id)).map((id) => `Snapshot ${id} also contains ${path}`),
+      ...describeFailures([...failures, ...after ? [...all.failures, ...after.failures] : []]),
+      ...after?.ids.filter((id) => !ids.includes(id)).map((id) => `Snapshot ${id} also contains ${path}`) ?? [],
     ];
     if (not_purged.length > 0) {
       const details = `The deletion of ${selection} is incomplete. ${not_purged.join(". ")}`;
@@ -169,55 +154,11 @@ export class SnapshotDeletions {
     return { ...report, is_purged: not_purged.length === 0, not_purged };
   }
 
-  /** Authorizes the caller, and selects the repositories of the space's owner and, for a manager, its former owners. */
-  #scope(principal: Principal, idOrName: string, actions: readonly ("manage" | "history_files")[]): Scope {
-    const { node, service } = this.#deps, live = service.get(principal, idOrName);
-    const existing = listRepositories(node).filter(({ is_discarded }) => !is_discarded);
-    const space = live ?? formerSpace(existing, principal, idOrName);
-    if (live) { for (const action of actions) authorized(this.#deps, principal, live, action); }
-    else if (actions.includes("history_files") && !principal.can(Permission.CopyFiles)) {
-      rejectIf({ kind: "forbidden", reason: "Searching snapshots requires the Copy Files permission" });
-    }
-    const subjects = spaceSubjects(space);
-    const isSearched = ({ user_id, subject }: Repository) => user_id === space.user_id || subjects.includes(subject);
-    const owners = [...new Set(existing.filter(isSearched).map(({ user_id }) => user_id))];
-    const permitted = owners.filter((userId) => canManageFor(principal, userId));
-    const unreachable = storageServers(node).filter(({ isReachable }) => !isReachable);
-    return {
-      spaceId: space.space_id,
-      name: space.name,
-      repositories: existing.filter(({ user_id }) => permitted.includes(user_id)),
-      isSearched,
-      warnings: [
-        ...permitted.length < owners.length ? [OTHER_OWNER] : [],
-        ...unreachable.map(({ hostname }) => `${hostname} is unreachable, and may have started new repositories since`),
-      ],
-    };
+  /** Searches the scope's repositories, and keeps the snapshots that the request may select. */
+  async #search(scope: Scope, all: Survey, path: string): Promise<Search> {
+    const search = await searchPath(this.#deps, all, path);
+    return { ...search, ids: search.ids.filter((id) => isKnown(scope, all, id)) };
   }
-}
-
-const OTHER_OWNER = "The space was transferred, and the snapshots of its other owners are not included. " +
-  "Ask those owners, or a user with Manage Spaces, to run the same command";
-
-/** Identifies a deleted or transferred space by the repository that it has left with its owner. */
-function formerSpace(
-  repositories: readonly Repository[],
-  principal: Principal,
-  idOrName: string,
-): Pick<Space, "space_id" | "former_ids" | "name" | "user_id"> {
-  const found = repositories.findLast(({ subject, name, user_id }) =>
-    canManageFor(principal, user_id) && spaceIdOf(subject) !== undefined &&
-    (spaceIdOf(subject) === idOrName || (name === idOrName && user_id === principal.userId))
-  );
-  if (found === undefined) throw new SnapshotError({ kind: "not_found" });
-  return { space_id: spaceIdOf(found.subject)!, former_ids: [], name: found.name, user_id: found.user_id };
-}
-
-function searchedPart({ listed, failures }: Survey, { isSearched }: Scope): Survey {
-  return {
-    listed: listed.filter(({ repository }) => isSearched(repository)),
-    failures: failures.filter(({ repository }) => isSearched(repository)),
-  };
 }
 
 /** Checks whether a repository has a part of a snapshot, or had one that a user deleted. */
@@ -225,11 +166,16 @@ function hasHeld({ entries, deleting, deleted_ids }: Listed, id: string): boolea
   return deleted_ids.includes(id) || [...entries, ...deleting].some((entry) => entry.id === id);
 }
 
+function isKnown({ isSelectable }: Scope, { listed }: Survey, id: string): boolean {
+  return listed.some((one) => isSelectable(one.repository) && hasHeld(one, id));
+}
+
 /** Rejects a mistyped ID before anything is deleted. That is only certain if all repositories could be listed. */
-function rejectUnknown({ listed, failures }: Survey, ids: readonly string[], name: string): void {
-  const unknown = ids.find((id) => !listed.some((one) => hasHeld(one, id)));
-  if (unknown === undefined || failures.length > 0) return;
-  const reason = `Space "${name}" and its owner's other spaces have no snapshot "${unknown}". Nothing was deleted`;
+function rejectUnknown(scope: Scope, all: Survey, ids: readonly string[]): void {
+  const unknown = ids.find((id) => !isKnown(scope, all, id));
+  if (unknown === undefined || all.failures.length > 0) return;
+  const reason =
+    `Space "${scope.name}" and its owner's other spaces have no snapshot "${unknown}". Nothing was deleted`;
   throw new SnapshotError({ kind: "missing", code: "snapshot_not_found", reason });
 }
 
@@ -237,9 +183,9 @@ function rejectUnknown({ listed, failures }: Survey, ids: readonly string[], nam
  * Rejects a deletion while a restore, fork or recovery uses one of its repositories. A restore needs more than the
  * snapshot that it names: the one that undoes it, or the newest one of the owner's volume.
  */
-function rejectRestores(node: Node, spaces: readonly Space[], snapshots: readonly Snapshot[]): void {
+function rejectRestores(node: Node, snapshots: readonly Snapshot[]): void {
   const subjects = new Set(snapshots.flat().map(({ repository }) => repository.subject));
-  const busy = spaces.find((space) =>
+  const busy = allSpaces(node).find((space) =>
     isRestoring(space) && hostStateOf(node, space) === "reachable" &&
     historySubjects(space).some((subject) => subjects.has(subject))
   );
@@ -248,6 +194,27 @@ function rejectRestores(node: Node, spaces: readonly Space[], snapshots: readonl
         `Wait for that, or run knot spaces cancel ${busy.name}. Nothing was deleted`,
     "operation_conflict",
   );
+}
+
+/**
+ * Rejects the deletion of a snapshot to which its host may still add parts, which would survive. The space's own part is
+ * listed before the owner's volumes are saved. `spaces` must have been read before the snapshot's parts.
+ */
+function rejectUnfinished(deps: OperationDeps, spaces: readonly Space[], snapshot: Snapshot): void {
+  const [{ id, repository: { subject }, at_ms }] = snapshot;
+  const space = spaces.find(({ space_id }) => space_id === spaceIdOf(subject)), last = space?.snapshot_state;
+  if (space === undefined || snapshot.length >= (last?.subjects?.length ?? Infinity)) return;
+  // A whole restore resets `at_ms` to 0, which says nothing about earlier snapshots.
+  const isUnreported = last === undefined || (last.at_ms > 0 && last.at_ms < at_ms);
+  rejectIf(
+    isUnreported && hostStateOf(deps.node, space) === "reachable" && !coverageOf(deps, space).disabled &&
+      `Snapshot ${id} of space "${space.name}" is still being saved. Try again once it is done. Nothing was deleted`,
+    "operation_conflict",
+  );
+}
+
+function allSpaces(node: Node): Space[] {
+  return node.list("space").map((record) => spaceOf(node, record));
 }
 
 /** Checks whether a repository that cannot be listed may hold a part of a snapshot. */
@@ -290,7 +257,7 @@ function lostUndos(spaces: readonly Space[], ids: readonly string[]): string[] {
 function describeFound(node: Node, snapshot: Snapshot): FoundSnapshot {
   const [{ isOwn, repository: { subject, name } }] = snapshot, spaceId = spaceIdOf(subject) ?? "";
   const current = findSpace(node, spaceId)?.name ??
-    node.list("space").map((record) => spaceOf(node, record)).find(({ former_ids }) => former_ids.includes(spaceId))
+    allSpaces(node).find(({ former_ids }) => former_ids.includes(spaceId))
       ?.name;
   return {
     ...describeSnapshot(snapshot),
