@@ -24,7 +24,6 @@ Deno.test("a snapshot server erases data on a full disk, and never overlooks wha
   const store = new ResticRepositories({ storage, directory, executables, signal });
   const backUp = async (script: string) =>
     JSON.parse(await sh(`${script}; ${restic} backup --json --quiet "$PWD/files"`)).snapshot_id;
-  await store.open([]);
   await store.create(KEY);
   // Each pack holds both deleted and remaining files, so the purge has to rewrite more than fits on the disk at once.
   const old = await backUp("for n in $(seq 80); do head -c 1000000 /dev/urandom >files/$n; done; echo x >'files/[a]'");

@@ -72,11 +72,11 @@ export const SUITES: readonly Suite[] = [
   {
     name: "engines",
     tier: "system",
-    nightly: ["operations"],
+    nightly: ["operations", "snapshot_upgrade"],
     needs: [...ENGINES, ...NAMESPACES, "chromium", "code-server", "restic", "ssh", "rsync", "git", "vite"],
   },
   { name: "spaces", tier: "system", needs: ENGINES },
-  { name: "s3", tier: "system", needs: [...DOCKER, "chromium", "restic", "weed"] },
+  { name: "s3", tier: "system", nightly: ["purge"], needs: [...DOCKER, "chromium", "restic", "weed"] },
   { name: "browser", tier: "system", needs: ["chromium"] },
   { name: "operations", tier: "system" },
   {

@@ -59,6 +59,7 @@ const SIGNED_IN = [
 
 /** GET routes that reveal secrets, open a connection or prepare a change, so the `read` scope does not cover them. */
 const WHOLE = [
+  "GET /api/spaces/:id/snapshots/search",
   "GET /api/spaces/:id/snapshots/:snapshot/files",
   "GET /api/spaces/:id/snapshots/:snapshot/download",
   "GET /api/spaces/:id/recover/plan",
