@@ -41,6 +41,7 @@ import {
   Workloads,
 } from "../runtime/reconciler/mod.ts";
 import { Environments, Provisioner } from "../runtime/provisioning/mod.ts";
+import { PrebuildBuilder, PrebuildCache } from "../runtime/prebuilds/mod.ts";
 import type { Resources } from "../model/resources/mod.ts";
 import {
   LastUseRecorder,
@@ -191,6 +192,23 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     log,
   });
 
+  // Prebuilds: the loop that builds them, and their use at a space's first start.
+  const prebuildDeps = {
+    node,
+    nodeId,
+    resources,
+    drivers,
+    workloads,
+    ledger,
+    localCopies,
+    gitKeys,
+    gitCredentials,
+    clock,
+    log,
+  };
+  const prebuildBuilder = new PrebuildBuilder({ ...prebuildDeps, service, localSpaces, environments, zone });
+  const prebuildCache = new PrebuildCache(prebuildDeps);
+
   // Converging workloads on their desired state.
   const health = new HealthChecks({ node, resources, clock, onChange: enqueue });
   const supervisor = new ServiceSupervisor({ clock, onChange: enqueue });
@@ -200,7 +218,16 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
   const reconciler: Reconciler = new Reconciler({
     node,
     observer,
-    executor: new Executor({ node, observer, status, workloads, ledger, losses, beforeStop }),
+    executor: new Executor({
+      node,
+      observer,
+      status,
+      workloads,
+      ledger,
+      losses,
+      beforeStop,
+      beforeCreate: (space, context) => prebuildCache.beforeCreate(space, context),
+    }),
     adoption: new Adoption({ node, nodeId, zone, resources, drivers, ledger, status }),
     status,
     supervisor,
@@ -308,6 +335,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
       drivers.start();
       sessions.start();
       provisioner.start();
+      prebuildBuilder.start();
       for (const takeover of takeovers) takeover.start();
     },
     async close() {
@@ -316,6 +344,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
       const closing = Promise.all([
         maintenance.close(),
         provisioner.close(),
+        prebuildBuilder.close(),
         sessions.close(),
         reconciler.close(),
         volumes.close(),

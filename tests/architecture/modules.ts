@@ -19,6 +19,7 @@ export const LAYERS: readonly { readonly directory?: string; readonly modules: r
       "agent",
       "connect",
       "provisioning",
+      "prebuilds",
       "editor",
       "moves",
       "snapshots",

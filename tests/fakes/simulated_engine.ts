@@ -75,6 +75,8 @@ export class SimulatedEngine implements Engine {
   freeKib: number | undefined;
   /** Whether the images have the `cp` that local copies need. */
   hasGnuCp = true;
+  /** The ID of every image. */
+  imageId = "sha256:first";
   /** Returns the latency of a call. */
   delayMs: (call: SimulatedCall) => number;
   readonly #clock: Clock;
@@ -176,7 +178,7 @@ export class SimulatedEngine implements Engine {
   }
 
   image(name: string): Promise<Image> {
-    return this.#call("image", name, () => ({ entrypoint: [], command: ["serve"], volumes: [] }));
+    return this.#call("image", name, () => ({ id: this.imageId, entrypoint: [], command: ["serve"], volumes: [] }));
   }
 
   networks(): Promise<Network[]> {

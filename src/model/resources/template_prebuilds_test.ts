@@ -106,3 +106,15 @@ Deno.test("adding a prebuild is rejected while a member runs knot 0.4", async ()
   assert.match(await all.create({}), /Adding a prebuild requires knot 0.5 or later on every server. Upgrade old/);
   assert.match(await all.create({ prebuilds: [] }), /"created"/);
 });
+
+Deno.test("a template's prebuilds do not block its deletion, unless one has become a user's space", async () => {
+  await using all = await fixture();
+  await all.create({});
+  const owner = { user_id: all.builderId, node_id: "host" }, template_id = all.templates.idOf("shop")!;
+  const write = (op: "create" | "update", fields: Record<string, string>) =>
+    all.node.write([{ op, kind: "space", id: "built", fields: { ...owner, template_id, prebuild: owner, ...fields } }]);
+  await write("create", { user_id: "ben" });
+  assert.equal((await all.templates.delete(OPERATOR, "shop")).kind, "wrong_state");
+  await write("update", {});
+  assert.equal((await all.templates.delete(OPERATOR, "shop")).kind, "deleted");
+});

@@ -2,16 +2,17 @@
 import {
   auditEventOf,
   type CreateOutcome,
+  isActive,
   OPERATOR,
   Permission,
   type Principal,
-  type Rejection,
   updated,
   type UpdateOutcome,
 } from "../accounts/mod.ts";
 import { isGone, type MemberStatus, mixedVersionError, type Node, type Value } from "../../cluster/node/mod.ts";
 import { isPrebuildRecord, type PrebuildEntry, prebuildTarget, type Template } from "../resources/mod.ts";
 import { zoneAllowed } from "../templates/mod.ts";
+import { invalid } from "./admission.ts";
 import { newRequestId } from "./change.ts";
 import { type CreateDeps, createSpace } from "./create.ts";
 import { canHost, schedulerFor } from "./placement.ts";
@@ -147,7 +148,11 @@ export class PrebuildService {
   /** Creates and starts the space of a build on this server, within the builder's groups and quota. */
   async create(template: Template, entry: PrebuildEntry, { failures }: { failures: number }): Promise<CreateOutcome> {
     const { node, entropy } = this.#deps, { repo, branch, user_id, custom_fields } = entry;
-    if (!fitsComputeQuota(quotaOf(this.#deps, user_id), template.compute_units)) return OVER_COMPUTE_QUOTA;
+    const builder = node.get("user", user_id);
+    if (builder === undefined || !isActive(builder)) return invalid("user_id", "is not an active user");
+    if (!fitsComputeQuota(quotaOf(this.#deps, user_id), template.compute_units)) {
+      return invalid("user_id", `needs ${template.compute_units} free compute units`, "quota_exceeded");
+    }
     const request = newRequestId(entropy), node_id = node.status().nodeId;
     const prebuild = {
       user_id,
@@ -189,5 +194,3 @@ export class PrebuildService {
     );
   }
 }
-
-const OVER_COMPUTE_QUOTA: Rejection = { kind: "over_limit", reason: "The builder has too few free compute units" };

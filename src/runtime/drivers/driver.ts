@@ -45,6 +45,8 @@ export interface Driver {
   changes(signal: AbortSignal): AsyncIterable<string>;
   /** Pulls the workload's image ahead of time. Absent if the runtime only pulls on demand. */
   prepare?(workload: Workload, options: PrepareOptions): Promise<void>;
+  /** Returns the IDs that the images of a workload and its services have now, and "" for a missing one. Engines only. */
+  imageIds?(workload: Workload): Promise<string[]>;
   /**
    * Creates an instance with its volumes, pulling the image if necessary. `instances()` lists it afterwards: as
    * `created` if it needs `start()`, otherwise as `pending` or `running`.

@@ -83,6 +83,7 @@ export class Environments {
       GIT_CONFIG_SYSTEM: runtimeDirectory && `${runtimeDirectory}/gitconfig`,
       KNOT_REPO: splitRepositoryUrl(repo).url,
       KNOT_BRANCH: branch,
+      KNOT_PREBUILD: local.space.prebuild && "1",
       KNOT_REPO_DIR: directory,
       KNOT_WORKDIR: directory,
     });

@@ -2,6 +2,7 @@
  * The POSIX shell scripts that run inside a space. User input reaches them only as arguments, environment variables or
  * standard input, never as script text.
  */
+import checkOutPrebuild from "./scripts/check_out_prebuild.sh" with { type: "text" };
 import cloneLibrary from "./scripts/clone_library.sh" with { type: "text" };
 import cloneRepository from "./scripts/clone_repository.sh" with { type: "text" };
 import fetchLfsFiles from "./scripts/fetch_lfs_files.sh" with { type: "text" };
@@ -19,7 +20,8 @@ export { default as RUN_STEP } from "./scripts/run_step.sh" with { type: "text" 
 export const INSTALL_GIT: string = installPackages + installGit;
 
 /** Clones the space's repository. */
-export const CLONE_REPOSITORY: string = cloneLibrary + installPackages + fetchLfsFiles + cloneRepository;
+export const CLONE_REPOSITORY: string = cloneLibrary + checkOutPrebuild + installPackages + fetchLfsFiles +
+  cloneRepository;
 
 /** Clones and installs the owner's dotfiles. */
 export const INSTALL_DOTFILES: string = cloneLibrary + installDotfiles;

@@ -204,6 +204,9 @@ export class SetupRun {
   async #runStep(step: SetupStep): Promise<string | undefined> {
     const { logs, log, signal } = this.#deps, title = SETUP_STEP_TITLES[step];
     return await logs.record(this.#space, step, async (output) => {
+      const { prebuild_notice, setup } = this.#space;
+      const isFirstStep = !setup.completed.clone && Object.keys(this.#succeeded).length === 0;
+      if (isFirstStep && prebuild_notice) output.add(prebuild_notice);
       output.add(`==> ${title}`);
       if (step === "create" || step === "start") {
         await awaitServices(this.#deps, this.#space, (line) => output.add(line));

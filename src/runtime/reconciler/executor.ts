@@ -18,12 +18,22 @@ export interface ExecutorDeps {
   readonly losses: VolumeLosses;
   /** Lets the shells and commands in a running instance exit cleanly. Never rejects. */
   readonly beforeStop: (instance: DriverInstance) => Promise<void>;
+  /** Runs before a space's volumes are assigned and its instance is created, and may give it volumes with files. */
+  readonly beforeCreate: (space: Space, context: CreateContext) => Promise<void>;
+}
+
+/** What {@link ExecutorDeps.beforeCreate} gets from the step that it is part of. */
+export interface CreateContext extends PrepareOptions {
+  /** Shows users what the start is waiting for, and lets the reconciler turn to other spaces meanwhile. */
+  readonly reportWait: (reason: string) => Promise<void>;
 }
 
 /** The input that an action was planned from. */
 export interface ActionContext extends PrepareOptions {
   readonly space: Space;
   readonly snapshot: Snapshot<DriverInstance>;
+  /** Lets another space be reconciled while this step waits for something slow. */
+  readonly releaseSlot: () => void;
 }
 
 /** Carries out the planner's actions. Failures are thrown, and the reconciler decides whether to retry. */
@@ -86,8 +96,13 @@ export class Executor {
   }
 
   async #create(previous: DriverInstance | undefined, context: ActionContext): Promise<void> {
-    const { observer, workloads, ledger, beforeStop } = this.#deps;
-    const { space, snapshot, signal, onProgress } = context;
+    const { observer, status, workloads, ledger, beforeStop, beforeCreate } = this.#deps;
+    const { space, snapshot, signal, onProgress, releaseSlot } = context;
+    const reportWait = (reason: string) => {
+      releaseSlot();
+      return status.report(space, { phase: "starting", reason }, previous);
+    };
+    await beforeCreate(space, { signal, onProgress, reportWait });
     const { driver, workload } = await workloads.build(space, observer.driverOf(space));
     await this.#deps.losses.check(driver); // The driver would replace a missing volume with an empty one.
     const replaces = previous?.driver === driver ? previous : undefined;

@@ -3,7 +3,7 @@ export { Adoption } from "./adoption.ts";
 export { isClaimed, isShared } from "./claims/claim.ts";
 export { Claims } from "./claims/claims.ts";
 export { Takeover } from "./claims/takeover.ts";
-export { Executor } from "./executor.ts";
+export { type CreateContext, Executor } from "./executor.ts";
 export { HealthChecks } from "./health.ts";
 export { Observer } from "./observer.ts";
 export { Reconciler, type ReconcilerEvent } from "./reconciler.ts";

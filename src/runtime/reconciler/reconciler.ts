@@ -1,10 +1,10 @@
 import { type Clock, type Logger, WorkQueue } from "../../base/mod.ts";
-import { DriverError, type DriverInstance, type PrepareOptions, type PullProgress } from "../drivers/mod.ts";
+import { DriverError, type DriverInstance, type PullProgress } from "../drivers/mod.ts";
 import type { Node, RecordChange } from "../../cluster/node/mod.ts";
 import { isSeeding, type Space } from "../../model/spaces/mod.ts";
 import type { Adoption } from "./adoption.ts";
 import type { Claims } from "./claims/claims.ts";
-import type { Executor } from "./executor.ts";
+import type { ActionContext, Executor } from "./executor.ts";
 import type { Observer } from "./observer.ts";
 import { planStep, rankInstances } from "./plan.ts";
 import type { StatusWriter } from "./status_writer.ts";
@@ -186,7 +186,7 @@ export class Reconciler {
       this.#active.set(spaceId, step);
       this.#queue.cancel(spaceId); // The step sees every change up to now.
       try {
-        const outcome = await this.#step(spaceId, { signal, onProgress });
+        const outcome = await this.#step(spaceId, { signal, onProgress, releaseSlot });
         this.#failures.delete(spaceId);
         if (outcome === "done") return;
       } catch (error) {
@@ -200,7 +200,7 @@ export class Reconciler {
     this.#queue.addAfter(spaceId, RETRY_MS_MAX);
   }
 
-  async #step(spaceId: string, options: PrepareOptions): Promise<"continue" | "done"> {
+  async #step(spaceId: string, options: Omit<ActionContext, "space" | "snapshot">): Promise<"continue" | "done"> {
     const { observer, executor, adoption, ledger, log } = this.#deps;
     const instances = await observer.instances(spaceId);
     if (this.#isClosed || !await this.#deps.claims.fence(spaceId)) return "done";

@@ -132,6 +132,14 @@ export class DockerDriver implements Driver {
     if (job.container.runner !== undefined) await this.#engine.saveRunnerHome?.(workload.spaceId, job.container.image);
   }
 
+  imageIds(workload: Workload): Promise<string[]> {
+    const job = containerJobOf(workload), engine = this.#engine;
+    return Array.fromAsync(
+      [job, ...job.services ?? []],
+      async ({ container: { image } }) => await engine.hasImage(image) ? (await engine.image(image)).id ?? "" : "",
+    );
+  }
+
   async create(workload: Workload, options: CreateOptions): Promise<void> {
     const job = containerJobOf(workload);
     if (this.name === "podman") {

@@ -77,6 +77,7 @@ export interface CreateSettings {
 
 /** The defaults that an image declares. */
 export interface Image {
+  readonly id?: string;
   readonly entrypoint: readonly string[];
   readonly command: readonly string[];
   /** The directories of its `VOLUME` instructions. */

@@ -12,6 +12,7 @@ const PULL_RESPONSE_MS_MAX = 5 * 60 * 1000;
 
 const WORDS = z.array(z.string()).nullish();
 const INSPECTED = z.object({
+  Id: z.string().optional(),
   Config: z.object({ Entrypoint: WORDS, Cmd: WORDS, Volumes: z.record(z.string(), z.unknown()).nullish() }).nullish(),
 });
 const PROGRESS = z.object({
@@ -28,8 +29,9 @@ export function imageCalls(client: EngineClient): Pick<Engine, "image" | "hasIma
   return {
     async image(name) {
       const path = imagePath(await localName(client, name) ?? name);
-      const { Config } = await client.json(INSPECTED, { operation: `inspect image "${name}"`, path });
+      const { Id, Config } = await client.json(INSPECTED, { operation: `inspect image "${name}"`, path });
       return {
+        id: Id,
         entrypoint: Config?.Entrypoint ?? [],
         command: Config?.Cmd ?? [],
         volumes: Object.keys(Config?.Volumes ?? {}),
