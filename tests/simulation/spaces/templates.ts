@@ -1,5 +1,5 @@
 import type { Resources } from "../../../src/model/resources/mod.ts";
-import type { JobValues, JobVolume, RenderedJob } from "../../../src/model/templates/mod.ts";
+import type { JobValues, JobVolume, PublishedPort, RenderedJob } from "../../../src/model/templates/mod.ts";
 import { containerSpec } from "../../fakes/container_spec.ts";
 
 /** Simulations begin on a Sunday at 15:06, and last for an hour. */
@@ -21,6 +21,9 @@ export interface SimulatedTemplate {
   readonly schedule?: typeof SCHEDULE;
   /** A fixed name, which collides with other containers. */
   readonly containerName?: string;
+  /** The mount points are the same in every space. By default they contain the names of the volumes. */
+  readonly hasFixedPaths?: true;
+  readonly ports?: readonly PublishedPort[];
 }
 
 /** The templates by ID. All but those in {@link LONG_RUNNING} stop or fail without a request. */
@@ -42,7 +45,7 @@ export const LONG_RUNNING: readonly string[] = ["home", "shared", "bare", "works
 
 /** Replaces YAML rendering, which needs a worker and real time. */
 export const renderTemplate: Resources["renderJob"] = ({ job }, { space, user }: JobValues): Promise<RenderedJob> => {
-  const { volumes, image, command, isBroken, containerName }: SimulatedTemplate = JSON.parse(job);
+  const { volumes, image, command, isBroken, containerName, hasFixedPaths, ports }: SimulatedTemplate = JSON.parse(job);
   if (isBroken) {
     return Promise.resolve({ kind: "broken", problems: [{ field: "job", line: 1, message: "is invalid" }] });
   }
@@ -52,8 +55,13 @@ export const renderTemplate: Resources["renderJob"] = ({ job }, { space, user }:
   const container = {
     ...containerSpec(containerName ?? `${user.username}-${space.name}`),
     ...(image !== undefined && { image }),
+    ...(ports !== undefined && { ports }),
     command: command === undefined ? [] : ["sh", "-c", command],
-    mounts: names.map((source) => ({ source, target: `/${source}`, modes: [] })),
+    mounts: names.map((source, index) => ({
+      source,
+      target: `/${hasFixedPaths ? volumes[index] : source}`,
+      modes: [],
+    })),
   };
   const identified = volumes.map((volume, index): JobVolume => ({
     name: names[index],

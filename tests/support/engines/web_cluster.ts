@@ -40,7 +40,7 @@ export async function startWebCluster(
 /** Creates a space, waits until it is running, and returns its ID. */
 export async function startSpace(
   api: ApiClient,
-  fields: { name: string; template_id: string; repo?: string },
+  fields: { name: string; template_id: string; repo?: string; branch?: string },
 ): Promise<string> {
   const { space_id } = await until("the space is placed", TIMEOUT_MS, () => api.create("/api/spaces", fields));
   await api.request("POST", `/api/spaces/${space_id}/start`);
