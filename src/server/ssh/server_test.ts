@@ -156,3 +156,20 @@ Deno.test("SFTP is rejected during the restore of a path, and logins during a wh
   await restore({ kind: "snapshot", snapshot_id: "a" });
   await assert.rejects(ssh.connect(key), /"shop" is being restored/);
 });
+
+Deno.test("a login is accepted while its space starts, and the client learns if the start then fails", async () => {
+  await using ssh = await sshServerFixture();
+  const key = newKey(), { space: { space_id: id } } = await ssh.developer("ann", key.publicKey, { phase: "stopped" });
+  const wanted = { run: true, request: "start", restart: false, renew: false };
+  await ssh.node.write([{ op: "update", kind: "space", id, fields: { wanted } }]);
+  const connecting = ssh.connect(key);
+  while (ssh.admitted.length === 0) await setImmediate();
+  await setImmediate();
+  ssh.clock.advance(5_000);
+  const client = await connecting, failure = once(client, "error");
+  await new Promise((resolve) => client.exec("yes", resolve));
+  const state = { server: "host", request: "start", phase: "failed", reason: "The image does not exist" };
+  await ssh.node.write([{ op: "update", kind: "space", id, fields: { state } }]);
+  assert.match(String(await failure), /Cannot start space "shop": The image does not exist/);
+  assert.equal(ssh.printed.bytes, 0);
+});
