@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { shuffled } from "../../../src/base/mod.ts";
 import { OPERATOR } from "../../../src/model/accounts/mod.ts";
-import { volumeLossOf } from "../../../src/model/spaces/mod.ts";
+import { isOngoing, operationsOf, statusOf, volumeLossOf } from "../../../src/model/spaces/mod.ts";
 import { SnapshotError } from "../../../src/runtime/snapshots/mod.ts";
 import type { Host } from "../spaces/host.ts";
-import { FilesWorld } from "./world.ts";
+import { FilesWorld, FORK_NAME } from "./world.ts";
 
 const ROUNDS = 8;
 /** A move takes about this long, so faults hit each of its phases. */
@@ -23,13 +23,46 @@ const OPERATIONS: Readonly<Record<string, (world: FilesWorld, other: Host) => Pr
     const [{ snapshot_id = "latest" } = {}] = shuffled(snapshots, world.random);
     await request(world, spaces!.snapshots.requests.restore(OPERATOR, world.space()!, { snapshot_id }));
   },
-  "undo a restore": (world, { spaces }) => request(world, spaces!.snapshots.requests.undo(OPERATOR, world.space()!)),
+  /** The space and its sibling write to one repository for their home. */
+  "snapshots of all spaces": (world, { spaces }) =>
+    request(world, Promise.all(world.spaces().map((space) => spaces!.snapshots.requests.snapshot(OPERATOR, space)))),
+  async "overwrite the home"(world, { spaces }) {
+    const { snapshots } = await world.during(spaces!.snapshots.browser.list(OPERATOR, world.space()!));
+    const [{ snapshot_id = "latest", directories = [] } = {}] = shuffled(snapshots, world.random);
+    const path = directories.find((directory) => directory.endsWith("home")) ?? "/home";
+    world.isRestoringHome = true;
+    await request(world, spaces!.snapshots.requests.restore(OPERATOR, world.space()!, { snapshot_id, path }));
+  },
+  fork: (world, { spaces }) =>
+    request(world, spaces!.snapshots.requests.fork(OPERATOR, world.space()!, { name: FORK_NAME, start: true })),
+  "undo a restore"(world, { spaces }) {
+    world.isRestoringHome = world.space()!.restore_state?.undo?.kind === "path";
+    return request(world, spaces!.snapshots.requests.undo(OPERATOR, world.space()!));
+  },
   delete: (world, other) => deleteSpace(world, other),
   async undelete(world, other) {
     await deleteSpace(world, other);
     await world.settle();
     await world.passDays(world.random.below(7));
     await undelete(world);
+  },
+};
+
+/** What a user or a limit does to an operation, just before its fault. `older` are the snapshots from before it. */
+const INTERFERENCES: Readonly<Record<string, (world: FilesWorld, other: Host, older: readonly string[]) => unknown>> = {
+  nothing() {},
+  async "a cancellation"(world, other) {
+    for (const space of world.spaces(other)) {
+      for (const { id } of operationsOf(other.disk, space).filter(isOngoing).filter(({ kind }) => kind !== "setup")) {
+        await world.during(other.spaces!.operations.cancel(OPERATOR, space, id));
+      }
+    }
+  },
+  "full repositories": (world) => world.limitRepositories(1),
+  "a deletion of snapshots": deleteSnapshots,
+  "a deletion from full repositories"(world, other, older) {
+    world.limitRepositories(1);
+    deleteSnapshots(world, other, older);
   },
 };
 
@@ -60,10 +93,10 @@ export async function runFilesSeed(seed: number): Promise<string[]> {
   try {
     await world.settle(OPERATIONS.snapshot(world, world.hosts[1]));
     for (let round = 0; round < ROUNDS; round++) {
-      const [[operation], [fault]] = [OPERATIONS, { ...FAULTS, ...DISASTERS }]
+      const [[operation], [interference], [fault]] = [OPERATIONS, INTERFERENCES, { ...FAULTS, ...DISASTERS }]
         .map((choices) => shuffled(Object.keys(choices), world.random));
-      history.push(`${operation} with ${fault}`);
-      if (!await runRound(world, operation, fault)) return history;
+      history.push(`${operation} with ${interference} and ${fault}`);
+      if (!await runRound(world, { operation, interference, fault })) return history;
     }
     await expireAndPrune(world);
     return history;
@@ -73,13 +106,18 @@ export async function runFilesSeed(seed: number): Promise<string[]> {
 }
 
 /** Returns false if a disaster has left a deleted space that no server can undelete. */
-async function runRound(world: FilesWorld, operation: string, fault: string): Promise<boolean> {
+async function runRound(
+  world: FilesWorld,
+  { operation, interference, fault }: Record<"operation" | "interference" | "fault", string>,
+): Promise<boolean> {
   const { random, host } = world;
   const [other] = shuffled(world.hosts.filter((candidate) => candidate !== host), random);
   world.edit();
   const before = world.read(), siblingBefore = world.readSibling(), lossId = world.space()!.volume_loss?.id;
+  const older = world.catalogEntries().map(({ id }) => id);
   await OPERATIONS[operation](world, other);
   await world.pass(random.below(4) && random.below(FAULT_DELAY_MS_MAX));
+  await INTERFERENCES[interference](world, other, older);
   world.edit();
   await (FAULTS[fault] ?? DISASTERS[fault])(world, random.below(2) ? host : other);
   await world.pass(random.below(FAULT_DURATION_MS_MAX));
@@ -102,7 +140,12 @@ async function runRound(world: FilesWorld, operation: string, fault: string): Pr
     assert.ok(fault in DISASTERS, `The space has ${after} instead of ${before}`);
     assert.notEqual(volumeLossOf(world.space()!)?.id ?? lossId, lossId, "The loss was not reported");
   }
-  if (!(fault in DISASTERS)) {
+  const dangling = world.catalogEntries().filter(({ hasData }) => !hasData());
+  assert.deepEqual(dangling, [], "Listed snapshots have no data");
+  assert.deepEqual(world.purged.filter(({ hasData }) => hasData()), [], "Purged snapshots still have data");
+  await checkAndDeleteFork(world, fault in DISASTERS ? [] : before);
+  if (world.isRestoringHome) world.endHomeRestore();
+  else if (!(fault in DISASTERS)) {
     const siblingAfter = world.readSibling();
     assert.deepEqual(siblingBefore.filter((edit) => !siblingAfter.includes(edit)), [], "The sibling lost files");
   }
@@ -110,6 +153,15 @@ async function runRound(world: FilesWorld, operation: string, fault: string): Pr
   if (random.below(2)) await world.during(other.spaces!.volumeLosses.dismiss(OPERATOR, world.space()!));
   if (random.below(4) === 0) await expireAndPrune(world);
   return true;
+}
+
+/** Checks that a fork that runs has its source's edits. One that has failed or was cancelled must not run. */
+async function checkAndDeleteFork(world: FilesWorld, edits: readonly string[]): Promise<void> {
+  const fork = world.spaces().find(({ name }) => name === FORK_NAME);
+  if (fork === undefined) return;
+  const copied = edits.length > 0 && statusOf(fork) === "running" ? world.read(fork.space_id) : edits;
+  assert.deepEqual(edits.filter((edit) => !copied.includes(edit)), [], "The fork lacks files");
+  await world.settle(world.host.spaces!.service.delete(OPERATOR, fork.space_id, { force: true }));
 }
 
 /** Lets copies expire and snapshots be pruned. What stays must be listed with a reason, and a snapshot must remain. */
@@ -136,6 +188,16 @@ async function rollBack(world: FilesWorld, hosts: readonly Host[]): Promise<void
   if (world.random.below(2)) { for (const host of hosts) host.start(); }
 }
 
+/** Starts to delete some of the given snapshots, or all. The round's fault then hits the deletion too. */
+function deleteSnapshots(world: FilesWorld, { spaces }: Host, ids: readonly string[]): void {
+  const snapshot_ids = shuffled([...new Set(ids)], world.random).slice(world.random.below(2) && ids.length / 4);
+  const parts = world.catalogEntries().filter(({ id }) => snapshot_ids.includes(id));
+  spaces!.snapshots.deletions.delete(OPERATOR, world.space()?.space_id ?? "", { snapshot_ids }).then(
+    ({ is_purged }) => is_purged && world.purged.push(...parts),
+    SnapshotError.rejectionOf,
+  );
+}
+
 function deleteSpace(world: FilesWorld, { spaces }: Host): Promise<unknown> {
   return world.during(spaces!.service.delete(OPERATOR, world.space()!.space_id, { force: true }));
 }
@@ -143,7 +205,12 @@ function deleteSpace(world: FilesWorld, { spaces }: Host): Promise<unknown> {
 /** Undeletes the latest incarnation of the space, which has the greatest ID. A server may still offer an earlier one. */
 async function undelete(world: FilesWorld): Promise<boolean> {
   const [latest] = world.hosts
-    .flatMap(({ spaces }) => spaces!.service.deletedSpaces(OPERATOR).map(({ space_id }) => ({ spaces, space_id })))
+    .flatMap(({ spaces }) =>
+      spaces!.service.deletedSpaces(OPERATOR).filter(({ space }) => space.name !== FORK_NAME).map(({ space_id }) => ({
+        spaces,
+        space_id,
+      }))
+    )
     .sort((a, b) => b.space_id.localeCompare(a.space_id));
   if (latest === undefined) return false;
   return (await world.during(latest.spaces!.service.undelete(OPERATOR, latest.space_id))).kind === "created";
