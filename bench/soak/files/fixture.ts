@@ -1,4 +1,4 @@
-/** Real servers with one space whose every edit is tracked. */
+/** Real servers with two spaces that share their owner's volume, and whose every edit is tracked. */
 
 import assert from "node:assert/strict";
 import { createTarDecoder } from "modern-tar";
@@ -11,7 +11,16 @@ import { NamespaceCluster } from "../../../tests/support/netns/mod.ts";
 
 /** The index of the snapshot server. The other two are hosts, with Docker and Podman. */
 export const SNAPSHOT_SERVER = 2;
-const KEEP_FLAGS = ["--snapshots-keep-hourly=1", "--snapshots-keep-daily=0", "--snapshots-keep-weekly=0"];
+/** The space that stays on the first host, and mounts the owner's volume there at /shared. */
+export const SIBLING_PATH = "/api/spaces/blog";
+/** The size limit of each repository. */
+export const REPOSITORY_MEGABYTES = 10;
+const STORAGE_FLAGS = [
+  `--snapshots-max-repository-size=${REPOSITORY_MEGABYTES}MB`,
+  "--snapshots-keep-hourly=1",
+  "--snapshots-keep-daily=0",
+  "--snapshots-keep-weekly=0",
+];
 
 /** Three servers in network namespaces. */
 export interface FilesFixture extends AsyncDisposable {
@@ -32,18 +41,27 @@ export async function startFilesFixture(): Promise<FilesFixture> {
     async (name) => stack.use(await startEngine(name, { volumeDiskBytes: VOLUME_DISK_BYTES })),
   );
   const serverArgs = (index: number) =>
-    index === SNAPSHOT_SERVER ? [...snapshotFlags(`${directory}/snapshots`), ...KEEP_FLAGS] : snapshotFlags();
+    index === SNAPSHOT_SERVER ? [...snapshotFlags(`${directory}/snapshots`), ...STORAGE_FLAGS] : snapshotFlags();
   const cluster = stack.use(await NamespaceCluster.start({ servers: 3, transport: "udp", engines, serverArgs }));
   const resources = stack.move();
   return { cluster, engines, directory, edits: [], [Symbol.asyncDispose]: () => resources.disposeAsync() };
 }
 
-/** Writes a new file to the space's own volume, and another to its owner's. */
+/** Creates the sibling with the space's template, and starts it. */
+export async function createSibling(api: ApiClient): Promise<void> {
+  const { template_id, zone } = await api.get(SPACE_PATH);
+  await api.create("/api/spaces", { name: "blog", template_id, zone });
+  await api.request("POST", `${SIBLING_PATH}/start`);
+}
+
+/** Writes a new file to the space's own volume, and one each to the owner's volume of the space and its sibling. */
 export async function edit({ cluster: { admins: [api] }, edits }: FilesFixture): Promise<void> {
   const [own, users] = [`edit-${edits.length}`, `edit-${edits.length + 1}`];
   const script = `echo ${own} >/work/${own}; echo ${users} >/shared/${users}; echo written`;
   await until("The space takes an edit", DEADLINE_MS, () => shell(api, script));
-  edits.push(own, users);
+  const siblings = `edit-${edits.length + 2}`;
+  await runInSibling(api, `echo ${siblings} >/shared/${siblings}`);
+  edits.push(own, users, siblings);
 }
 
 /** Lists the edits in the space's own volume, or in both. */
@@ -52,10 +70,16 @@ export async function editsInSpace(api: ApiClient, directories = "/work"): Promi
   return (await until("The space responds", DEADLINE_MS, () => shell(api, script))).split("\n").filter(isEdit);
 }
 
-/** Checks that a user can still get every edit: from the space, or by downloading an unused volume. */
+/** Lists the edits in the owner's volume that the sibling mounts. */
+export async function editsInSibling(api: ApiClient): Promise<string[]> {
+  return (await runInSibling(api, "find /shared -name 'edit-*' -exec cat {} +")).split("\n").filter(isEdit);
+}
+
+/** Checks that a user can still get every edit: from a space, or by downloading an unused volume. */
 export async function assertEditsExist({ cluster: { admins }, edits }: FilesFixture): Promise<void> {
   const missing = new Set(edits);
   for (const name of await editsInSpace(admins[0], "/work /shared")) missing.delete(name);
+  for (const name of await editsInSibling(admins[0])) missing.delete(name);
   for (const api of admins) {
     const { volumes }: { volumes: { name: string; reason: string }[] } = await api.get("/api/volumes/unused");
     // Those that can expire do not count.
@@ -63,7 +87,7 @@ export async function assertEditsExist({ cluster: { admins }, edits }: FilesFixt
       if (missing.size > 0) { for (const found of await editsInVolume(api, name)) missing.delete(found); }
     }
   }
-  assert.deepEqual([...missing], [], "Edits are neither in the space nor in a volume that is kept");
+  assert.deepEqual([...missing], [], "Edits are neither in a space nor in a volume that is kept");
 }
 
 /** Waits until the servers agree and nothing is in progress, undeletes the space if necessary, and starts it. */
@@ -88,6 +112,15 @@ export async function undelete(admins: readonly ApiClient[]): Promise<boolean> {
     if (deleted) return (await api.request("POST", `/api/spaces/${deleted.space_id}/undelete`)).status === 201;
   }
   return false;
+}
+
+function runInSibling(api: ApiClient, script: string): Promise<string> {
+  return until("The sibling responds", DEADLINE_MS, async () => {
+    const input = { command: "sh", args: ["-ec", `${script}; echo end`] };
+    const { body } = await api.request("POST", `${SIBLING_PATH}/run-command`, input);
+    assert.ok(body.success, JSON.stringify(body));
+    return body.output;
+  });
 }
 
 async function viewOf(api: ApiClient): Promise<{ id?: string; state?: string; host?: string; phases: string[] }> {

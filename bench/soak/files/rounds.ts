@@ -4,15 +4,18 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pause, type Random, shuffled, systemClock } from "../../../src/base/mod.ts";
 import { isolate, startFiller } from "../../../tests/engines/move/faults.ts";
-import { DEADLINE_MS, requestMove, SPACE_PATH, untilRunning } from "../../../tests/engines/move/space.ts";
-import { takeSnapshot } from "../../../tests/support/engines/snapshots.ts";
+import { DEADLINE_MS, requestMove, shell, SPACE_PATH, untilRunning } from "../../../tests/engines/move/space.ts";
+import { takeSnapshot, untilTaskEnds } from "../../../tests/support/engines/snapshots.ts";
 import { until, ZONES } from "../../../tests/support/mod.ts";
 import {
   assertEditsExist,
   edit,
+  editsInSibling,
   editsInSpace,
   type FilesFixture,
+  REPOSITORY_MEGABYTES,
   settle,
+  SIBLING_PATH,
   SNAPSHOT_SERVER,
   undelete,
 } from "./fixture.ts";
@@ -22,6 +25,10 @@ const DAY_MS = 86_400_000;
 const MAINTENANCE_DELAY_MS = 15_000;
 /** Longer than a failure takes to be detected. */
 const FAULT_DURATION_MS = 10_000;
+/** A file that fills the space's repository. */
+const BALLAST = "/work/ballast";
+/** A file in the owner's volume that must disappear from all snapshots. */
+const SECRET = "/shared/secret";
 
 /** One round, with servers by index. */
 interface Round extends FilesFixture {
@@ -31,18 +38,35 @@ interface Round extends FilesFixture {
   readonly random: Random;
   /** Requests the operation and waits for the moment of the fault. */
   begin(): Promise<void>;
+  /** Checks that run once the fault has ended and the space runs. */
+  readonly checks: (() => Promise<void>)[];
 }
 
 /** The operations by name. Each resolves once it is under way. */
 export const OPERATIONS = {
-  snapshot: (round: Round) => post(round, "snapshot"),
-  move: ({ cluster, host }: Round) => requestMove(cluster.admins[host], ZONES[1 - host]),
-  delete: deleteSpace,
-
   async restore(round: Round) {
     const [{ snapshot_id }] = shuffled(await snapshotsOf(round), round.random);
     await post(round, "restore", { snapshot_id });
   },
+
+  /** Both snapshots write to the repository of the owner's volume, if the spaces are on one host. */
+  async "snapshots of both spaces"(round: Round) {
+    await Promise.all([SPACE_PATH, SIBLING_PATH].map((path) => post(round, "snapshot", undefined, path)));
+  },
+
+  /** The fault may interrupt the deletion, which a second request must then complete. */
+  async "deletion of snapshots"(round: Round) {
+    const api = round.cluster.admins[round.host];
+    await shell(api, `echo secret >${SECRET}`);
+    await trySnapshot(round);
+    await shell(api, `rm ${SECRET}`);
+    const first = api.request("POST", `${SPACE_PATH}/snapshots/delete`, { containing: SECRET }).catch(() => {});
+    round.checks.push(() => first.then(() => purge(round, SECRET)));
+  },
+
+  move: ({ cluster, host }: Round) => requestMove(cluster.admins[host], ZONES[1 - host]),
+  snapshot: (round: Round) => post(round, "snapshot"),
+  delete: deleteSpace,
 
   async undelete(round: Round) {
     await deleteSpace(round);
@@ -52,7 +76,7 @@ export const OPERATIONS = {
   /** Takes a snapshot and makes all of them two days older, which is the only way to have them pruned today. */
   async prune(round: Round) {
     const server = round.cluster.servers[SNAPSHOT_SERVER], storage = join(round.directory, "snapshots");
-    await takeSnapshot(round.cluster.admins[round.host], "shop");
+    await trySnapshot(round);
     await server.kill();
     for await (const { name, isDirectory } of Deno.readDir(storage)) {
       const path = join(storage, name, "knot.json");
@@ -69,6 +93,30 @@ export const OPERATIONS = {
 
 /** The faults by name. Each has ended when its promise resolves. */
 export const FAULTS = {
+  /** It may come too late, or find nothing that can be cancelled. */
+  async cancellation({ cluster, host, begin }: Round) {
+    await begin();
+    const api = cluster.admins[host], { body } = await api.request("GET", `${SPACE_PATH}/operations`);
+    for (const { id, can_cancel } of body.operations ?? []) {
+      if (can_cancel) await api.request("DELETE", `${SPACE_PATH}/operations/${id}`);
+    }
+  },
+
+  /** Saves a large file and replaces it, so that no further snapshot fits until that one is deleted. */
+  async "full repository"(round: Round) {
+    const [api] = round.cluster.admins, bytes = 0.6 * REPOSITORY_MEGABYTES * 1_000_000;
+    const fill = () => shell(api, `head -c ${bytes} /dev/urandom >${BALLAST}`);
+    await fill();
+    await takeSnapshot(api, "shop");
+    await fill();
+    assert.match(await trySnapshot(round), /would exceed/);
+    await round.begin();
+    round.checks.unshift(async () => {
+      await shell(api, `rm -f ${BALLAST}`);
+      await purge(round, BALLAST);
+    });
+  },
+
   async crash({ cluster, victim, begin }: Round) {
     await begin();
     await cluster.servers[victim].kill();
@@ -111,12 +159,18 @@ export async function runRound(
     await OPERATIONS[operation](round);
     await pause(systemClock, delayMs);
   };
-  const round: Round = { ...fixture, host, victim, random, begin };
+  const round: Round = { ...fixture, host, victim, random, begin, checks: [] };
   await edit(fixture);
-  const before = await editsInSpace(api);
+  const before = await editsInSpace(api), siblingBefore = await editsInSibling(api);
   await FAULTS[fault](round);
   await settle(fixture);
-  const after = await editsInSpace(api);
+  const report = await api.request(
+    "GET",
+    `${SPACE_PATH}/${operation.startsWith("snapshots") ? "snapshot" : operation}`,
+  );
+  for (const check of round.checks) await check();
+  const after = await editsInSpace(api), siblingAfter = await editsInSibling(api);
+  assert.deepEqual(siblingBefore.filter((name) => !siblingAfter.includes(name)), [], "The sibling lost edits");
   if (operation !== "restore") {
     assert.deepEqual(before.filter((name) => !after.includes(name)), [], "The space lost edits");
   }
@@ -124,7 +178,6 @@ export async function runRound(
   await until("Every edit can be read", DEADLINE_MS, () => assertEditsExist(fixture).then(() => true));
   assert.equal((await api.get(SPACE_PATH)).volume_loss, null);
   const { length: snapshots } = await snapshotsOf(fixture);
-  const report = await api.request("GET", `${SPACE_PATH}/${operation}`);
   return `knot${victim + 1} was hit; ${snapshots} snapshots. ${report.body?.message ?? ""}`;
 }
 
@@ -149,6 +202,24 @@ async function copy(from: string, to: string): Promise<void> {
   assert.ok(success, new TextDecoder().decode(stderr));
 }
 
+/** Takes a snapshot, which a full repository rejects. Returns the outcome. */
+async function trySnapshot(round: Round): Promise<string> {
+  await post(round, "snapshot");
+  return (await untilTaskEnds(round.cluster.admins[round.host], "shop", "snapshot")).message;
+}
+
+/** Deletes all snapshots that contain a path. Afterwards none may be found, and a new snapshot must fit. */
+async function purge({ cluster: { admins: [api] } }: Round, path: string): Promise<void> {
+  await until(`${path} is purged`, DEADLINE_MS, async () => {
+    const { body } = await api.request("POST", `${SPACE_PATH}/snapshots/delete`, { containing: path });
+    assert.ok(body.is_purged, JSON.stringify(body));
+    return true;
+  });
+  const { is_complete, snapshots } = await api.get(`${SPACE_PATH}/snapshots/search?path=${path}`);
+  assert.deepEqual({ is_complete, snapshots }, { is_complete: true, snapshots: [] });
+  await takeSnapshot(api, "shop");
+}
+
 function snapshotsOf({ cluster }: FilesFixture): Promise<{ snapshot_id: string }[]> {
   return until("The space has a snapshot", DEADLINE_MS, async () => {
     const { snapshots } = await cluster.admins[SNAPSHOT_SERVER].get(`${SPACE_PATH}/snapshots`);
@@ -167,9 +238,9 @@ async function deleteSpace(round: Round): Promise<void> {
   );
 }
 
-async function post({ cluster, host }: Round, action: string, input?: object): Promise<void> {
+async function post({ cluster, host }: Round, action: string, input?: object, path = SPACE_PATH): Promise<void> {
   await until(`The ${action} is accepted`, DEADLINE_MS, async () => {
-    const { status, body } = await cluster.admins[host].request("POST", `${SPACE_PATH}/${action}`, input);
+    const { status, body } = await cluster.admins[host].request("POST", `${path}/${action}`, input);
     assert.equal(status, 200, body?.error);
     return true;
   });
