@@ -23,9 +23,10 @@ function waitWhile(name: string): string {
 const REPOSITORY = {
   ".devcontainer.json": {
     build: { dockerfile: "Dockerfile" },
-    initializeCommand: waitWhile("hold-replacement"),
+    runArgs: ["--env-file=variables"],
     postCreateCommand: `${waitWhile("hold-lifecycle")}; echo created >~/log`,
   },
+  "variables": "",
   "Dockerfile": `FROM ${BASE_IMAGE}\nRUN echo cause-$((6 * 7)); false\n`,
 };
 
@@ -100,11 +101,14 @@ async function crashDuringBuild(scene: Scene): Promise<void> {
 }
 
 async function crashAfterCommit(scene: Scene): Promise<void> {
-  await rebuildUntilBusy(scene, "sed -i '$d' Dockerfile; touch hold-replacement");
+  // "docker run" waits for the pipe, after the previous container has been stopped.
+  await shell(scene.api, "busy", "sed -i '$d' Dockerfile; rm variables; mkfifo variables");
+  assert.equal((await scene.api.request("POST", `${PATH}/rebuild`)).status, 200);
+  await until("the previous container is stopped", TIMEOUT_MS, () => shell(scene.api, "busy", "ls /opt/knot/enter.sh"));
   await until("the commit point is known", TIMEOUT_MS, async () => !(await operation(scene)).can_cancel);
   assert.notEqual(await cancel(scene), 200);
   await crashHost(scene);
-  await inSpace(scene, "rm hold-replacement");
+  await inSpace(scene, "exec 3<>variables; rm variables; touch variables");
   await expectSetup(scene.api, "busy", "succeeded");
   const { kind, phase } = await operation(scene);
   assert.deepEqual([kind, phase, await inSpace(scene, "cat ~/log file; ls ~/old 2>/dev/null")], [

@@ -21,6 +21,8 @@ export const DevContainerRegister = z.object({
   /** Its ID in the space's own engine. */
   container_id: z.string().regex(/^\w{1,64}$/),
   started_at: line.max(64),
+  /** How its `postStartCommand` has failed, possibly long after the setup. Empty otherwise. */
+  start_error: line.max(256).catch(""),
   /** The workspace folder inside it. */
   directory: z.string().regex(/^\/\P{C}{0,1024}$/u),
   ports: validEntries(ForwardedPort),

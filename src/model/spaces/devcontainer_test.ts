@@ -3,7 +3,7 @@ import { DevContainerRegister } from "./devcontainer.ts";
 import { encodeSetup, SetupRegister } from "./setup_state.ts";
 
 Deno.test("a dev container's report keeps only valid ports, extensions and directories", () => {
-  const identity = { container_id: "a1", started_at: "now", directory: "/app" };
+  const identity = { container_id: "a1", started_at: "now", start_error: "", directory: "/app" };
   const report = {
     ...identity,
     ports: [{ port: 0 }, { port: 80, name: 7 }],

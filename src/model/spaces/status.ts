@@ -130,6 +130,8 @@ function problemOf(node: StatusNode, space: Space, operations: readonly Recorded
   if (isDevContainerSpace(space) && space.devcontainer === null) {
     return ["degraded", "The dev container is not running. Run the setup again to start it."];
   }
+  const startError = isDevContainerSpace(space) && space.devcontainer?.start_error;
+  if (startError) return ["degraded", `${startError}. See the setup's output, then run the setup again.`];
   if (state?.health === "unhealthy") return ["unhealthy", reason];
   const services = servicesOf(space).filter((service) => service.reason !== "");
   if (services.length > 0) {

@@ -49,10 +49,10 @@ export function planSetup(
     dotfiles: isRepeat,
     create: isCloneMissing,
     start: isRepeat,
-    // Only the runner knows whether its container exists.
+    // Only the runner knows whether its container exists, and whether that has been restarted.
     devcontainer: true,
     rebuild: true,
-    lifecycle: false,
+    lifecycle: true,
   };
   // An absent step counts as completed, so that a creation script added later does not run in existing spaces.
   const isCompleted = (step: SetupStep) =>

@@ -49,12 +49,12 @@ Deno.test("each setup step runs once per space, container or start", () => {
   );
 });
 
-Deno.test("a new dev container repeats dotfiles, lifecycle commands and the start script", () => {
+Deno.test("a new dev container repeats dotfiles and the start script", () => {
   const first = { ...ALL, inputs: { ...ALL.inputs, devcontainer: "start", lifecycle: "lifecycle" }, containerId: "a" };
   const steps = (containerId: string) =>
     planSetup({ setup: after(first, "devcontainer"), state: FIRST }, { ...first, containerId }).steps.map(({ step }) =>
       step
     );
-  assert.deepEqual(steps("a"), ["devcontainer"]);
+  assert.deepEqual(steps("a"), ["devcontainer", "lifecycle"]);
   assert.deepEqual(steps("b"), ["devcontainer", "dotfiles", "lifecycle", "start"]);
 });

@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import { pause } from "../../base/mod.ts";
+import { formatRfc3339, pause } from "../../base/mod.ts";
 import type { LogLine, LogOptions } from "../drivers/mod.ts";
 import type { Value } from "../../cluster/node/mod.ts";
 import { maskRepositoryUrl } from "../../model/resources/mod.ts";
 import {
+  devContainerOf,
   encodeSetup,
   findSpace,
   isDevContainerSpace,
@@ -13,7 +14,7 @@ import {
   startId,
   statusOf,
 } from "../../model/spaces/mod.ts";
-import { inspectDevContainer, outerShell } from "./shell.ts";
+import { inspectDevContainer, outerShell, readBackgroundOutput } from "./shell.ts";
 import { SetupLogs } from "./setup_logs.ts";
 import { INTERRUPTIONS, SetupRun, type SetupRunDeps } from "./setup_run.ts";
 
@@ -22,6 +23,8 @@ const TOUCH_INTERVAL_MS = 20_000;
 /** A dev container runs in a nested engine, which sends the host no event when it exits. */
 const DEVCONTAINER_POLL_MS = 60_000;
 const FOLLOW_INTERVAL_MS = 200;
+/** Shorter than a page waits for the whole setup output. */
+const BACKGROUND_TIMEOUT_MS = 1_500;
 /** Delay before another attempt to store a status, for example on a full disk. */
 const WRITE_RETRY_MS = 5_000;
 
@@ -78,18 +81,35 @@ export class Provisioner {
     await Promise.all(this.#runs.values().map(({ finished }) => finished));
   }
 
-  /** Yields the kept setup output of a space. Following ends when no setup is running. */
+  /**
+   * Yields the kept setup output of a space, and then that of the start commands which its setup has left running.
+   * Following ends when no setup is running.
+   */
   async *logs(spaceId: string, { tail = Infinity, follow, signal }: LogOptions): AsyncGenerator<LogLine> {
-    let last = this.#logs.read(spaceId).at(-1 - tail)?.sequence ?? 0;
+    const background = follow ? [] : await this.#backgroundOutput(spaceId, { tail, follow, signal });
+    let last = this.#logs.read(spaceId).at(-1 - tail + background.length)?.sequence ?? 0;
     while (!signal?.aborted) {
       const isRunning = this.#runs.has(spaceId);
       for (const { sequence, time, text } of this.#logs.read(spaceId).filter((line) => line.sequence > last)) {
         last = sequence;
         yield { stream: "stdout", time, text: maskRepositoryUrl(text) };
       }
-      if (!follow || !isRunning) return;
+      if (!follow) return yield* background;
+      if (!isRunning) return yield* await this.#backgroundOutput(spaceId, { tail, follow, signal });
       await pause(this.#deps.clock, FOLLOW_INTERVAL_MS, signal);
     }
+  }
+
+  /** Returns at most `tail` lines. A failure becomes a line, because the kept output is still worth showing. */
+  async #backgroundOutput(spaceId: string, { tail = Infinity, follow, signal }: LogOptions): Promise<LogLine[]> {
+    const { node, localSpaces, clock } = this.#deps, space = findSpace(node, spaceId);
+    if (!space || !devContainerOf(space) || statusOf(space) !== "running" || this.#runs.has(spaceId)) return [];
+    const limits = { signal, timeoutMs: follow ? undefined : BACKGROUND_TIMEOUT_MS };
+    const lines = await Promise.try(() => readBackgroundOutput(outerShell(localSpaces.running(spaceId)), limits))
+      .catch(({ message }: Error) => [{ time: formatRfc3339(clock.wallMs()), text: message }]);
+    if (lines.length === 0 || tail === 0) return [];
+    return [{ time: lines[0].time, text: "==> Start commands in the background" }, ...lines].slice(-tail)
+      .map(({ time, text }) => ({ stream: "stdout", time, text: maskRepositoryUrl(text) }));
   }
 
   #check(spaceId: string): void {

@@ -1,7 +1,7 @@
-import { isDeepStrictEqual } from "node:util";
+import { isDeepStrictEqual, stripVTControlCharacters } from "node:util";
 import { type Clock, type Logger, pause } from "../../base/mod.ts";
 import type { Node, Value } from "../../cluster/node/mod.ts";
-import type { GitKeys } from "../../model/resources/mod.ts";
+import { type GitKeys, maskRepositoryUrl } from "../../model/resources/mod.ts";
 import {
   awaitsHandover,
   type DevContainer,
@@ -40,6 +40,8 @@ import { awaitServices } from "./await_services.ts";
 const OPTIONAL_STEPS: readonly SetupStep[] = ["git", "dotfiles"];
 const RUNNER_STEPS: readonly SetupStep[] = [...BUILD_STEPS, "lifecycle"];
 const DEFAULT_TIMEOUT_S = 30 * 60;
+/** The repository controls the cause of a failure, which is replicated. */
+const CAUSE_LENGTH_MAX = 400;
 /** Attempts to clean up after a step. Those during an outage of the runtime do not count. */
 const CLEANUP_ATTEMPTS = 3, CLEANUP_RETRY_MS = 2_000;
 
@@ -213,7 +215,7 @@ export class SetupRun {
       }
       const running = step === "rebuild" ? this.#rebuild(output) : this.#execute(step, this.#inputs[step], output);
       const failure = await running.then(
-        (exitCode) => exitCode === 0 ? undefined : describeExit(exitCode),
+        (exitCode) => exitCode === 0 ? undefined : describeFailure(step, exitCode, output),
         (error) => this.#endStep(step, error),
       );
       output.outcome = failure === undefined ? "succeeded" : signal.aborted ? undefined : "failed";
@@ -310,6 +312,15 @@ export class SetupRun {
       output.add(key.kind === "key" ? key.publicKey : 'See "Git key" under My account.');
     }
   }
+}
+
+/** Completes a step's title. Git and `devcontainer.sh` mark the line that names the cause; users' scripts do not. */
+function describeFailure(step: SetupStep, exitCode: number, { lines }: StepOutput): string {
+  const prefix = step === "clone" ? "fatal: " : "Error: ";
+  const line = RUNNER_STEPS.includes(step) ? lines.findLast(({ text }) => text.startsWith(prefix)) : undefined;
+  if (line === undefined) return describeExit(exitCode);
+  const cause = maskRepositoryUrl(stripVTControlCharacters(line.text.slice(prefix.length))).replace(/\p{C}|\.$/gu, "");
+  return `failed: ${cause.length > CAUSE_LENGTH_MAX ? `${cause.slice(0, CAUSE_LENGTH_MAX).toWellFormed()}…` : cause}`;
 }
 
 function messageOf(error: unknown): string {

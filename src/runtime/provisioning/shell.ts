@@ -103,6 +103,19 @@ export async function inspectDevContainer(runner: Shell): Promise<DevContainer |
   return DevContainerRegister.parse(JSON.parse(await manageDevContainer(runner, "summary")));
 }
 
+/** Returns the last lines that a dev container's start commands have written since its setup left them running. */
+export async function readBackgroundOutput(
+  runner: Shell,
+  limits: Pick<ScriptOptions, "signal" | "timeoutMs">,
+): Promise<{ time: string; text: string }[]> {
+  const output = await scriptOutput(runner, 'exec bash -ec "$1"', {
+    operation: "read the output of the start commands",
+    args: [devContainerScript("background_output")],
+    ...limits,
+  });
+  return [...output.matchAll(/^([\d-]{10}T[\d:]{8}Z) ?(.*)/gm)].map(([, time, text]) => ({ time, text }));
+}
+
 /**
  * Removes what setup wrote to the volumes of a transferred space for its former owners. Idempotent. A file that cannot
  * be removed is no error, because the new owner needs a shell to remove it.

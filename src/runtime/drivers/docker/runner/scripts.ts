@@ -1,9 +1,12 @@
 import devcontainer from "./scripts/devcontainer.sh" with { type: "text" };
+import checkout from "./scripts/devcontainer/checkout.sh" with { type: "text" };
 import cli from "./scripts/devcontainer/cli.sh" with { type: "text" };
+import cliHook from "./scripts/devcontainer/cli_hook.cjs" with { type: "text" };
 import config from "./scripts/devcontainer/config.sh" with { type: "text" };
 import connect from "./scripts/devcontainer/connect.sh" with { type: "text" };
 import container from "./scripts/devcontainer/container.sh" with { type: "text" };
 import lifecycle from "./scripts/devcontainer/lifecycle.sh" with { type: "text" };
+import prebuild from "./scripts/devcontainer/prebuild.sh" with { type: "text" };
 import docker from "./scripts/docker.sh" with { type: "text" };
 import dockerConfig from "./scripts/docker_config.jq" with { type: "text" };
 import dockerProxy from "./scripts/docker_proxy.sh" with { type: "text" };
@@ -39,7 +42,16 @@ export const RUNNER_FILES: Readonly<Record<string, string>> = {
 };
 
 /** The files that `devcontainer.sh` sources, by name. */
-const DEVCONTAINER_PARTS: Readonly<Record<string, string>> = { library, cli, config, connect, container, lifecycle };
+const DEVCONTAINER_PARTS: Readonly<Record<string, string>> = {
+  library,
+  checkout,
+  cli: `read -rd '' CLI_HOOK <<'END' || true\n${cliHook}END\n${cli}`,
+  config,
+  connect,
+  container,
+  lifecycle,
+  prebuild,
+};
 
 /**
  * Returns the bash script that manages a runner's dev container, with its arguments. The server sends it for each use,

@@ -11,18 +11,12 @@ await_resume() {
 }
 
 exec_in_devcontainer() {
-  local entry remote private=() options=(--interactive --user "$user" --workdir "$folder")
+  local remote options=()
   # The default detach sequence would hold back Ctrl-P.
-  [ ! -t 0 ] || options+=(--tty --detach-keys 'ctrl-^,ctrl-^,ctrl-^,ctrl-@')
+  [ ! -t 0 ] || options=(--tty --detach-keys 'ctrl-^,ctrl-^,ctrl-^,ctrl-@')
   mapfile -d '' remote <$STATE/environment
-  for entry in "${remote[@]}" "${entries[@]}"; do
-    # Values stay out of the process list, unless they would configure the Docker CLI itself.
-    case $entry in
-    LD_* | DOCKER_* | HOME=* | PATH=*) options+=(--env "$entry") ;;
-    *) options+=(--env "${entry%%=*}") private+=("$entry") ;;
-    esac
-  done
-  exec env -- "${private[@]}" docker exec "${options[@]}" "$container" "$@"
+  entries=("${remote[@]}" "${entries[@]}")
+  exec_in_target "${options[@]}" "$container" "$@"
 }
 
 target=$1
@@ -36,5 +30,6 @@ if [ "$target" = devcontainer ]; then
   entries+=("KNOT_COMMAND_WARNING=The dev container is not running, so this command runs outside it. Start it with: knot spaces setup NAME --retry")
 fi
 cd /workspaces || exit
-exec env -- KNOT_WORKDIR=/workspaces "${entries[@]}" PATH=$PATH \
-  KNOT_RUNTIME_BASE=$SHARED/run KNOT_ENV_NAMES="${entries[*]%%=*}" "$@"
+entries=(KNOT_WORKDIR=/workspaces "${entries[@]}" "PATH=$PATH"
+  "KNOT_RUNTIME_BASE=$SHARED/run" "KNOT_ENV_NAMES=${entries[*]%%=*}")
+exec_with_entries "$@"

@@ -46,3 +46,32 @@ unwrap_environment() {
     unset "$name"
   done
 }
+
+# Becomes a command that has the KEY=value $entries in its environment. Every account on the host can read the arguments
+# of "env", and "export" rejects names such as UID and would overwrite this script's variables.
+exec_with_entries() {
+  local index
+  for index in "${!entries[@]}"; do export "KNOT_ENTRY_$index=${entries[index]}"; done
+  PERL_BADLANG=0 exec perl -e '
+    delete $ENV{PERL_BADLANG};
+    while (defined($_ = delete $ENV{"KNOT_ENTRY_" . ($index++ + 0)})) { $ENV{$1} = $2 if /(.*?)=(.*)/s }
+    exec { $ARGV[0] } @ARGV or warn "knot: cannot run $ARGV[0]: $!\n";
+    exit 127' -- "$@"
+}
+
+# Usage: exec_in_target [OPTION...] CONTAINER COMMAND...
+# Becomes a "docker exec" that passes on $entries, of which only the names appear in its arguments. The values are in its
+# environment, or in a file if they would configure the Docker CLI itself. That file cannot hold line breaks.
+exec_in_target() {
+  local entry file='' names=() exported=()
+  for entry in "${entries[@]}"; do
+    if [[ $entry =~ ^(LD_|DOCKER_|HOME=|PATH=) && $entry != *$'\n'* ]]; then
+      file+=$entry$'\n'
+    else
+      names+=(--env "${entry%%=*}") exported+=("$entry")
+    fi
+  done
+  entries=("${exported[@]}")
+  exec_with_entries docker exec --interactive --user "$user" --workdir "$folder" --env-file /dev/fd/3 "${names[@]}" "$@" \
+    3<<<"$file"
+}
