@@ -163,7 +163,7 @@ export function memoryWorkers(volumeContents: Map<string, Uint8Array>): Snapshot
           const contents = await exchange(access, { resticId });
           for (const path of access.paths) {
             const bytes = volumeIn(contents, path);
-            if (mode !== "rehearse") volumeContents.set(spec.volumes[path], bytes);
+            if (mode === "merge" || mode === "mirror") volumeContents.set(spec.volumes[path], bytes);
           }
         },
         [Symbol.asyncDispose]: () => worker[Symbol.asyncDispose](),

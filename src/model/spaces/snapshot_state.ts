@@ -32,7 +32,13 @@ const RestoreAction = z.discriminatedUnion("kind", [
    */
   z.object({ kind: z.literal("fork"), request: z.number(), is_local: z.boolean().optional() }),
   /** Overwrites one file or directory. `mirror` also deletes the files that the snapshot lacks. */
-  z.object({ kind: z.literal("path"), snapshot_id: z.string(), path: z.string(), mode: z.enum(["merge", "mirror"]) }),
+  z.object({
+    kind: z.literal("path"),
+    snapshot_id: z.string(),
+    path: z.string(),
+    mode: z.enum(["merge", "mirror"]),
+    force: z.boolean().optional(),
+  }),
   /** Returns to the volumes that a restore superseded, given as runtime names by binding. */
   z.object({ kind: z.literal("volumes"), volumes: Names, user_id: z.string() }),
 ]);

@@ -123,6 +123,16 @@ export interface RepositoryAccess {
   /** Paths within those, which are neither saved nor changed by a restore. An excluded volume is saved as empty. */
   readonly excluded?: readonly string[];
   readonly onProgress: (progress: ByteProgress) => void;
+  readonly onOmission?: (omission: Omission) => void;
+  /** Makes a restore skip unchanged contents, and the extended attributes that belong to a host, such as labels. */
+  readonly isAttributePass?: boolean;
+}
+
+/** Something that a worker may not restore on its host. The restore continues without it. */
+export interface Omission {
+  readonly kind: "device" | "attribute" | "owner";
+  /** The name of an extended attribute, or else a path under {@link VOLUMES_ROOT}. */
+  readonly subject: string;
 }
 
 /** An uploaded snapshot that the snapshot server has yet to admit. The figures come from the untrusted worker. */
@@ -136,9 +146,9 @@ export interface Upload {
 
 /**
  * How to restore. `merge` overwrites files and keeps additional ones, which `mirror` deletes. `rehearse` only proves
- * that the files can be restored, and changes no volume.
+ * that the files can be restored, and changes no volume. `measure` only reports their size as progress.
  */
-export type RestoreMode = "merge" | "mirror" | "rehearse";
+export type RestoreMode = "merge" | "mirror" | "rehearse" | "measure";
 
 /** A temporary workload that moves files between volumes and repositories. */
 export interface SnapshotWorker extends AsyncDisposable {

@@ -2,9 +2,10 @@
 
 import { formatBytes } from "../../../base/mod.ts";
 import { findSpace, pendingSeedOf, type RestoreAction, type Space } from "../../../model/spaces/mod.ts";
+import { measureDisk } from "../../disks/mod.ts";
 import { DRIVER_TITLES, usableBytes } from "../../drivers/mod.ts";
 import { existingUserVolumes, measureVolumeDisk } from "../../volumes/mod.ts";
-import { findWholeSnapshot, type Snapshot } from "../history.ts";
+import { findWholeSnapshot, type Snapshot, type SnapshotPart } from "../history.ts";
 import type { HostDeps, Task } from "./task.ts";
 import { runtimeOf, type SpaceRuntime } from "./volumes.ts";
 
@@ -27,6 +28,57 @@ export async function assertRestoreFits(deps: HostDeps, { space, signal }: Task,
       `holds ${directory ?? `${DRIVER_TITLES[driver.name]}'s volumes`} on ${hostname} only has room for ` +
       `${formatBytes(capacityBytes)}. Delete files or unused volumes there. If the files are sparse, run ` +
       `knot spaces restore ${space.name} --snapshot ${snapshot[0].id} --force`,
+  );
+}
+
+/**
+ * Throws if one file or directory of a snapshot exceeds the free space. A path is first restored into the worker's own
+ * filesystem as a check, and then into the volume, so it has to fit on each of those disks.
+ */
+export async function assertPathFits(
+  deps: HostDeps,
+  { space, signal }: Task,
+  { runtime, part, shown, ...files }: {
+    runtime: SpaceRuntime;
+    part: SnapshotPart;
+    shown: string;
+    paths: string[];
+    excluded: string[];
+  },
+): Promise<void> {
+  const { driver } = runtime, { layerDirectory } = driver, workload = runtime.workload();
+  const [disk] = [
+    { directory: driver.storageDirectory, usage: await measureVolumeDisk({ driver, workload, signal }) },
+    { directory: layerDirectory, usage: layerDirectory ? await measureDisk(layerDirectory) : undefined },
+  ].flatMap(({ directory, usage }) => usage ? [{ directory, bytes: usableBytes(usage) }] : []).sort((a, b) =>
+    a.bytes - b.bytes
+  );
+  // Measuring the path takes a worker, which is unnecessary if the whole snapshot fits.
+  if (disk === undefined || part.bytes <= disk.bytes) return;
+  let neededBytes = 0;
+  await using worker = await deps.workers.start(driver, {
+    purpose: "measure",
+    access: "read",
+    workload,
+    volumes: {},
+    signal,
+  });
+  await deps.client.withChannel(
+    part.serverId,
+    { request: { op: "read", repositoryId: part.repository.id }, signal },
+    (channel) =>
+      worker.restore(
+        { ...channel, ...files, onProgress: ({ total_bytes }) => neededBytes = total_bytes },
+        part.restic_id,
+        "measure",
+      ),
+  );
+  if (neededBytes <= disk.bytes) return;
+  throw new Error(
+    `${shown} needs ${formatBytes(neededBytes)}, counting sparse files in full, but the host's disk that holds ` +
+      `${disk.directory ?? `${DRIVER_TITLES[driver.name]}'s volumes`} only has room for ${formatBytes(disk.bytes)}. ` +
+      "Delete files or unused volumes there, or download the files instead. If they are sparse, run " +
+      `knot spaces restore ${space.name} --snapshot ${part.id} --path PATH --force`,
   );
 }
 

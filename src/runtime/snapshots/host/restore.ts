@@ -2,11 +2,13 @@
 
 import { findSpace, pendingSeedOf, type RestoreAction, waitUntil } from "../../../model/spaces/mod.ts";
 import { parseBinding, updateSpace } from "../../volumes/mod.ts";
-import type { RestoreMode, SnapshotWorker } from "../backend.ts";
+import type { Omission, RestoreMode, SnapshotWorker } from "../backend.ts";
 import { exclusionsOf, findSnapshot, findWholeSnapshot, type History, locate, type SnapshotPart } from "../history.ts";
 import { spaceIdOf } from "../repository.ts";
+import { assertPathFits } from "./capacity.ts";
 import { excludedBelow, excludedPaths, hasParents } from "./exclusions.ts";
 import { forkLocally, NOTHING_COPIED } from "./local_fork.ts";
+import { Omissions } from "./omissions.ts";
 import { freeze, prepareUndo } from "./restore_transitions.ts";
 import { stoppedSinceMs } from "./schedule.ts";
 import { takeSnapshot } from "./take_snapshot.ts";
@@ -59,7 +61,7 @@ async function restoreVolumes(deps: HostDeps, task: Task, snapshotId: string): P
     volumes = parts.flatMap((part) => part.volumes);
   if (volumes.length === 0) return ofUser.notes;
 
-  const bindings = volumes.map(({ binding }) => binding);
+  const bindings = volumes.map(({ binding }) => binding), omissions = new Omissions();
   await deps.replacements.replace(space, { driver, bindings, signal }, async (names) => {
     const mounts = workerMounts(volumes.map((volume) => ({ ...volume, name: names[volume.binding] })));
     {
@@ -71,7 +73,13 @@ async function restoreVolumes(deps: HostDeps, task: Task, snapshotId: string): P
         signal,
       });
       for (const part of parts) {
-        await download(deps, task, { worker, part, paths: part.volumes.map(({ path }) => path), mode: "merge" });
+        await download(deps, task, {
+          worker,
+          part,
+          paths: part.volumes.map(({ path }) => path),
+          mode: "merge",
+          omissions,
+        });
       }
     }
     await stopForSwitch(deps, task, names);
@@ -87,6 +95,7 @@ async function restoreVolumes(deps: HostDeps, task: Task, snapshotId: string): P
     ...volumes.filter(({ binding }) => !isMounted(binding))
       .map(({ directory }) => `The space no longer mounts ${directory}, so those files are in an unused volume`),
     ...missing === "" ? [] : [`The snapshot excludes ${missing}, so those files are missing${whereKept}`],
+    ...omissions.notes(driver.idRange),
     ...parts.every(({ is_complete }) => is_complete) ? [] : ["The snapshot lacks files that could not be read"],
   ];
 }
@@ -139,6 +148,7 @@ async function restorePath(
   const unsaved = [...await excludedPaths(deps, space, current), ...part.excluded ?? []];
   const excluded = excludedBelow(unsaved, { path, shown: action.path });
   const mode = action.mode === "mirror" && await hasParents(deps, part, excluded) ? "mirror" : "merge";
+  if (!action.force) await assertPathFits(deps, task, { runtime, part, shown: action.path, paths: [path], excluded });
   const { id, error, isComplete } = await takeSnapshot(deps, task, "restore");
   if (error || !isComplete) {
     throw new Error(
@@ -165,8 +175,10 @@ async function restorePath(
     return prepareUndo(current, undo);
   });
   task.report("restoring");
-  await download(deps, task, { worker, part, paths: [path], excluded, mode });
+  const omissions = new Omissions();
+  await download(deps, task, { worker, part, paths: [path], excluded, mode, omissions });
   return [
+    ...omissions.notes(runtime.driver.idRange),
     ...exclusionsOf([{ volumes: [current], excluded }]).map((path) =>
       `${path} is excluded from snapshots, and was left as it is`
     ),
@@ -174,25 +186,45 @@ async function restorePath(
   ];
 }
 
-function download(
+async function download(
   { client }: HostDeps,
   { signal, report }: Task,
-  { worker, part, mode, ...files }: {
+  { worker, part, mode, omissions, ...files }: {
     worker: SnapshotWorker;
     part: SnapshotPart;
     paths: string[];
     excluded?: string[];
     mode: RestoreMode;
+    omissions?: Omissions;
   },
 ): Promise<void> {
   const request = { op: "read", repositoryId: part.repository.id } as const;
   const step = mode === "rehearse" ? "verifying" : "restoring";
-  return client.withChannel(
-    part.serverId,
-    { request, signal },
-    (channel) =>
-      worker.restore({ ...channel, ...files, onProgress: (progress) => report(step, progress) }, part.restic_id, mode),
-  );
+  let lacksAttributes = false;
+  const onOmission = (omission: Omission) => {
+    omissions?.add(omission, part.volumes);
+    lacksAttributes ||= omission.kind === "attribute";
+  };
+  const run = (isAttributePass: boolean) =>
+    client.withChannel(
+      part.serverId,
+      { request, signal },
+      (channel) =>
+        worker.restore(
+          {
+            ...channel,
+            ...files,
+            isAttributePass,
+            onOmission,
+            onProgress: (progress) => report(step, progress),
+          },
+          part.restic_id,
+          mode,
+        ),
+    );
+  await run(false);
+  // restic skips a file's remaining attributes once one has failed, so a second pass sets those that it can.
+  if (lacksAttributes && mode !== "rehearse") await run(true);
 }
 
 /** Stops the space, and gives it volumes that already have their files. */

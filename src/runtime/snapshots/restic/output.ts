@@ -34,6 +34,7 @@ const Message = z.discriminatedUnion("message_type", [
     snapshot_id: z.string().regex(/^[\da-f]{64}$/).optional(),
     total_files_processed: count,
     total_bytes_processed: count,
+    total_bytes: count,
     files_restored: count,
     files_skipped: count,
   }),

@@ -10,5 +10,7 @@ export RESTIC_PASSWORD TMPDIR="$PWD" RESTIC_PROGRESS_FPS=2 GOMEMLIMIT=400MiB GOM
 "$@" --json --no-lock --cache-dir "$PWD/cache" --repo rclone: -o rclone.program=sh \
   -o "rclone.args=-c 'cat <&3 & cat >&4; kill \$!'" 3<&0 4>&1 >&2
 code=$?
+# The files of a rehearsal would take up room during the real restore.
+if [ -d rehearsal ]; then chmod -R u+rwx rehearsal; rm -rf rehearsal; fi 2>/dev/null
 if [ "$0" = restore ]; then sync -f "${__VOLUMES_ROOT__}"/* 2>/dev/null || sync || exit 74; fi
 exit $code

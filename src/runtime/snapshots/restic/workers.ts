@@ -14,6 +14,7 @@ import {
 } from "../../connect/mod.ts";
 import { type Command, type Driver, type Process, scriptOutput, type WorkerSpec } from "../../drivers/mod.ts";
 import {
+  type Omission,
   type RepositoryAccess,
   type RestoreMode,
   type SnapshotWorker,
@@ -33,6 +34,9 @@ const EXIT_INCOMPLETE = 3;
 const STALL_TIMEOUT_MS = 15 * 60_000;
 /** What a distribution's restic may link to. Official builds are static. */
 const LIBRARIES = ["libc.so.6", "libpthread.so.0", "libresolv.so.2"];
+
+/** The extended attributes that mean the same on every host. */
+const PORTABLE_ATTRIBUTES = ["user.*", "system.posix_acl_*", "security.capability"];
 
 const SCRIPT = shellScript(workerScript, { VOLUMES_ROOT });
 
@@ -118,22 +122,45 @@ async function restore(
   const args = [
     "restore",
     `${resticId}:${VOLUMES_ROOT}`, // From the parent, so that each volume's root gets its owner and mode.
-    `--target=${mode === "rehearse" ? "rehearsal" : VOLUMES_ROOT}`,
+    `--target=${mode === "rehearse" || mode === "measure" ? "rehearsal" : VOLUMES_ROOT}`,
+    ...mode === "measure" ? ["--dry-run"] : [],
+    ...access.isAttributePass
+      ? ["--overwrite=if-changed", ...PORTABLE_ATTRIBUTES.map((name) => `--include-xattr=${name}`)]
+      : [],
     "--sparse",
     ...mode === "mirror" ? ["--delete"] : [],
     ...access.paths.map((path) => `--include=${literalPattern(path.slice(VOLUMES_ROOT.length))}`),
     // restic rejects `--exclude` beside `--include`, but accepts negated patterns.
     ...(access.excluded ?? []).map((path) => `--include=!${literalPattern(path.slice(VOLUMES_ROOT.length))}`),
   ];
-  // A worker that may not run as root cannot change a mount point.
   const { exitCode, summary, errors, diagnosis } = await run(
     launch,
     args,
     access,
-    ({ error, item }) => /^\/[^/]*$/.test(item) && error.message.endsWith("operation not permitted"),
+    ({ error: { message }, item }) => {
+      // A worker that may not run as root cannot change a mount point.
+      if (/^\/[^/]*$/.test(item) && !message.startsWith("xattr.") && message.endsWith("operation not permitted")) {
+        return true;
+      }
+      // SELinux keeps a worker from removing the label that a new file gets on this host.
+      if (/^xattr\.LRemove .* security\.\S+: /s.test(message)) return true;
+      const omission = omissionOf(message, VOLUMES_ROOT + item);
+      if (omission !== undefined) access.onOmission?.(omission);
+      return omission !== undefined;
+    },
   );
   if (!summary || (exitCode !== 0 && !(exitCode === 1 && errors === "harmless"))) throw diagnosis.toError(exitCode);
+  if (mode === "measure") access.onProgress({ done_bytes: 0, total_bytes: summary.total_bytes });
   return exitCode !== 0 || summary.files_restored + summary.files_skipped > 0;
+}
+
+/** Recognizes restic's errors about what a worker may not create, as opposed to contents that it failed to write. */
+function omissionOf(message: string, path: string): Omission | undefined {
+  const [, attribute] = /^xattr\.LSet .* (\S+): [^:]+$/s.exec(message) ?? [];
+  if (attribute !== undefined) return { kind: "attribute", subject: attribute };
+  if (/^mknod .*: operation not permitted$/s.test(message)) return { kind: "device", subject: path };
+  // A user namespace rejects the IDs that it lacks as invalid.
+  if (/^lchown .*: (invalid argument|operation not permitted)$/s.test(message)) return { kind: "owner", subject: path };
 }
 
 async function remove(exec: (command: Command) => Promise<Process>, paths: readonly string[]): Promise<void> {

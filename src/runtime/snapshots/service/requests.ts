@@ -77,7 +77,7 @@ export class SnapshotRequests {
     }
     rejectIf(isSeed && `Space "${space.name}" has no files yet. Restore a whole snapshot first`, "no_files");
     await listPath(this.#deps, snapshot, path);
-    const action = { kind: "path", snapshot_id, path, mode: "merge" } as const;
+    const action = { kind: "path", snapshot_id, path, mode: "merge", ...force && { force } } as const;
     const request = { action, is_shared: !locate(snapshot, path).part.isOwn };
     return await this.#requestRestore(principal, space, request, `${path} from snapshot ${snapshot_id}`);
   }
