@@ -72,10 +72,10 @@ export const SUITES: readonly Suite[] = [
   {
     name: "engines",
     tier: "system",
-    nightly: ["operations", "snapshot_upgrade"],
+    nightly: ["operations", "snapshot_upgrade", "podman5_volumes"],
     needs: [...ENGINES, ...NAMESPACES, "chromium", "code-server", "restic", "ssh", "rsync", "git", "vite"],
   },
-  { name: "spaces", tier: "system", needs: ENGINES },
+  { name: "spaces", tier: "system", nightly: ["podman5_behavior"], needs: ENGINES },
   { name: "s3", tier: "system", nightly: ["purge"], needs: [...DOCKER, "chromium", "restic", "weed"] },
   { name: "browser", tier: "system", needs: ["chromium"] },
   { name: "operations", tier: "system" },
