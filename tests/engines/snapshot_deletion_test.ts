@@ -12,7 +12,7 @@ const SECRET = "the leaked secret";
 Deno.test("snapshots can be deleted, searched and told to leave paths out", async (t) => {
   const stores = ["--snapshots-max-repository-size", "10MB"];
   await using fixture = await startSnapshotFixture([{ stores }, { engine: "docker" }]);
-  const { api, machine, cluster } = fixture;
+  const { api, machine, cluster, directory } = fixture;
   const knot = (args: string) => machine.run(`knot spaces snapshots shop ${args}`);
   await startSpace(fixture, "shop", "/home/dev");
 
@@ -43,6 +43,9 @@ Deno.test("snapshots can be deleted, searched and told to leave paths out", asyn
     assert.equal(await storedSecrets(fixture), 1);
     await shell(api, "rm '/home/dev/[key]'");
 
+    // The server dies while restic is erasing the first snapshot.
+    const interrupted = api.request("POST", `${SPACE_PATH}/snapshots/delete`, { snapshot_ids: [ids[0]] });
+    await machine.run(`until find ${directory}/0/*/locks -type f | grep -q .; do sleep 0.02; done`);
     await cluster.servers[0].kill();
     const outage = await machine.attempt("knot spaces snapshots shop --containing '/home/dev/[key]' --delete --yes");
     assert.match(outage.stderr, /Not purged: The repository of volume/);
@@ -54,7 +57,12 @@ Deno.test("snapshots can be deleted, searched and told to leave paths out", asyn
       return warnings.length === 0 && snapshots.length > 0;
     });
 
-    assert.match(await knot("--containing '/home/dev/[key]' --delete --yes"), /^Deleted 2 snapshots/);
+    assert.equal((await interrupted).body.is_purged, false);
+    await knot(`--delete ${ids[0]} --yes`);
+    assert.match(
+      await knot("--containing '/home/dev/[key]' --delete --yes"),
+      new RegExp(`^Deleted 1 snapshot .${ids[1]}`),
+    );
     assert.equal(await storedSecrets(fixture), 0);
     assert.equal(await knot(`--snapshot ${clean} --path /home/dev/notes --output -`), "kept");
   });
@@ -78,6 +86,14 @@ Deno.test("snapshots can be deleted, searched and told to leave paths out", asyn
     assert.match((await untilTaskEnds(api, "shop", "restore")).message, /^Restored.*excludes \/work\/app\/cache.*undo/);
     await untilRunning(api);
     assert.equal(await shell(api, "ls /work/app; wc -c </work/large"), "3000000\n");
+  });
+
+  await t.step("a deletion during a fork is rejected, and the fork gets its files", async () => {
+    const snapshot_id = await takeSnapshot(api, "shop");
+    await api.request("POST", `${SPACE_PATH}/fork`, { name: "copy", snapshot_id });
+    const { body } = await api.request("POST", `${SPACE_PATH}/snapshots/delete`, { snapshot_ids: [snapshot_id] });
+    assert.equal(body.code, "operation_conflict");
+    assert.equal((await untilTaskEnds(api, "copy", "restore")).phase, "done");
   });
 
   await t.step("the web UI excludes a path, finds it and purges it", () =>
