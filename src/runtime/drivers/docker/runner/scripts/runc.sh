@@ -8,9 +8,9 @@ edit() {
   mv "$1.new" "$1"
 }
 
-# Succeeds if the container mounts something whose path matches a pattern.
+# Succeeds if the container has a mount at this path.
 mounts() {
-  [[ $'\n'$destinations$'\n' == *$'\n'$1$'\n'* ]]
+  [[ $'\n'$destinations$'\n' == *$'\n'"$1"$'\n'* ]]
 }
 
 add_mount() {
@@ -25,7 +25,7 @@ share_workspaces() {
   shopt -s dotglob nullglob
   for path in "$root"/workspaces/*; do
     name=${path##*/}
-    [[ ! -e /workspaces/$name && ! -L /workspaces/$name ]] || continue
+    if [[ -e /workspaces/$name || -L /workspaces/$name ]] || mounts "/workspaces/$name"; then continue; fi
     rm -rf $staging
     # If the disk is full, the container starts without the mount, and so still sees its files.
     cp -a "$path" $staging || { rm -rf $staging; return 0; }
