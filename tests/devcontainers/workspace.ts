@@ -176,6 +176,11 @@ export async function files(lab: Lab): Promise<void> {
       text,
     );
   }
+  await machine.run("knot spaces fork work copy");
+  const copy = new HostedSpace(api, "copy");
+  await copy.act("start"); // The paths are the same in its runner, so its setup need not finish.
+  assert.match(await copy.run("cat /workspaces/review/notes /home/dev/.ssh/id"), /^draft\nkey$/m);
+  await copy.act("stop");
   await machine.run("knot spaces update work");
   await expectSetup(api, "work", "succeeded");
   assert.equal(await run(lab, "cat ../review/notes ~/.ssh/id"), "draft\nkey");

@@ -9,7 +9,7 @@ const STEPS = {
   "forwardPorts reaches services, also with equal ports and after an address change": workspace.servicePorts,
   "Testcontainers for Node.js starts PostgreSQL": workspace.testcontainers,
   "the socket families that Docker denies are denied": workspace.deniedSockets,
-  "a worktree and the runner's home are in snapshots, and survive an update": workspace.files,
+  "a worktree and the runner's home are in snapshots and forks, and survive an update": workspace.files,
   "docker-in-docker gets the space's Docker, and a rebuild keeps /workspaces": workspace.dockerInDocker,
   "docker-outside-of-docker works for any user": workspace.dockerOutsideOfDocker,
 };
