@@ -6,6 +6,7 @@ import { loadImage } from "../support/engines/test_images.ts";
 import { ADMIN, withServer } from "../support/mod.ts";
 import { shell as onHost } from "../support/netns/shell.ts";
 import { openEngine } from "../../src/runtime/drivers/mod.ts";
+import { untilRunning } from "./move/space.ts";
 
 /** Holds the engine's images and volumes, the agent and restic. */
 const DISK_MIB = 400;
@@ -59,7 +60,7 @@ Deno.test("a restore on Podman 5 does what the host allows, and reports the rest
       assert.equal(phase, "done", message);
       assert.match(message, /device files.*: \/work\/null/);
       assert.match(message, /extended attributes.*: security\.SMACK64/);
-      await space.act("start");
+      await untilRunning(api);
       assert.equal(await space.run("cat /work/note; stat -c %u /empty /work/note"), "text\n1000\n1000");
       assert.equal(await python('print(os.listxattr("note"))'), "['user.color']");
     });
