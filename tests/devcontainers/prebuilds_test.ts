@@ -116,13 +116,14 @@ async function checksOutOnce(scene: Scene): Promise<void> {
 }
 
 async function newImage(scene: Scene): Promise<void> {
-  const { forge, engines: [{ host }], users: { ben }, template_id } = scene;
+  const { forge, engines: [{ host }], admin, users: { ben }, template_id } = scene;
   const outdated = await readyPrebuild(scene, template_id);
   await runShell(`tar -C "$1/root" -c . | docker -H "$2" import -c 'ENV NEW=1' - ${GIT_IMAGE}`, forge.directory, host);
   await create(scene, ben, { name: "newer" });
   await expectSetup(ben, "newer", "succeeded");
   assert.match(await setupLog(ben, "newer"), /Not using a prebuild/);
   assert.equal(await shell(ben, "newer", "cat ~/installs"), "install\npersonal\nstarted\n");
+  await admin.request("POST", `/api/templates/${template_id}/prebuilds`); // Spares the wait for the next periodic check.
   await until(
     "the outdated prebuild's volume is deleted",
     TIMEOUT_MS,
