@@ -171,6 +171,7 @@ async function rebuild(lab: Lab): Promise<void> {
 }
 
 async function unusableCheckout(lab: Lab): Promise<void> {
+  await rebuildWith(lab, { image: BASE_IMAGE, runArgs: ["--rm"] }, "succeeded"); // It vanishes during the next rebuild.
   await rebuildWith(lab, { image: BASE_IMAGE, remoteUser: "1234", workspaceFolder: "/nowhere" }, "succeeded");
   assert.match(await setupLog(lab.api, "life"), /Warning: the user 1234 has ID 1234.*Warning: the workspace folder/);
   assert.equal(await run(lab, "pwd"), "/");

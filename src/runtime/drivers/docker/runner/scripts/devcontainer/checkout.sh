@@ -26,8 +26,8 @@ create_bind_sources() {
 # Warns if the user cannot work in the clone. Commands could not start at all in a missing $folder, so that becomes "/".
 check_checkout() {
   local report
-  report=$(docker exec --user "$user" "$container" sh -c '[ -d "$0" ] || printf "missing "; id -u' "$folder" 2>&1) ||
-    fail "Cannot run commands in the dev container as \"$user\": $report"
+  report=$(docker exec --user "$user" "$container" sh -c '[ -d "$0" ] || printf "missing "; id -u' "$folder") ||
+    { echo "Warning: the access of the user $user to the clone could not be checked." && return; }
   [[ ${report#missing } =~ ^(0|1000)$ ]] ||
     echo "Warning: the user $user has ID ${report#missing }, so it cannot change the clone or use your Git credentials." \
       'Give it ID 1000, or name it in "remoteUser" without turning off "updateRemoteUserUID". Then rebuild.'

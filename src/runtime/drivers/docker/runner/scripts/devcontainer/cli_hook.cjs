@@ -2,6 +2,7 @@
 // (--docker-path) would come too late for secrets, because it receives them in its own arguments.
 const childProcess = require("node:child_process"), fs = require("node:fs"), process = require("node:process");
 const { spawn } = childProcess;
+let previous = process.env.KNOT_PREVIOUS_CONTAINER;
 
 /** Variables that would configure the Docker CLI itself. They hold paths and switches, and stay in the arguments. */
 const DOCKER_SETTING =
@@ -62,9 +63,12 @@ function updateUserIds(args, options) {
 childProcess.spawn = (program, args, options) => {
   if (program !== "docker") return spawn(program, args, options);
   if (args[0] === "build" && args[2].includes("/updateUID.Dockerfile")) return updateUserIds(args, options);
-  const env = { ...options.env }, { KNOT_PREVIOUS_CONTAINER: previous } = process.env;
+  const env = { ...options.env };
   // The CLI would remove the previous container before it builds. This keeps it from finding that one.
   if (args[0] === "ps" && previous) args = [...args, `--filter=since=${previous}`];
-  if (args[0] === "run") beforeRun(args);
+  if (args[0] === "run") {
+    beforeRun(args);
+    previous = undefined; // The new container is listed first, and one with "--rm" is gone.
+  }
   return spawn(program, /^(run|build|buildx)$/.test(args[0]) ? hideValues(args, env) : args, { ...options, env });
 };

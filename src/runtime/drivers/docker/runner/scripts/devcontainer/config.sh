@@ -11,6 +11,9 @@ select_config() {
   *) project=$workspace ;;
   esac
   check_config
+}
+
+warn_about_ignored() {
   query_config '(("hostRequirements", "shutdownAction", "secrets") as $key | select(has($key)) | $key),
     (.runArgs[]? | strings | select(test("^(-m$|--(ulimit|memory|cpu|pids-limit))"))),
     (.portsAttributes[]? | select(.visibility?) | "port visibility")

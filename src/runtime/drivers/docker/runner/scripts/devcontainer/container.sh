@@ -49,6 +49,7 @@ with_services() {
 build() {
   ! has_container || unchanged=" The previous dev container is unchanged."
   select_config
+  warn_about_ignored
   keep_project_name
   initialize
   { cli_with_result build "$@" && with_services "$@"; } || fail "$(logged_cause)$unchanged"
@@ -59,6 +60,7 @@ build() {
 rebuild() {
   if [ $# = 0 ] && ! has_container; then
     select_config
+    warn_about_ignored
     initialize
   else
     build "$@"
@@ -71,7 +73,7 @@ rebuild() {
 before_docker_run() {
   create_bind_sources "$@"
   [ -n "$KNOT_PREVIOUS_CONTAINER" ] || return 0
-  docker stop --time 0 "$KNOT_PREVIOUS_CONTAINER" &>/dev/null
+  docker stop -t 0 "$KNOT_PREVIOUS_CONTAINER" &>/dev/null
   docker rename "$KNOT_PREVIOUS_CONTAINER" "previous-$KNOT_PREVIOUS_CONTAINER" 2>/dev/null || true
 }
 
@@ -80,17 +82,18 @@ restore_previous() {
   local name=$1
   has_container || { unchanged=" The previous dev container has been removed." && return; }
   unchanged=" The previous dev container is unchanged."
-  [ "$(jq -r .Name <<<"$inspected")" != "$name" ] || return 0
+  ! is_target_running || return 0
   docker ps -aq --filter "since=$container" --filter "label=devcontainer.local_folder=$project" | xargs -r docker rm --force
-  docker rename "$container" "${name#/}"
-  docker start "$container" && connect_container
+  docker rename "$container" "${name#/}" 2>/dev/null || true # It may still have that name.
+  docker start "$container" || { unchanged=" The previous dev container is kept, but did not start again." && return; }
+  connect_container
   unchanged=" The previous dev container has been restarted. Retry the setup to run its start commands."
 } >/dev/null
 
 # Creates the dev container, and removes its predecessor. initializeCommand must have run. Idempotent.
 replace() {
   local previous previous_name previous_project
-  [ -n "$settings" ] || select_config >/dev/null
+  [ -n "$settings" ] || select_config
   keep_project_name
   if has_container; then
     previous=$container previous_name=$(jq -r .Name <<<"$inspected") previous_project=$(label com.docker.compose.project)

@@ -37,6 +37,7 @@ adopt_prebuild() {
   local commit hash
   { read -r commit && read -r hash; } <$PREBUILT || hash=
   select_config
+  warn_about_ignored
   initialize
   if [ -z "$hash" ] || [ "$(fingerprint)" != "$hash" ]; then
     echo "The configuration, or a variable that it names, differs from the prebuild's. Building a new dev container."
