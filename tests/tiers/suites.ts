@@ -66,7 +66,15 @@ export const SUITES: readonly Suite[] = [
   {
     name: "devcontainers",
     tier: "system",
-    nightly: ["configurations", "operations", "prebuilds_upgrade", "prebuilt_container", "upgrade", "workspace"],
+    nightly: [
+      "configurations",
+      "lifecycle",
+      "operations",
+      "prebuilds_upgrade",
+      "prebuilt_container",
+      "upgrade",
+      "workspace",
+    ],
     needs: [...DEV_CONTAINERS, "chromium", "code-server", "restic"],
   },
   {
