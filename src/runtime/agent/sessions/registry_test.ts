@@ -32,6 +32,7 @@ function fixture() {
   const stream = new ResumableStream("client");
   return {
     clock,
+    platform,
     dialed,
     shell,
     registry,
@@ -98,4 +99,26 @@ Deno.test("every request of a port forward dials its one port", async () => {
   await attach({ create, port: 80 });
   for (const kind of ["exec", "sftp", "listen", "dial"]) await channels.open({ kind, address: { port: 81 } });
   assert.deepEqual(dialed, Array(4).fill({ port: 80 }));
+});
+
+Deno.test("a session takes a port over from a killed client whose request arrived at the same time", async () => {
+  const { platform, registry, attach, channels } = fixture();
+  const requested = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let requests = 0, isBound = false;
+  platform.listen = async (address) => {
+    requested[requests++]?.resolve();
+    if (isBound) throw new Error("Address already in use");
+    isBound = true;
+    await requested[1].promise;
+    return { address, connections: new ReadableStream(), close: () => isBound = false };
+  };
+  const request = { kind: "listen", address: { port: 9000 } }, killed = new ResumableStream("client");
+  const carrier = await registry.attachSession({ userId: "ann", id: "killed", create });
+  void killed.attach(carrier);
+  void new Multiplexer(killed, { role: "client" }).open(request);
+  await requested[0].promise;
+  carrier.reset();
+
+  await attach({ create });
+  assert.deepEqual((await channels.open(request)).response, { port: 9000 });
 });

@@ -148,8 +148,23 @@ export class Session {
     );
   }
 
-  /** Listens on an address, taking it over from a dead connection of the same user. */
+  /**
+   * Listens on an address, and tries once more if that fails.
+   *
+   * The first attempt can miss the address's holder. While the agent starts, the requests of a killed client and of its
+   * successor both wait, and then arrive together, so that neither finds the other's listener yet.
+   */
   async #listen(address: SocketAddress): Promise<SpaceListener> {
+    try {
+      return await this.#takeOverAndListen(address);
+    } catch {
+      await new Promise((resolve) => setTimeout(resolve));
+      return await this.#takeOverAndListen(address);
+    }
+  }
+
+  /** Listens on an address, taking it over from a dead connection of the same user. */
+  async #takeOverAndListen(address: SocketAddress): Promise<SpaceListener> {
     const { platform, siblings } = this.#options;
     const holder = siblings().find((session) => session !== this && session.#listeners.has(keyOf(address)));
     if (holder && !await holder.#isClientAlive()) {
