@@ -30,7 +30,10 @@ export const PROCESS_TOOLS: readonly Tool[] = [
         await runCommand(request, { ...context, signal: AbortSignal.any([context.signal, timeout]) });
       } catch (error) {
         if (!timeout.aborted) throw error;
-        throw new CommandFailure(`The command was stopped after ${timeout_seconds} s. Raise timeout_seconds`);
+        throw new CommandFailure(
+          `The command timed out after ${timeout_seconds} s and was sent SIGHUP. If it ignores that signal, as under nohup, ` +
+            "it is still running. Check that before you retry with a higher timeout_seconds",
+        );
       }
     },
   }),

@@ -48,7 +48,10 @@ export async function agentWorksInSpace(machine: Workstation): Promise<void> {
   const page = await agent.call("read_file", { space, path: "numbers", limit: 100_000 });
   const [, last, next] = /(\d+)\n\[.* offset (\d+)\]$/.exec(page)!;
   assert.equal(Number(next), Number(last) + 1);
-  assert.match(await agent.fail("run_command", { space, command: "sleep 987", timeout_seconds: 1 }), /after 1 s/);
+  assert.match(
+    await agent.fail("run_command", { space, command: "sleep 987", timeout_seconds: 1 }),
+    /timed out after 1 s and was sent SIGHUP/,
+  );
   await until("the command has ended", DEADLINE_MS, async () => !(await run("ps")).includes("sleep 987"));
 
   await agent.call("fork_space", { space, name: "copy" });
