@@ -13,6 +13,7 @@ import type { QuotaDeps } from "./quota.ts";
 import { shareElement } from "./shares.ts";
 import type { RestoreAction } from "./snapshot_state.ts";
 import { NEVER_STARTED, type Space, statusOf } from "./space.ts";
+import { hostsSupportingVolumes, whyVolumesUnsupported } from "./volume_support.ts";
 
 /** Leaves room for `-lost-N` within a name's 64 characters. */
 const STEM_LENGTH_MAX = 54;
@@ -91,9 +92,14 @@ export function hostForCopy(
   if (rejection !== undefined) return rejection;
   const template = resources.templates.get(OPERATOR, source.template_id);
   if (template === undefined) return invalid("template_id", "was deleted: choose another template first");
-  const hosts = hostsFor(node, template);
-  return hosts.find((host) => host.node_id === source.node_id && host.zone === (zone ?? source.zone)) ??
-    selectHost(hosts, { zone, ownZone: source.zone }) ?? placementError(node, template, { zone });
+  const choose = (hosts: readonly Host[]): Host | undefined =>
+    hosts.find((host) => host.node_id === source.node_id && host.zone === (zone ?? source.zone)) ??
+      selectHost(hosts, { zone, ownZone: source.zone });
+  const open = hostsFor(node, template);
+  const host = choose(hostsSupportingVolumes(node, source, open)) ?? choose(open);
+  if (host === undefined) return placementError(node, template, { zone });
+  const reason = whyVolumesUnsupported(node, source, host);
+  return reason === undefined ? host : { kind: "wrong_state", code: "upgrade_required", reason };
 }
 
 /**

@@ -78,3 +78,4 @@ export { awaitsHandover } from "./handover.ts";
 export { type PrebuildState, rejectIfPrebuild } from "./prebuild_state.ts";
 export * from "./prebuild_report.ts";
 export * from "./prebuilds.ts";
+export { hostsSupportingVolumes, whyVolumesUnsupported } from "./volume_support.ts";

@@ -47,5 +47,5 @@ export { cacheVolume, isCacheVolume, type JobVolume, type VolumeOwner } from "./
 export { YamlReader } from "./yaml_reader.ts";
 export { coerceToModel } from "./yaml_text.ts";
 export { claimedZones, zoneAllowed } from "./zones.ts";
-export { declaresDevContainer, RUNNER_IMAGE, withoutRunnerHome } from "./job/devcontainer.ts";
+export { declaresDevContainer, RUNNER_HOME, RUNNER_IMAGE, withoutRunnerHome } from "./job/devcontainer.ts";
 export type { RunnerSettings } from "./container_spec.ts";

@@ -4,7 +4,14 @@ import { type Clock, withTimeout } from "../../base/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import { OPERATOR } from "../../model/accounts/mod.ts";
 import type { Resources } from "../../model/resources/mod.ts";
-import { describeClosedHosts, type Host, hostsFor, type Space } from "../../model/spaces/mod.ts";
+import {
+  describeClosedHosts,
+  type Host,
+  hostsFor,
+  hostsSupportingVolumes,
+  type Space,
+  whyVolumesUnsupported,
+} from "../../model/spaces/mod.ts";
 import type { DriverRegistry } from "../drivers/mod.ts";
 import type { MoveLinks } from "../moves/mod.ts";
 import { isClaimed } from "../reconciler/mod.ts";
@@ -58,7 +65,9 @@ export async function findTargets(deps: TargetDeps, space: Space, wishes: Target
       `${zone || server ? "None" : "No"} ${which} can run template "${template.name}"${closed && `: ${closed}`}`,
     );
   }
-  const candidates = rank(hosts, [isPreferred, isInZone]).slice(0, CANDIDATES_MAX);
+  const supporting = hostsSupportingVolumes(node, space, hosts);
+  if (supporting.length === 0) throw new Error(whyVolumesUnsupported(node, space, hosts[0]));
+  const candidates = rank(supporting, [isPreferred, isInZone]).slice(0, CANDIDATES_MAX);
   const query: TargetQuery = { spaceId: space.space_id, platform: template.platform, bindings: [...bindings] };
   const problems: string[] = [];
   const responses = await Promise.all(candidates.map(async (host) => {

@@ -22,11 +22,13 @@ import {
   describeClosedHosts,
   type Host,
   hostsFor,
+  hostsSupportingVolumes,
   isInProgress,
   type MoveStatus,
   moveStatusOf,
   newRequestId,
   type Space,
+  whyVolumesUnsupported,
 } from "../../model/spaces/mod.ts";
 import type { MoveController } from "./controller.ts";
 import type { MoveInventory } from "../volumes/mod.ts";
@@ -218,10 +220,13 @@ export class MoveService {
     if (server && matching.length > 1) {
       return invalid(`"${server}" is ambiguous. Use one of ${matching.map(({ node_id }) => node_id).join(", ")}`);
     }
+    const best = hostsSupportingVolumes(this.#deps.node, space, matching).at(0) ?? matching.at(0);
+    const reason = best && whyVolumesUnsupported(this.#deps.node, space, best);
+    if (reason) return { kind: "wrong_state", code: "upgrade_required", reason };
     const template = this.#deps.resources.templates.get(OPERATOR, space.template_id);
     const closed = template && describeClosedHosts(this.#deps.node, template, { server, zone });
     const choices = [...new Set(targets.map((host) => server ? host.hostname : host.zone))].join(", ") || "none";
-    return matching.at(0) ??
+    return best ??
       invalid(
         `"${server || zone}" matches no available server that can run the space's template${
           closed ? `: ${closed}` : ""

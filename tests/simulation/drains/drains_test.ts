@@ -174,3 +174,15 @@ Deno.test("a drain hands a scheduler's running space to a server of the same sch
   assert.deepEqual([zone.ownerOf("shop"), a.spaces!.ledger.get("shop")], [b, undefined]);
   assert.ok(Object.values(b.spaces!.ledger.get("shop")!.volumes).includes("shop-data"));
 });
+
+Deno.test("a space with the runner's home volume is not moved to a server that would not mount it", async () => {
+  using cluster = await DrainCluster.start();
+  await cluster.create("shop");
+  cluster.setMembers({ knot2: { protocolMax: 4, capabilities: undefined } });
+  const plain = cluster.space("shop");
+  const space = { ...plain, details: { ...plain.details!, is_runner: true, directories: ["/home/dev"] } };
+  const plan = async (node_id: string) =>
+    JSON.stringify(await cluster.during(cluster.entry.moves.plan(OPERATOR, space, { node_id })));
+  assert.match(await plan("knot2"), /upgrade_required.*Server knot2 would not mount/);
+  assert.match(await plan("knot3"), /"planned"/);
+});

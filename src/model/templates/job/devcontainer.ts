@@ -11,7 +11,7 @@ export const RUNNER_IMAGE = "localhost/knot-runner:latest";
 
 const DEFAULT_IMAGE = "mcr.microsoft.com/devcontainers/base:debian";
 /** What `${localEnv:HOME}` means in a devcontainer.json. */
-const RUNNER_HOME = "/home/dev";
+export const RUNNER_HOME = "/home/dev";
 const HOME_SUFFIX = "knot-runner-home";
 /** The nested engine first gives its own containers 10 s. */
 const STOP_GRACE_PERIOD_MS = 30_000;
