@@ -1,10 +1,11 @@
 /** Measures the time from the creation of a space to the end of its setup, with and without a prebuild. */
 import { STARTER_TEMPLATES } from "../src/model/templates/mod.ts";
 import { type Lab, startLab } from "../tests/support/devcontainers/lab.ts";
+import { readyPrebuild } from "../tests/support/devcontainers/prebuild_lab.ts";
 import { HostedSpace } from "../tests/support/engines/space_host.ts";
 import { expectSetup, setupLog } from "../tests/support/engines/space_setup.ts";
-import { shell, TIMEOUT_MS } from "../tests/support/engines/web_cluster.ts";
-import { FatalCheckError, timed, until } from "../tests/support/mod.ts";
+import { shell } from "../tests/support/engines/web_cluster.ts";
+import { timed } from "../tests/support/mod.ts";
 import { runShell } from "../tests/support/run_shell.ts";
 import { quantile, seconds } from "./membership/row.ts";
 import { importToolsImage, projectFiles, TOOLS_IMAGE } from "./ready/project.ts";
@@ -92,12 +93,7 @@ async function buildPrebuild({ api }: Lab, { template_id, repo }: SpaceSource): 
     prebuilds: [{ repo, user: "admin" }],
   });
   if (status !== 200) throw new Error(`Cannot add the prebuild: ${JSON.stringify(body)}`);
-  await until("the prebuild is ready", TIMEOUT_MS, async () => {
-    await new Promise((resolve) => setTimeout(resolve, 500));
-    const { prebuilds: [state] } = await api.get(`${path}/prebuilds`);
-    if (state?.error) throw new FatalCheckError(state.error);
-    return Boolean(state?.ready);
-  });
+  await readyPrebuild({ admin: api }, template_id);
 }
 
 /** Creates and starts a space, and returns the time until its setup has ended. Checks that the project is set up. */

@@ -101,7 +101,7 @@ export async function push({ directory }: Forge, name: string, script: string): 
 }
 
 /** Waits until the only host has a ready prebuild of a template's first entry, and returns the ID of its space. */
-export function readyPrebuild({ admin }: PrebuildLab, templateId: string): Promise<string> {
+export function readyPrebuild({ admin }: Pick<PrebuildLab, "admin">, templateId: string): Promise<string> {
   return until("the prebuild is ready", TIMEOUT_MS, async () => {
     const { prebuilds: [state] } = await admin.get(`/api/templates/${templateId}/prebuilds`);
     if (state?.error) throw new FatalCheckError(state.error);
