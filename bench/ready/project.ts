@@ -50,7 +50,8 @@ export async function projectFiles(): Promise<Files> {
   await writeFiles(PACKAGES, manifests);
   await runShell(
     `cd "$1"; [ ! -e complete ] || exit 0
-    npm install --package-lock-only --no-audit --no-fund; npm ci --cache npm --no-audit --no-fund --ignore-scripts
+    npm install --package-lock-only --omit-lockfile-registry-resolved=false --no-audit --no-fund
+    npm ci --cache npm --no-audit --no-fund --ignore-scripts
     /usr/bin/python3 -m venv venv; venv/bin/pip download --quiet --only-binary :all: -d wheels -r requirements.txt
     rm -r node_modules venv; touch complete`,
     PACKAGES,

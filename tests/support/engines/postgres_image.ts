@@ -4,7 +4,7 @@ import { runShell } from "../run_shell.ts";
 /** Fills a directory with busybox, the user `dev` (1000), and files of this machine with the libraries that they load. */
 export async function programRoot(directory: string, patterns: readonly string[]): Promise<void> {
   await runShell(
-    `mkdir -p "$1"; cd "$1"; chmod 755 .; mkdir -p bin etc root usr/local/bin; mkdir -m 1777 tmp
+    `mkdir -p "$1"; cd "$1"; chmod 755 .; mkdir -p bin etc root usr/local/bin; install -d -m 1777 tmp
     install -d -o 1000 -g 1000 home/dev
     cp /bin/busybox bin; for name in $(busybox --list); do [ -e "bin/$name" ] || ln -s busybox "bin/$name"; done
     printf 'root:x:0:0::/root:/bin/sh\\ndev:x:1000:1000::/home/dev:/bin/sh\\n' >etc/passwd
