@@ -55,8 +55,7 @@ set -- /usr/bin/env HOME=$ROOTLESS PATH=/opt/knot/bin:$PATH dockerd --group=dev 
   --data-root=/var/lib/engine/docker --exec-root=/run/docker --pidfile=/run/docker.pid \
   --bip=$BRIDGE_ADDRESS --default-address-pool=base=$NETWORK_POOL,size=24 \
   ${KNOT_RUNNER_MIRROR:+"--registry-mirror=$KNOT_RUNNER_MIRROR"}
-# Docker gets the job's variables for their proxy settings. Exporting them keeps their values out of the process list.
+# Docker gets the job's variables for their proxy settings.
 unwrap_environment
-for entry in "${entries[@]}"; do export "${entry?}" 2>/dev/null || true; done
 # Each container makes containerd log several lines, some of them about the cgroups that a space never has.
-exec "$@" 2> >(trap '' TERM && exec /usr/bin/grep --line-buffered -vE 'level=info|msg="(loading|failed to .*) cgroup' >&2)
+exec_with_entries "$@" 2> >(trap '' TERM && exec /usr/bin/grep --line-buffered -vE 'level=info|msg="(loading|failed to .*) cgroup' >&2)
