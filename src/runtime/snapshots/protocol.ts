@@ -119,6 +119,7 @@ export const SnapshotProgress = z.object({
   step: z.enum(["preparing", "saving", "verifying", "restoring"]),
   done_bytes: z.number(),
   total_bytes: z.number(),
+  is_waiting: z.boolean().optional().describe("True while the snapshot waits for a repository that is in use"),
 });
 
 /** What a host is doing for a space. It is queried live, and never replicated. */

@@ -46,6 +46,10 @@ Deno.test("spaces that share a home volume take turns, and one that waits can be
   await cluster.until(() => stalled.length === 1);
   for (const name of names.slice(1)) await request(cluster, name);
   await cluster.pass(60_000);
+  const messageOf = async (name: string) =>
+    (await cluster.during(cluster.entry.snapshots.status.snapshotReport(cluster.space(name))))!.message;
+  const messages = (await Array.fromAsync(names, messageOf)).sort();
+  assert.match(messages.join("\n"), /^Saving files\nWaiting for the repository/);
   const { id } = operationOf(cluster, "cancelled");
   await cluster.during(cluster.entry.operations.cancel(OPERATOR, cluster.space("cancelled"), id));
   await cluster.until(() => !isSnapshotRequested(cluster.space("cancelled")));

@@ -12,6 +12,8 @@ import type { HostDeps, Task } from "./task.ts";
 import { runtimeOf, type VolumeGroup, volumeGroups, workerMounts } from "./volumes.ts";
 
 const SNAPSHOT_ID_BYTES = 4;
+/** A snapshot server opens an idle repository within this time, so a longer delay is shown as a wait. */
+const WAIT_NOTICE_MS = 3_000;
 
 /** The result of {@link takeSnapshot}. Without an error, all of the space's volumes were admitted. */
 export interface SnapshotOutcome {
@@ -102,7 +104,10 @@ async function saveGroup(
   const [server] = rankServers(space, coverageOf(deps, space).servers, histories.repositories(space, subjects));
   if (server === undefined) throw new Error("The snapshot server has become unreachable");
   const request = { op: "upload", subjects, name, userId: space.user_id } as const;
+  const cancelNotice = clock.after(WAIT_NOTICE_MS, () => report("preparing", { is_waiting: true }));
   return await client.withChannel(server.id, { request, signal }, async ({ repositoryId, parentId, ...channel }) => {
+    cancelNotice();
+    report("saving");
     const excluded = (await Array.fromAsync(group.volumes, (volume) => excludedPaths(deps, space, volume))).flat();
     const startedMs = clock.monotonicMs(), idleBefore = idleSinceMs(deps, group);
     const { uploadId, isComplete, ...totals } = await worker.backUp({
@@ -125,7 +130,7 @@ async function saveGroup(
     const ageMs = clock.monotonicMs() - startedMs;
     await client.admit(server.id, { op: "admit", repositoryId, uploadId, entry, name, ageMs }, { signal, lifetime });
     return { isComplete };
-  });
+  }).finally(cancelNotice);
 }
 
 /** Returns when the last of the spaces that use a group's volumes stopped, or Infinity if one is running. */

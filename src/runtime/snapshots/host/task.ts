@@ -2,7 +2,7 @@ import type { Clock, Entropy, Logger } from "../../../base/mod.ts";
 import type { Space } from "../../../model/spaces/mod.ts";
 import type { Claims } from "../../reconciler/mod.ts";
 import type { LocalCopies, VolumeCopies, VolumeLosses } from "../../volumes/mod.ts";
-import type { ByteProgress, SnapshotWorkers } from "../backend.ts";
+import type { SnapshotWorkers } from "../backend.ts";
 import type { CoverageDeps } from "../coverage.ts";
 import type { StoreClient } from "../store_client.ts";
 import type { VolumeSourceDeps } from "./volumes.ts";
@@ -31,5 +31,5 @@ export interface Task {
   readonly lifetime: AbortSignal;
   /** Aborts with `lifetime`, and when a user cancels the task before its commit point. */
   readonly signal: AbortSignal;
-  report(step: SnapshotProgress["step"], progress?: ByteProgress): void;
+  report(step: SnapshotProgress["step"], progress?: Partial<Omit<SnapshotProgress, "step">>): void;
 }

@@ -26,6 +26,8 @@ const STEP_TITLES = {
   restoring: "Restoring files",
 };
 
+const REPOSITORY_WAIT = "Waiting for the repository, which another snapshot or maintenance may be using";
+
 /** A local fork only takes a snapshot if it cannot copy the volumes. */
 const LOCAL_FORK_TITLES = {
   ...STEP_TITLES,
@@ -168,6 +170,7 @@ export class SnapshotStatus {
     );
     const progress = SnapshotProgress.safeParse(response).data;
     if (progress === undefined) return { message: "Waiting for the space's host", progress: null };
+    if (progress.is_waiting) return { message: REPOSITORY_WAIT, progress };
     const { step, done_bytes: done, total_bytes: total } = progress;
     const amount = total > 0 ? `: ${formatBytes(done)} of ${formatBytes(Math.max(done, total))}` : "";
     return { message: titles[step] + amount, progress };
