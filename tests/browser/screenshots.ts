@@ -141,6 +141,9 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
     "terminal": "/spaces/web-shop/terminal",
     "update-space": "/spaces/notebook/update",
     "delete-space": "/spaces/web-shop/delete",
+    "snapshot-search": "/spaces/web-shop/snapshots/search?path=/home/dev/.env",
+    "snapshot-purge": "/spaces/web-shop/snapshots/delete?containing=/home/dev/.env",
+    "snapshot-exclusions": "/spaces/web-shop/snapshots/exclusions",
     "volumes": "/volumes",
   };
   const administered = {

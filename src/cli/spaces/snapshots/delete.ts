@@ -110,7 +110,7 @@ function snapshotTable({ columns }: Io, snapshots: readonly FoundSnapshot[]): st
   const rows = snapshots.map(({ snapshot_id, created_at, space_name, is_space_deleted, bytes, directories }) => [
     snapshot_id,
     timeCell(created_at),
-    is_space_deleted ? `${space_name} (deleted)` : space_name,
+    is_space_deleted ? `${space_name} (deleted)` : space_name || "(shared volumes only)",
     formatBytes(bytes),
     directories.join(" "),
   ]);

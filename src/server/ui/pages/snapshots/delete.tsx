@@ -177,7 +177,8 @@ const FoundTable: FC<{ site: Site; snapshots: readonly FoundSnapshot[]; base?: s
         { label: "ID", cell: ({ snapshot_id }) => <code>{snapshot_id}</code> },
         {
           label: "Space",
-          cell: ({ space_name, is_space_deleted }) => is_space_deleted ? `${space_name} (deleted)` : space_name,
+          cell: ({ space_name, is_space_deleted }) =>
+            is_space_deleted ? `${space_name} (deleted)` : space_name || "Shared volumes only",
         },
         { label: "Directories", breakable: true, cell: ({ directories }) => directories.join(", ") },
         ...base === undefined ? [] : [{

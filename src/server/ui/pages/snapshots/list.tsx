@@ -1,7 +1,7 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { formatBytes } from "../../../../base/mod.ts";
-import { isOngoing, pendingSeedOf, volumeLossOf } from "../../../../model/spaces/mod.ts";
+import { isOngoing, pendingSeedOf, type Space, volumeLossOf } from "../../../../model/spaces/mod.ts";
 import { isRecoverable, type SnapshotInfo } from "../../../../runtime/snapshots/mod.ts";
 import { asSentence } from "../../form_errors.ts";
 import { page, PageTitle } from "../../parts/layout.tsx";
@@ -64,7 +64,7 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
           {canUndo && (
             <>
               {" · "}
-              <a href={`${base}/restore/undo`}>{space.restore_state?.is_undone ? "Redo…" : "Undo…"}</a>
+              <a href={`${base}/restore/undo`}>{undoLabelOf(space)}</a>
             </>
           )}
         </OperationNotice>
@@ -94,6 +94,13 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
     </>
   );
   return await page(c, site, { title, active: "/spaces", scripts: ["live.js", "moments.js"] }, content);
+}
+
+/** A failed restore has nothing to undo, so the link beside its message names the restore that it applies to. */
+function undoLabelOf({ restore_state }: Space): string {
+  return `${restore_state?.is_undone ? "Redo" : "Undo"}${
+    restore_state?.phase === "failed" ? " the previous restore" : ""
+  }…`;
 }
 
 const SnapshotTable: FC<{ view: SpaceView; snapshots: readonly SnapshotInfo[]; nowMs: number; canRestore: boolean }> = (
@@ -138,7 +145,7 @@ const SnapshotTable: FC<{ view: SpaceView; snapshots: readonly SnapshotInfo[]; n
           },
           { label: "Trigger", cell: ({ trigger }) => TRIGGERS[trigger] ?? trigger },
           { label: "Directories", breakable: true, cell: ({ directories }) => directories.join(", ") },
-          { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
+          { label: "Size", numeric: true, cell: ({ bytes }) => formatBytes(bytes) },
           { label: "Actions", isUntitled: true, cell: actions },
         ]}
       />
