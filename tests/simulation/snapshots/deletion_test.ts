@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { OPERATOR, Permission, type Principal } from "../../../src/model/accounts/mod.ts";
 import { isRestoring } from "../../../src/model/spaces/mod.ts";
+import { spaceRecord, templateRecord, WANTED } from "../spaces/cluster.ts";
 import { SnapshotCluster } from "./cluster.ts";
 
 function scenario(title: string, body: (cluster: SnapshotCluster) => Promise<void>): void {
@@ -115,6 +116,40 @@ scenario("a purge by path reports a snapshot that was saved after the confirmati
   assert.deepEqual(not_purged, [`Snapshot ${later} also contains /`]);
 });
 
+scenario("a search warns of a wildcard and of a path outside the saved volumes", async (cluster) => {
+  await cluster.save("secret");
+  const [home] = cluster.space().details!.directories, { deletions } = cluster.entry.snapshots;
+  const warningsOf = async (path: string) =>
+    (await cluster.during(deletions.search(OPERATOR, SHOP, { path }))).warnings.join();
+  assert.match(await warningsOf(`${home}/*.env`), /Wildcards are not expanded/);
+  assert.equal(await warningsOf("/typo"), `"/typo" is in none of the volumes that the snapshots hold: ${home}`);
+  assert.equal(await warningsOf(`${home}/absent`), "");
+  assert.match((await remove(cluster, { containing: "/typo" })).warnings.join(), /is in none of the volumes/);
+});
+
+scenario("a shared home whose snapshots only record a sibling's mount point is not called clean", async (cluster) => {
+  const { node_id, zone } = cluster.space(), { deletions, requests } = cluster.entry.snapshots;
+  const [here, there] = ["a0", "a1"].map((suffix) => `00000000-0000-7000-8000-0000000000${suffix}`);
+  await cluster.settle(cluster.hosts[1].disk.write([
+    templateRecord("here", { platform: "container", volumes: ["USER-home"], hasFixedPaths: true }),
+    templateRecord("there", { platform: "container", volumes: ["USER-home"] }),
+    spaceRecord(here, { name: "here", zone, node_id, template_id: "here", wanted: WANTED }),
+    spaceRecord(there, { name: "there", zone, node_id, template_id: "there", wanted: WANTED }),
+  ]));
+  for (const name of ["here", "there"]) await cluster.settle(requests.snapshot(OPERATOR, cluster.space(name)));
+  const [path] = cluster.space("here").details!.directories, [elsewhere] = cluster.space("there").details!.directories;
+  const find = () => cluster.during(deletions.search(OPERATOR, here, { path }));
+  const { is_complete, snapshots } = await find();
+  assert.ok(is_complete && snapshots.some(({ directories }) => directories.includes(elsewhere)));
+  const own = snapshots.filter(({ directories }) => directories.includes(path));
+  await remove(cluster, { snapshot_ids: own.map(({ snapshot_id }) => snapshot_id) });
+
+  assert.match((await find()).not_searched.join(), new RegExp(`specify the path below ${elsewhere}`));
+  assert.equal((await cluster.during(deletions.delete(OPERATOR, here, { containing: path }))).is_purged, false);
+  assert.ok((await cluster.during(deletions.delete(OPERATOR, here, { containing: elsewhere }))).is_purged);
+  assert.ok((await find()).is_complete);
+});
+
 scenario("a new owner cannot reach the former owner's snapshots and is told so, but a manager can", async (cluster) => {
   const id = await cluster.save("secret");
   await cluster.edit("space", SHOP, { user_id: "bob" });
@@ -151,6 +186,8 @@ scenario("exclusions are normalized, validated and inherited by a fork", async (
   await cluster.pass(1_000);
   const snapshot_id = await cluster.save("one");
   assert.deepEqual((await cluster.snapshots())[0].excluded_paths, [`${home}/b`]);
+  const restore = requests.restore(OPERATOR, cluster.space(), { snapshot_id, path: `${home}/b/file` });
+  await assert.rejects(cluster.during(restore), /does not contain .*, because .*\/b was excluded/);
   await cluster.settle(requests.fork(OPERATOR, cluster.space(), { name: "copy", snapshot_id }));
   assert.deepEqual(cluster.space("copy").snapshot_excludes, [`${home}/b`]);
   assert.match(cluster.space("copy").restore_state!.reason, /excludes .*\/b, so those files are missing$/);

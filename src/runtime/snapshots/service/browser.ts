@@ -153,7 +153,9 @@ export async function listPath({ client }: OperationDeps, snapshot: Snapshot, pa
     return { ...listing, entry: { ...listing.entry, name: posix.basename(path) } };
   } catch (error) {
     if (StreamError.from(error).code !== "not_found") throw error;
-    throw new StreamError("file_not_found", `Snapshot ${saved.part.id} does not contain "${path}"`);
+    const excluded = exclusionsOf([saved.part]).find((other) => isWithin(path, other));
+    const cause = excluded === undefined ? "" : `, because ${excluded} was excluded when it was taken`;
+    throw new StreamError("file_not_found", `Snapshot ${saved.part.id} does not contain "${path}"${cause}`);
   }
 }
 

@@ -19,6 +19,7 @@ import {
   validated,
 } from "./operation.ts";
 import { type Scope, scopeOf } from "./scope.ts";
+import { pathWarnings, untranslatedVolumes } from "./search_limits.ts";
 import {
   assertCanDelete,
   type Failure,
@@ -91,14 +92,15 @@ export class SnapshotDeletions {
     const scope = scopeOf(this.#deps, principal, { idOrName, actions: ["history_files"] });
     const { path } = validated(z.object({ path: spacePath }), input);
     const all = await survey(this.#deps, scope.repositories);
-    const { ids, failures } = await this.#search(scope, all, path);
+    const { ids, failures: unread } = await this.#search(scope, all, path);
+    const failures = [...unread, ...untranslatedVolumes(all, scope.live, path)];
     const details = `Searched for ${path} in the snapshots of space ${scope.name} and its owner's other spaces`;
     auditSpace(this.#deps, principal, scope.spaceId, { event: "Snapshot Search", details });
     return {
       is_complete: failures.length === 0,
       snapshots: snapshotsIn(all, ids).map((snapshot) => describeFound(this.#deps.node, snapshot)),
       not_searched: describeFailures(failures),
-      warnings: scope.warnings,
+      warnings: [...scope.warnings, ...pathWarnings(all, path, ids)],
     };
   }
 
@@ -120,10 +122,11 @@ export class SnapshotDeletions {
     rejectRestores(node, snapshots);
     for (const snapshot of snapshots) rejectUnfinished(deps, spaces, snapshot);
     const failures = all.failures.filter(({ repository }) => ids.some((id) => mayHold(node, repository, all, id)));
+    if (path) failures.push(...untranslatedVolumes(all, scope.live, path));
     const report = {
       snapshots: snapshots.map((snapshot) => describeFound(node, snapshot)),
       freed_bytes: 0,
-      warnings: [...scope.warnings, ...lostUndos(spaces, ids)],
+      warnings: [...scope.warnings, ...path ? pathWarnings(all, path, ids) : [], ...lostUndos(spaces, ids)],
     };
     if (dry_run) {
       return { ...report, is_purged: false, not_purged: describeFailures([...failures, ...search?.failures ?? []]) };

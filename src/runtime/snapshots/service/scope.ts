@@ -18,6 +18,8 @@ const OTHER_OWNERS = "The space was transferred, and the snapshots of its other 
 export interface Scope {
   readonly spaceId: string;
   readonly name: string;
+  /** Undefined if the space is deleted, or the caller has transferred it. */
+  readonly live: Space | undefined;
   readonly repositories: Repository[];
   /** Checks whether the request may select any snapshot of a repository. False for a former owner's volume. */
   isSelectable(repository: Repository): boolean;
@@ -46,6 +48,7 @@ export function scopeOf(
   return {
     spaceId: space.space_id,
     name: space.name,
+    live,
     repositories: existing.filter((one) =>
       permitted.includes(one.user_id) && (isSelectable(one) || !spaceIdOf(one.subject))
     ),

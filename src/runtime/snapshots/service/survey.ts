@@ -80,7 +80,6 @@ export function snapshotsIn({ listed }: Survey, ids: readonly string[]): Snapsho
  * for `/home/ann/.env` therefore also finds the snapshots of a space that mounts the same home at `/root`.
  */
 export async function searchPath(deps: OperationDeps, { listed, failures }: Survey, path: string): Promise<Search> {
-  const volumesOf = ({ entries, deleting }: Inventory) => [...entries, ...deleting].flatMap(({ volumes }) => volumes);
   const stored = [...new Set(listed.flatMap(volumesOf).flatMap((volume) => storedPathOf(volume, path) ?? []))];
   const pathsIn = (volumes: readonly SavedVolume[]) =>
     stored.filter((candidate) => volumes.some((volume) => isWithin(candidate, volume.path)));
@@ -97,6 +96,11 @@ export async function searchPath(deps: OperationDeps, { listed, failures }: Surv
     for (const id of z.array(z.string()).parse(await deps.client.call(server.id, request))) ids.add(id);
   });
   return { ids: [...ids], searched: searched.map(({ repository }) => repository), failures: [...failures, ...unread] };
+}
+
+/** Lists the volumes of each snapshot whose data a repository still holds. */
+export function volumesOf({ entries, deleting }: Inventory): SavedVolume[] {
+  return [...entries, ...deleting].flatMap(({ volumes }) => volumes);
 }
 
 /** Runs a task for each repository and collects the failures. A storage gets one task at a time, as each runs restic. */
