@@ -2,6 +2,7 @@ import { Command, CommanderError, Option } from "commander";
 import { logger, rateLimited, systemClock } from "../base/mod.ts";
 import { type Backend, loadCommands } from "./commands.ts";
 import { CommandFailure, EXIT, readable, RemoteExit } from "./failure.ts";
+import { GROUPED_HELP } from "./help_groups.ts";
 import type { Io } from "./io/io.ts";
 import type { ServerState } from "./server/server.ts";
 import { VERSION } from "./version.ts";
@@ -45,7 +46,7 @@ function createProgram(io: Io): Command {
     .addHelpText("after", PROGRAM_EXAMPLES)
     .enablePositionalOptions() // Otherwise the program would consume subcommand flags with the same name.
     .exitOverride()
-    .configureHelp({ sortSubcommands: false, helpWidth: HELP_WIDTH })
+    .configureHelp({ ...GROUPED_HELP, helpWidth: HELP_WIDTH })
     .configureOutput({
       writeOut: io.stdout,
       writeErr: io.stderr,

@@ -16,6 +16,11 @@ Deno.test("knot without arguments, --help and help list the commands", async () 
   }
 });
 
+Deno.test("long lists of commands are grouped under headings", async () => {
+  assert.match((await runIn({}, "help")).stdout, /\nSign in:\n {2}connect <URL> .*\nWork in spaces:\n {2}spaces /s);
+  assert.match((await runIn({}, "spaces", "--help")).stdout, /\nFollow operations:\n {2}wait <NAME> /);
+});
+
 Deno.test("every command has help with an example", async () => {
   const commands = ["server", "genkey", "scaffold", "validate", "ping", "cluster", "admin", "version"];
   const below = [
