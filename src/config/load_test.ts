@@ -252,6 +252,26 @@ Deno.test("loadConfig() never shows a secret", () => {
   assert.ok(!JSON.stringify(loaded).includes(secret));
 });
 
+Deno.test("loadConfig() only warns of the sections and keys that upstream added after 0.32", () => {
+  const toml = `[server]
+plugins_path = 'p'
+auth_rate_limit_block = 60
+[server.audit]
+retention = 365
+[server.files]
+path = 'f'
+[server.postgres]
+host = 'db'
+[server.kvm]
+resolvers = []
+[plugins.jira]
+url = 'x'
+`;
+  assert.deepEqual(problemsOf(toml), []);
+  assert.equal(warningsOf(toml).length, 7);
+  assert.match(warningsOf(toml)[2], /"server.audit" is unsupported and ignored: set "server.audit_retention"/);
+});
+
 Deno.test("loadConfig() warns once per unsupported upstream section and key", () => {
   const toml = `[server]
 listen_agent = ':3010'

@@ -41,7 +41,7 @@ interface Flags {
 export function adminRestoreCommand(io: Io): Command {
   const command = new Command("restore")
     .description("restore a backup, or import one of upstream knot, into an empty data directory")
-    .argument("<FILE>", "backup file")
+    .argument("<FILE>", "backup file, or upstream's backup directory")
     .addOption(new Option("--replace", "keep the identity of the server that wrote the backup").conflicts("newCluster"))
     .option("--new-cluster", "renew cluster ID and keys, and drop members and sessions: for a rollback or rehearsal")
     .addOption(
@@ -62,11 +62,11 @@ export function adminRestoreCommand(io: Io): Command {
   return command.action(async (file: string, flags: Flags) => {
     const { server } = readServerConfig(command, io).config;
     const { dryRun = false, identity } = flags;
-    const { restoreBackup } = await import("../../ops/backup/mod.ts");
+    const { restoreBackupAt } = await import("../../ops/backup/mod.ts");
     let report: RestoreReport;
     try {
       if (io.stdoutIsTerminal) io.stderr(`${dryRun ? "Verifying" : "Restoring"} "${file}"…\n`);
-      report = await restoreBackup(await Deno.readFile(resolve(io.cwd, file)), {
+      report = await restoreBackupAt(resolve(io.cwd, file), {
         server,
         version: VERSION,
         mode: restoreMode(flags),

@@ -2,7 +2,7 @@
 export { BackupError } from "./backup_error.ts";
 export { type BackupSource, createBackup, saveBackup } from "./create.ts";
 export type { DecryptionKeys, EncryptionKeys } from "./encryption.ts";
-export { restoreBackup, type RestoreOptions } from "./restore.ts";
+export { restoreBackup, restoreBackupAt, type RestoreOptions } from "./restore.ts";
 export type { RestoreNote, RestoreReport } from "./restore_plan.ts";
 export { BackupSchedule } from "./schedule.ts";
 export { readSnapshotPasswords } from "./snapshot_passwords.ts";

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { basename, dirname } from "node:path";
 import { createSealer, Keyring } from "../../model/accounts/mod.ts";
 import { systemClock, systemEntropy } from "../../base/mod.ts";
 import { checkDatabase } from "../../cluster/node/mod.ts";
@@ -9,7 +10,8 @@ import { BackupError } from "./backup_error.ts";
 import { decrypt, type DecryptionKeys } from "./encryption.ts";
 import { belongsToFormerCluster, clusterIdOf, newClusterRows } from "./new_cluster.ts";
 import type { RestoreNote, RestorePlan, RestoreReport, RestoreTarget } from "./restore_plan.ts";
-import { parseUpstreamBackup } from "./upstream/file.ts";
+import { parseUpstreamBackup, type UpstreamBackup } from "./upstream/file.ts";
+import { MANIFEST_FILE, readUpstreamFolder } from "./upstream/folder.ts";
 import { planUpstreamImport } from "./upstream/plan.ts";
 
 /** Options of {@link restoreBackup}. */
@@ -28,15 +30,25 @@ export interface RestoreOptions extends DecryptionKeys {
   readonly dryRun?: boolean;
 }
 
+/** Restores the backup at a path: a file, or upstream's backup directory or its manifest. See {@link restoreBackup}. */
+export async function restoreBackupAt(path: string, options: RestoreOptions): Promise<RestoreReport> {
+  const directory = (await Deno.stat(path)).isDirectory ? path : basename(path) === MANIFEST_FILE && dirname(path);
+  const backup = directory ? await readUpstreamFolder(directory, options.passphrase) : await Deno.readFile(path);
+  return await restoreBackup(backup, options);
+}
+
 /**
  * Restores a backup of knot or of upstream knot into an empty data directory, all or nothing.
  *
  * @throws {BackupError} if the file is damaged, from a newer version, or cannot be decrypted
  * @throws {StoreError} if the data directory is not empty or cannot be written
  */
-export async function restoreBackup(bytes: Uint8Array, options: RestoreOptions): Promise<RestoreReport> {
+export async function restoreBackup(
+  backup: Uint8Array | UpstreamBackup,
+  options: RestoreOptions,
+): Promise<RestoreReport> {
   const { server, dryRun } = options;
-  const { rows, source, notes } = await planRestore(bytes, options);
+  const { rows, source, notes } = await planRestore(backup, options);
   const database = { list: () => ReadableStream.from(rows) };
   const { counts, problems } = await checkDatabase(database);
   const warnings = problems.map(({ row, reason }) => `Row "${row}" was already damaged at backup time: ${reason}`);
@@ -63,13 +75,15 @@ function keyWarnings(secrets: readonly SecretCount[]): string[] {
   return warnings;
 }
 
-async function planRestore(bytes: Uint8Array, options: RestoreOptions): Promise<RestorePlan> {
+async function planRestore(backup: Uint8Array | UpstreamBackup, options: RestoreOptions): Promise<RestorePlan> {
   const { server, mode, passphrase } = options;
   const sealer = new Keyring(server, systemEntropy);
   const target = { server, sealer, entropy: systemEntropy, nowMs: systemClock.wallMs() };
-  const file = await decrypt(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), options);
-  if (isArchive(file)) return planArchiveRestore(await decodeArchive(file), target, options);
-  const backup = parseUpstreamBackup(file, passphrase);
+  if (backup instanceof Uint8Array) {
+    const file = await decrypt(Buffer.from(backup.buffer, backup.byteOffset, backup.length), options);
+    if (isArchive(file)) return planArchiveRestore(await decodeArchive(file), target, options);
+    backup = parseUpstreamBackup(file, passphrase);
+  }
   if (mode?.kind === "replace") {
     throw new BackupError("it is a backup of upstream knot, which always starts a new cluster. Omit --replace");
   }

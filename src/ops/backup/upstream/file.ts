@@ -33,7 +33,10 @@ const Backup = z.looseObject({
 });
 
 /** The lists of an upstream backup. */
-export type UpstreamBackup = z.output<typeof Backup>;
+export type UpstreamBackup = z.output<typeof Backup> & {
+  /** The number of records of each kind that was not read, because knot has no such feature. */
+  readonly unreadCounts?: Readonly<Record<string, number>>;
+};
 
 /** Names of the lists that the import reads. */
 export const KNOWN_LISTS: readonly string[] = Object.keys(Backup.shape);
@@ -50,7 +53,7 @@ export function parseUpstreamBackup(file: Uint8Array, key: string | undefined): 
     );
   }
   const { data, error } = Backup.safeParse(json);
-  if (data !== undefined) return data;
+  if (data !== undefined) return { ...data, unreadCounts: {} };
   throw new BackupError(
     `the upstream backup is malformed at ${error.issues[0].path.join(".")}: ${error.issues[0].message}`,
   );
@@ -65,29 +68,39 @@ export function decryptField(value: string, { encrypt, encryptPrevious = [] }: E
 }
 
 /** Decrypts nonce, ciphertext and tag with AES-256-GCM. Upstream uses the key's bytes directly, without derivation. */
-function decryptBytes(bytes: Uint8Array, key: string): Uint8Array | undefined {
+export function decryptBytes(bytes: Uint8Array, key: string, associatedData = ""): Uint8Array | undefined {
   try {
-    return gcm(Buffer.from(key), bytes.subarray(0, NONCE_BYTES)).decrypt(bytes.subarray(NONCE_BYTES));
+    return gcm(Buffer.from(key), bytes.subarray(0, NONCE_BYTES), Buffer.from(associatedData)).decrypt(
+      bytes.subarray(NONCE_BYTES),
+    );
   } catch {
     return undefined;
   }
 }
 
-function parseJson(bytes: Uint8Array): unknown {
+/** Parses JSON. Returns undefined if it is invalid. */
+export function parseJson(input: Uint8Array | string): unknown {
   try {
-    return JSON.parse(decodeText(bytes));
+    return JSON.parse(typeof input === "string" ? input : decodeText(input));
   } catch {
     return undefined;
   }
 }
 
 function explainUnreadable(file: Uint8Array, key: string | undefined): string {
-  if (/^\s*\{\s*"\w+"/.test(new TextDecoder().decode(file.subarray(0, 64)))) {
+  const start = new TextDecoder().decode(file.subarray(0, 64));
+  if (start.startsWith('{"knot_backup"')) return "the file is only a part of a backup directory. Pass that directory";
+  if (/^\s*\{\s*"\w+"/.test(start)) {
     return "the file is not valid JSON, so it is truncated or was altered. Use another backup";
   }
   if (key === undefined) {
     return "the file is damaged or not a backup. For an encrypted backup of upstream knot, pass --encrypt-key KEY";
   }
+  return explainFailedDecryption(key);
+}
+
+/** Describes why a backup could not be decrypted with a key. */
+export function explainFailedDecryption(key: string): string {
   const length = Buffer.byteLength(key);
   return "decryption failed: the key is wrong, or the file is truncated or was altered" +
     (length === KEY_BYTES ? "" : ` (upstream keys have ${KEY_BYTES} bytes; this one has ${length})`);

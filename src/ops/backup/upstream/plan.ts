@@ -41,6 +41,9 @@ function reportUnsupported(importer: Importer, backup: UpstreamBackup): void {
       "knot does not manage it; its data stays in the engine, and jobs can mount it by name",
     );
   }
+  for (const [kind, count] of Object.entries(backup.unreadCounts ?? {})) {
+    if (count > 0) importer.note("skipped", `${count} entries of ${kind}`, "knot has no such feature");
+  }
   for (const [list, entries] of Object.entries(backup)) {
     if (KNOWN_LISTS.includes(list) || !Array.isArray(entries)) continue;
     const live = entries.filter((entry) => entry && !entry.is_deleted);

@@ -26,6 +26,9 @@ const Variable = z.object({ zones: strings, value: text, protected: flag, restri
 
 const UNSUPPORTED_PLATFORMS = ["manual", "apple"];
 
+/** Settings that upstream's custom fields have gained since 0.32. */
+const CUSTOM_FIELD_SETTINGS = ["type", "options", "default", "required"];
+
 /** Base64 of at least a nonce, one byte and a tag. */
 const MAY_BE_CIPHERTEXT = /^(?=.{40})[A-Za-z0-9+/]+={0,2}$/;
 
@@ -61,6 +64,12 @@ export function importTemplates(importer: Importer, entries: readonly UpstreamEn
     if (problem !== undefined) {
       importer.note("changed", label, `its ${values.health_check_type} health check was disabled: ${problem}`);
       values.health_check_type = "none";
+    }
+    for (const field of Array.isArray(entry.custom_fields) ? entry.custom_fields : []) {
+      const dropped = CUSTOM_FIELD_SETTINGS.filter((name) => field?.[name] && field[name] !== "text");
+      if (dropped.length === 0) continue;
+      const message = `is optional plain text here; dropped its settings: ${dropped.join(", ")}`;
+      importer.note("changed", `custom field "${field.name}" of ${label}`, message);
     }
     if (entry.with_vscode_tunnel) {
       importer.note("skipped", `VS Code tunnel of ${label}`, "enable SSH or the browser editor instead");
