@@ -27,7 +27,8 @@ export type FileResult = SourceResult & {
 /** A larger file is almost certainly not a configuration file. */
 const FILE_LENGTH_MAX = 1024 * 1024;
 
-const SYSTEM_FILE = "/etc/knot/knot.toml";
+/** The configuration file of the system service. */
+export const SYSTEM_FILE = "/etc/knot/knot.toml";
 
 /** Returns the default configuration paths in search order. */
 export function lookupPaths({ cwd, home }: Pick<FileLookup, "cwd" | "home">): string[] {

@@ -82,7 +82,7 @@ Deno.test("the release's artifacts", async (t) => {
     const firstPid = await mainPid();
     assert.match(await machine.run(`cat /proc/${firstPid}/status`), /^Uid:\s+[1-9].*NoNewPrivs:\s+1\nSeccomp:\s+2/ms);
 
-    await machine.run(`sed -i '/^.server.backup/a dir = "/var/backups/knot"' /etc/knot/knot.toml`);
+    await machine.run(`printf '[server.backup]\\ndir = "/var/backups/knot"\\n' >> /etc/knot/knot.toml`);
     const architecture = DEBIAN_ARCHITECTURES[target]!;
     const upgrade = await buildDeb({
       executable,

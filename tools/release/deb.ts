@@ -41,10 +41,10 @@ export async function buildDeb(
     }
     cpSync(executable, join(root, "usr/bin/knot"));
     await Deno.writeTextFile(join(root, "usr/share/doc/knot/copyright"), await generateNotices());
-    const example = await Deno.readTextFile(join(ROOT, "knot.toml.example"));
     await Deno.writeTextFile(
       join(root, "usr/share/knot/knot.toml"),
-      example.replace(/^#data_dir = .*$/m, 'data_dir = "/var/lib/knot"'),
+      `# "knot init" and "knot cluster join" add to this file. "knot scaffold --server" describes every key.\n\n` +
+        `[server]\ndata_dir = "/var/lib/knot"\n`,
     );
     const control = {
       Package: "knot-server", // In Debian, "knot" is the Knot DNS server.
