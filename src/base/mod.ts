@@ -32,6 +32,7 @@ export { assertMounted, mountPointOf } from "./mounts.ts";
 export { Mutex } from "./mutex.ts";
 export { TokenBucket, type TokenBucketRate } from "./token_bucket.ts";
 export { pause, withTimeout } from "./pause.ts";
+export { describeLookalike, lookalikeHint } from "./lookalikes.ts";
 export { printable } from "./printable.ts";
 export { formatRfc3339, parseRfc3339 } from "./rfc3339.ts";
 export { forEachYielding, yieldToEventLoop } from "./yielding.ts";

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
-import { FAILSAFE_SCHEMA, load } from "js-yaml";
-import { closestMatch } from "../../base/mod.ts";
+import { FAILSAFE_SCHEMA, load, YAMLException } from "js-yaml";
+import { closestMatch, lookalikeHint } from "../../base/mod.ts";
 import { CommandFailure, readable } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import type { Field, Kind } from "./kinds.ts";
@@ -67,12 +67,14 @@ export function fieldsIn(
     values = load(yaml);
     texts = load(yaml, { schema: FAILSAFE_SCHEMA });
   } catch (error) {
-    throw new CommandFailure(`${errorPrefix}: ${source} is not valid YAML: ${readable(error)}`, "usage", {
+    const hint = lookalikeHint(yaml, error instanceof YAMLException && error.mark ? error.mark.line + 1 : undefined);
+    throw new CommandFailure(`${errorPrefix}: ${source} is not valid YAML: ${readable(error)}${hint}`, "usage", {
       cause: error,
     });
   }
   if (typeof values !== "object" || values === null || Array.isArray(values)) {
-    throw new CommandFailure(`${errorPrefix}: ${source} must be a mapping, such as "${kind.nameField}: …"`, "usage");
+    const problem = `must be a mapping, such as "${kind.nameField}: …"${lookalikeHint(yaml)}`;
+    throw new CommandFailure(`${errorPrefix}: ${source} ${problem}`, "usage");
   }
   const written = withoutSection(texts);
   return Object.fromEntries(

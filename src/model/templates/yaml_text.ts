@@ -11,6 +11,7 @@ import {
   YAMLException,
 } from "js-yaml";
 import { treeOf, type YamlEvents, type YamlNode } from "./yaml_tree.ts";
+import { lookalikeHint } from "../../base/mod.ts";
 
 /** A parsed YAML document, or its syntax error. */
 export type YamlText =
@@ -88,7 +89,7 @@ function broken(text: string, { reason, mark }: YAMLException): YamlBroken {
   const isFar = reason.includes("complex keys"); // Reported at the start of the document.
   const bare = text.split("\n").findIndex((text, at) => /(?<!\$)\{\{/.test(text) && (isFar || at + 1 === line)) + 1;
   if (bare > 0) return { kind: "broken", reason: 'a template action starts with "${{", not with "{{"', line: bare };
-  return { kind: "broken", reason, line };
+  return { kind: "broken", reason: reason + lookalikeHint(text, line || undefined), line };
 }
 
 /** The booleans of YAML 1.1, which upstream accepts. */

@@ -1,6 +1,6 @@
 import type { Context } from "hono";
 import { Buffer } from "node:buffer";
-import { decodeText, TextEncodingError, yieldToEventLoop } from "../../../base/mod.ts";
+import { decodeText, lookalikeHint, TextEncodingError, yieldToEventLoop } from "../../../base/mod.ts";
 import { BODY_BYTES_MAX, LONG_BODY_BYTES_MAX } from "../../../model/resources/mod.ts";
 import { readChunks, readSmallBody, SMALL_BODY_BYTES_MAX } from "../../http/mod.ts";
 import { ApiError } from "../response/api_error.ts";
@@ -53,7 +53,7 @@ async function jsonOf(c: Context, bytesMax: number): Promise<unknown> {
     parsed("JSON", () => json.add(part));
     if (json.values > BODY_VALUES_MAX) throw TOO_MANY_VALUES;
   }
-  return parsed("JSON", () => json.parse());
+  return parsed("JSON", () => json.parse(), json.text);
 }
 
 async function messagePackOf(c: Context, bytesMax: number, binaryField: string | undefined): Promise<unknown> {
@@ -69,12 +69,12 @@ async function messagePackOf(c: Context, bytesMax: number, binaryField: string |
 
 const TOO_MANY_VALUES = new ApiError(413, "body_too_large", `Request body has more than ${BODY_VALUES_MAX} values`);
 
-function parsed<T>(format: string, parse: () => T): T {
+function parsed<T>(format: string, parse: () => T, text = ""): T {
   try {
     return parse();
   } catch (error) { // Parser errors quote the input, so do not pass them on.
     if (error instanceof TextEncodingError) throw notText(error);
-    throw new ApiError(400, "malformed_body", `Request body is not valid ${format}`);
+    throw new ApiError(400, "malformed_body", `Request body is not valid ${format}${lookalikeHint(text)}`);
   }
 }
 

@@ -46,6 +46,11 @@ export class JsonChunks {
     this.#text += text;
   }
 
+  /** The body so far. */
+  get text(): string {
+    return this.#text;
+  }
+
   /** @throws {Error} if the body is not valid JSON */
   parse(): unknown {
     return JSON.parse(this.#text + this.#decoder.end());
