@@ -43,7 +43,7 @@ export function spacesTable({ spaces }: ServerReport): string {
     name,
     username,
     state,
-    savedAt ? timeCell(savedAt) : "no backup",
+    savedAt ? timeCell(savedAt) : "no snapshot",
     is_recovered ? "already recovered" : is_on_scheduler ? "on a scheduler" : "",
   ]);
   return tableOf([["NAME", "OWNER", "STATE", "SAVED", "NOTE"], ...rows]);

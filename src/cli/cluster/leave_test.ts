@@ -67,7 +67,7 @@ Deno.test("knot cluster leave and forget list a server's spaces, and prompt for 
   ) {
     const script = await removeHost([...args]);
     assert.deepEqual([script.code, script.isRemoved, script.stderr.includes(remedy)], [0, true, true]);
-    assert.match(script.stderr, /knot1 hosts 1 space:.*shop +ana +running +no backup.*2 snapshot repositories/s);
+    assert.match(script.stderr, /knot1 hosts 1 space:.*shop +ana +running +no snapshot.*2 snapshot repositories/s);
     const outcomes = [
       await removeHost([...args], ""),
       await removeHost([...args], "y"),

@@ -149,7 +149,7 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
   }),
   defineTool({
     name: "delete_space",
-    description: "Delete a stopped space. The user can restore its volumes for 7 days.",
+    description: "Delete a stopped space. The user can undelete it with its volumes for 7 days.",
     effect: "destructive",
     reach: "account",
     input: { space },

@@ -27,7 +27,7 @@ export function listCommand(io: Io): Command {
       if (json) return printJson(io, spaces);
       warnOfVolumeLoss(io, ...spaces);
       const rows = spaces.map((space) => {
-        const isOwn = space.user_id === user_id, hasOwner = isOwn || Boolean(space.username);
+        const isOwn = space.user_id === user_id, isNamed = isOwn || Boolean(space.qualified_name ?? space.username);
         const name = isOwn ? space.name : qualifiedNameOf(space);
         return [
           name,
@@ -38,7 +38,7 @@ export function listCommand(io: Io): Command {
           savedCell(space),
           updateCell(space),
           timeCell(space.last_used_at ?? ""),
-          hasOwner ? space.description : `Space "${space.name}" of a deleted user`,
+          isNamed ? space.description : `Space "${space.name}" of a deleted user`,
         ].map(String);
       });
       io.stdout(
@@ -104,7 +104,7 @@ function updateCell({ update_required, update_available }: AnySpace): string {
 
 /** Formats the time of a space's last snapshot. Servers without snapshots omit the field. */
 function savedCell({ last_snapshot_at: savedAt }: AnySpace): string {
-  return savedAt ? timeCell(savedAt) : "no backup";
+  return savedAt ? timeCell(savedAt) : "no snapshot";
 }
 
 /** Formats published ports as `docker ps` does. Servers that run 0.2 report none. */

@@ -46,3 +46,16 @@ Deno.test("a space that no server can run is rejected with its template's name",
   const { stderr } = await fleet.knot("root", "spaces create web --template box");
   assert.match(stderr, /template_id refers to "box", which no server can run now\. A server of its zones needs/);
 });
+
+Deno.test("a deleted owner's space is listed under a name that addresses it", async () => {
+  await using fleet = await fleetFixture();
+  await fleet.addSpaces("ann", { web: "stopped" });
+  await fleet.send("ann", "POST", "/api/spaces/web/share", { shares: ["ben"] });
+  const name = `deleted_${fleet.space("web").user_id.slice(-8)}--web`;
+  await fleet.knot("root", "users delete ann");
+  await fleet.user("ann", {}); // A new user of the same name does not inherit it.
+  assert.match((await fleet.knot("root", "spaces list --all-users")).stdout, new RegExp(`^${name} `, "m"));
+  assert.equal((await fleet.send("ben", "GET", `/api/spaces/${name}`)).body.qualified_name, name);
+  assert.equal((await fleet.send("root", "GET", "/api/spaces/ann--web")).status, 404);
+  assert.equal((await fleet.knot("root", `spaces transfer ${name} root --yes`)).code, 0);
+});

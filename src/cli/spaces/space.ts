@@ -63,9 +63,14 @@ function describeWait({ node_hostname }: SpaceDetails): string {
     : "waiting for the space's server to join the cluster";
 }
 
-/** Returns the name that addresses another user's space: `OWNER--NAME`, or the ID if the owner was deleted. */
+/**
+ * Returns the name that addresses another user's space: `OWNER--NAME`. Without `qualified_name`, which servers before
+ * 0.5 omit, a deleted owner's space has only its ID.
+ */
 export function qualifiedNameOf(
-  { space_id, name, username }: Pick<AnySpace, "space_id" | "name" | "username">,
+  { space_id, name, username, qualified_name }: Pick<AnySpace, "space_id" | "name" | "username"> & {
+    qualified_name?: string;
+  },
 ): string {
-  return username ? `${username}--${name}` : space_id;
+  return qualified_name ?? (username ? `${username}--${name}` : space_id);
 }

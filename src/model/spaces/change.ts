@@ -14,7 +14,7 @@ const AUDIT_VERBS = {
   Create: "Created",
   Update: "Updated",
   Delete: "Deleted",
-  Undelete: "Restored",
+  Undelete: "Undeleted",
   Start: "Started",
   Stop: "Stopped",
   Restart: "Restarted",

@@ -9,6 +9,8 @@ import { type Space, spaceOf } from "./space.ts";
 
 type LookupDeps = Pick<QuotaDeps, "node" | "owned"> & { readonly shareIndex: ShareIndex };
 
+const DELETED_OWNER_PREFIX = "deleted_";
+
 /** Lists the spaces that the caller may view, optionally those of one user. */
 export function listVisible(deps: LookupDeps, principal: Principal, userId?: string): Space[] {
   return candidatesOf(deps, principal, userId)
@@ -34,6 +36,20 @@ export function findVisible(deps: LookupDeps, principal: Principal, idOrName: st
   return space !== undefined && isVisible(node, principal, space) ? space : undefined;
 }
 
+/**
+ * Returns the name by which other users address a space: `OWNER--NAME`. The username of a deleted owner can be reused,
+ * so the end of their ID stands in for it, as in `deleted_5f3a9c01--web`. No username has an underscore.
+ */
+export function qualifiedName(node: Pick<Node, "get">, { user_id, name }: Pick<Space, "user_id" | "name">): string {
+  return `${node.get("user", user_id)?.fields.username ?? DELETED_OWNER_PREFIX + user_id.slice(-8)}--${name}`;
+}
+
+/** Finds a deleted owner's space by its {@link qualifiedName}. No index has such names, so it searches `candidates`. */
+export function findOwnerless(node: Node, name: string, candidates: () => readonly Space[]): Space | undefined {
+  if (!name.startsWith(DELETED_OWNER_PREFIX)) return undefined;
+  return candidates().find((space) => qualifiedName(node, space).toLowerCase() === name.toLowerCase());
+}
+
 /** Finds a user by ID, username or email. */
 export function findUser(node: Node, name: string): RecordView | undefined {
   return node.get("user", name) ?? node.findByName("user", "username", name) ?? node.findByName("user", "email", name);
@@ -51,7 +67,8 @@ function findShared(deps: LookupDeps, principal: Principal, name: string): Space
   const [, ownerName, spaceName] = /^(.+)--(.+)$/.exec(name) ?? [];
   if (ownerName !== undefined) {
     const owner = node.findByName("user", "username", ownerName);
-    const record = owner && node.findByName("space", "name", spaceName, owner.id);
+    if (owner === undefined) return findOwnerless(node, name, () => candidatesOf(deps, principal, undefined));
+    const record = node.findByName("space", "name", spaceName, owner.id);
     return record && spaceOf(node, record);
   }
   const matches = listVisible(deps, principal, principal.userId)

@@ -79,3 +79,4 @@ export { type PrebuildState, rejectIfPrebuild } from "./prebuild_state.ts";
 export * from "./prebuild_report.ts";
 export * from "./prebuilds.ts";
 export { hostsSupportingVolumes, whyVolumesUnsupported } from "./volume_support.ts";
+export { findOwnerless, qualifiedName } from "./lookup.ts";

@@ -1,6 +1,6 @@
-import { findSpace } from "../../model/spaces/mod.ts";
+import { findSpace, qualifiedName } from "../../model/spaces/mod.ts";
 import { authenticate, type SshLibrary, type SshTransport } from "../ssh_protocol/mod.ts";
-import { findLogins, type Login, type LoginDeps, qualifiedName } from "./login.ts";
+import { findLogins, type Login, type LoginDeps } from "./login.ts";
 
 /** A client that has proved its key, and waits for the response. */
 export interface ProvenLogin extends Login {

@@ -1,7 +1,14 @@
 /** Decides which user and space an SSH key stands for. A key alone identifies nobody: two accounts may hold it. */
 import type { Accounts, Principal } from "../../model/accounts/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { authorize, isSharedWith, type ShareIndex, type Space, spaceOf } from "../../model/spaces/mod.ts";
+import {
+  authorize,
+  findOwnerless,
+  isSharedWith,
+  type ShareIndex,
+  type Space,
+  spaceOf,
+} from "../../model/spaces/mod.ts";
 
 /** A user and the space that they connect to. */
 export interface Login {
@@ -33,11 +40,6 @@ export function findLogins(deps: LoginDeps, username: string, fingerprint: strin
   });
 }
 
-/** Returns the unambiguous SSH user name of a space. */
-export function qualifiedName(node: Node, space: Space): string {
-  return `${node.get("user", space.user_id)?.fields.username}--${space.name}`;
-}
-
 /** Finds the space named by an ID or `OWNER--SPACE`, regardless of who may access it. */
 function qualifiedSpace(node: Node, name: string): Space | undefined {
   const [, ownerName, spaceName] = /^(.+)--(.+)$/.exec(name) ?? [];
@@ -48,7 +50,8 @@ function qualifiedSpace(node: Node, name: string): Space | undefined {
 
 /** Finds a qualified name, or the spaces of this name that the users own or have a share of. */
 function spacesNamed({ node, shareIndex }: LoginDeps, name: string, users: readonly Principal[]): Space[] {
-  const qualified = qualifiedSpace(node, name);
+  const qualified = qualifiedSpace(node, name) ??
+    findOwnerless(node, name, () => users.flatMap((user) => shareIndex.sharedWith(user)));
   if (qualified) return [qualified];
   const ownerIds = new Set(
     users.flatMap((user) => [user.userId, ...shareIndex.sharedWith(user).map(({ user_id }) => user_id)]),

@@ -3,6 +3,5 @@
  *
  * @module
  */
-export { qualifiedName } from "./login.ts";
 export { SshServer } from "./server.ts";
 export type { RelayClient } from "./relay.ts";

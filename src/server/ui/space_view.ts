@@ -9,6 +9,7 @@ import {
   type DerivedStatus,
   fullDiskWarning,
   isUpdating,
+  qualifiedName,
   type Space,
   type SpaceAction,
   type SpaceStatus,
@@ -88,7 +89,7 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
     return {
       space,
       path: `/spaces/${isOwn && !space.in_conflict && space.name !== RESERVED_NAME ? space.name : space.space_id}`,
-      handle: isOwn ? space.name : `${usernameOf(space.user_id)}--${space.name}`,
+      handle: isOwn ? space.name : qualifiedName(node, space),
       status,
       derived: derive(space),
       server,

@@ -117,7 +117,7 @@ export const template = defineKind({
     allow_node_migration: flagField("May move to another node", { isCompatibilityOnly: true }),
     disable_user_activity: flagField("Do not track user activity", { isCompatibilityOnly: true }),
     disable_snapshots: flagField("Take no snapshots", {
-      hint: "Spaces then have no backup, and can only be forked on their own host.",
+      hint: "Spaces then have no snapshots, and can only be forked on their own host.",
     }),
     require_update: flagField("Require an update before the next start", {
       hint: "Owners of outdated spaces must confirm the update, which discards files outside volumes.",

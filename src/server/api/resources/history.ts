@@ -57,7 +57,7 @@ export function historyRoutes(collection: Collection, deps: ApiDeps) {
     }, async (c) => respond(c, await history.show(c.var.principal, idIn(c), c.req.param("version") ?? ""))),
     route(`POST ${record}/revert`, {
       access,
-      summary: `Restore an earlier version of a ${one}`,
+      summary: `Revert a ${one} to an earlier version`,
       query: WRITE_QUERY,
       body: RevertRequest,
       response: RevertPlan,

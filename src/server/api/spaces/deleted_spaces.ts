@@ -71,7 +71,7 @@ export function deletedSpaceRoutes(
     }),
     route("POST /api/spaces/:id/undelete", {
       access,
-      summary: "Restore a deleted space from its volumes",
+      summary: "Undelete a space from its volumes",
       query: WRITE_QUERY,
       ...SPACE_CREATED,
     }, async (c) => {
