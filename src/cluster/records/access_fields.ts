@@ -40,11 +40,11 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
     spent: "recovery_code_*",
     sets: "roles groups oidc_granted",
     values: `active email oidc_subject oidc_key sso_login_at totp_secret totp_step service_password ssh_private_key
-      imported_password_hash`,
+      imported_password_hash sign_in_link`,
     epochs: "access_epoch ssh_key_epoch ssh_keys_enabled password_hash password_epoch password_reset oidc_epoch",
     // No SSH keys are imported from GitHub, so `github_username` is only a label.
     other: `username ${QUOTAS} quota_groups preferred_shell timezone github_username git_name git_email dotfiles_repo
-      starred last_login_at oidc_email oidc_created`,
+      starred last_login_at oidc_email oidc_created checklist_dismissed`,
   },
   role: { lists: { permissions: PERMISSION_LIST }, other: "name former_ids" },
   group: { other: `name former_ids ${QUOTAS}` },

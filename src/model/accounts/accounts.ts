@@ -20,6 +20,7 @@ import { SshKeys } from "./credentials/ssh_keys.ts";
 import { TokenStore } from "./credentials/token_store.ts";
 import { UserAccess } from "./access/user_access.ts";
 import { SignInAge } from "./sign_in/sign_in_age.ts";
+import { PasswordLinks } from "./sign_in/password_links.ts";
 import { SignInLinks } from "./sign_in/sign_in_links.ts";
 
 /** Authentication and account services. */
@@ -29,6 +30,7 @@ export interface Accounts {
   readonly authenticator: Authenticator;
   readonly signInAge: SignInAge;
   readonly signInLinks: SignInLinks;
+  readonly passwordLinks: PasswordLinks;
   /** Issuer of the OpenID Connect provider; undefined without single sign-on. */
   readonly oidcIssuer: string | undefined;
   readonly setup: Setup;
@@ -151,6 +153,16 @@ export function createAccounts(deps: AccountsDeps): Accounts {
     authenticator,
     signInAge,
     signInLinks: new SignInLinks({ clock, entropy, url }),
+    passwordLinks: new PasswordLinks({
+      node,
+      clock,
+      entropy,
+      audit,
+      access,
+      sessions: store,
+      url,
+      ssoOnly: signIn.ssoOnly,
+    }),
     oidcIssuer: config.oidc?.issuer || undefined,
     setup,
     audit,

@@ -61,3 +61,6 @@ export { isBcryptHash, passwordHashOf } from "./credentials/imported_password.ts
 export { newClusterSecrets } from "./secrets/new_cluster_secrets.ts";
 export { newSecret, secretHash } from "./credentials/secret.ts";
 export { oidcIdentityFields } from "./sign_in/oidc_identity.ts";
+export { PASSWORD_LINK_PATH } from "./sign_in/password_links.ts";
+export { SignInDeduplicator } from "./sign_in/sign_in_deduplicator.ts";
+export { DEVELOPER } from "./sign_in/setup_service.ts";

@@ -15,7 +15,7 @@ import type { SetupTokenFile } from "./setup_token_file.ts";
 import { FirstUser } from "./first_user.ts";
 
 /** An editable starter role with the permissions needed to use spaces. */
-const DEVELOPER = {
+export const DEVELOPER = {
   name: "Developer",
   permissions: [
     Permission.UseSpaces,

@@ -11,13 +11,13 @@ const CACHE_ENTRIES_MAX = 1_000;
  * Deduplicates double-submitted sign-in forms. The browser shows the last response, but a one-time code works once and
  * a new secret is shown once, so both submissions must get the first result.
  */
-export class SignInDeduplicator {
-  readonly #outcomes = new Map<string, { readonly outcome: Promise<SignInOutcome>; readonly atMs: number }>();
+export class SignInDeduplicator<Outcome extends { readonly kind: string } = SignInOutcome> {
+  readonly #outcomes = new Map<string, { readonly outcome: Promise<Outcome>; readonly atMs: number }>();
 
   constructor(private readonly clock: Clock) {}
 
   /** Runs `signIn`, or returns the cached result for the same `input`. Failures are not cached. */
-  async once(input: object, signIn: () => Promise<SignInOutcome>): Promise<SignInOutcome> {
+  async once(input: object, signIn: () => Promise<Outcome>): Promise<Outcome> {
     const atMs = this.clock.monotonicMs();
     for (const [key, { atMs: createdMs }] of this.#outcomes) {
       if (atMs - createdMs < CACHE_TTL_MS && this.#outcomes.size < CACHE_ENTRIES_MAX) break;

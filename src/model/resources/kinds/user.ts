@@ -114,9 +114,10 @@ export const user = defineKind({
       rule: password,
       isSecret: true,
       isPrompted: true,
-      isRequired: true,
       ignoresEmpty: true,
     }),
+    /** Replaces `password` for a user who gets a sign-in link or uses single sign-on. */
+    no_password: flagField("Create without a password", { only: "create" }),
     current_password: textField("Current password", {
       rule: z.string().max(PASSWORD_CHARACTERS_MAX),
       isSecret: true,

@@ -38,6 +38,9 @@ const OWN_FIELDS = new Set([
 
 const SEALED = ["service_password", "ssh_private_key"] as const;
 
+/** No password matches an empty hash. The register is still written, because sessions are bound to its timestamp. */
+const WITHOUT_PASSWORD = { kind: "hashed", fields: { password_hash: "" } } as const;
+
 const NOT_YOUR_KEY = { kind: "forbidden", reason: "Only its owner can set an SSH private key" } as const;
 const NOT_YOURSELF = { kind: "forbidden", reason: "You cannot delete yourself" } as const;
 const OUTRANKED = { kind: "forbidden", reason: "You cannot assign a role that has a permission you lack" } as const;
@@ -49,6 +52,7 @@ type UserInput = {
   timezone: string;
   oidc_subject: string;
   password: string;
+  no_password: boolean;
   current_password: string;
   service_password: string;
   ssh_private_key: string;
@@ -112,6 +116,10 @@ export function userRules(
       if (!principal.can(Permission.ManageUsers) && foreign.length > 0) {
         return { kind: "forbidden", reason: `Changing ${foreign.join(", ")} requires the Manage Users permission` };
       }
+      if (task === "create" && (given.password === undefined) !== (given.no_password === true)) {
+        const problem = given.no_password ? "cannot be combined with no_password" : "is required";
+        return { kind: "invalid", fields: { password: problem } };
+      }
       const unlinkable = given.oidc_subject ? linkProblem(given.oidc_subject) : undefined;
       if (unlinkable !== undefined) return { kind: "invalid", fields: { oidc_subject: unlinkable } };
       const unsupported = checkSetupSupport(node, given.dotfiles_repo);
@@ -125,9 +133,16 @@ export function userRules(
     store: (change) =>
       rejectOnSecretError(async (): Promise<Stored | Rejection> => {
         const { principal, record, given } = change;
-        const { password, current_password = "", service_password: _service, ssh_private_key: _key, ...open } = given;
+        const {
+          password,
+          no_password: _none,
+          current_password = "",
+          service_password: _service,
+          ssh_private_key: _key,
+          ...open
+        } = given;
         if (record === undefined) {
-          const prepared = await access.newPassword(password ?? "");
+          const prepared = password === undefined ? WITHOUT_PASSWORD : await access.newPassword(password);
           if (prepared.kind !== "hashed") return prepared;
           const secrets = { ...prepared.fields, ...servicePasswordField(sealer, entropy) };
           return { values: { ...open, timezone: open.timezone || timezone, ...secrets } };
@@ -158,7 +173,7 @@ export function userRules(
     },
     matchesRequest: async (record, input) =>
       // Do not act as an oracle for a password that has since changed.
-      !isUnchangedSinceCreation(record, "password_hash") ||
+      !isUnchangedSinceCreation(record, "password_hash") || Object(input).no_password === true ||
       await access.hasPassword(record, String(Object(input).password)),
   } satisfies Rules<UserInput, UserInput>;
 }

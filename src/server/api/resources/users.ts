@@ -5,6 +5,7 @@ import { Permission } from "../../../model/accounts/mod.ts";
 import type { User } from "../../../model/resources/mod.ts";
 import { respondUpdated } from "../response/respond.ts";
 import { ApiError } from "../response/api_error.ts";
+import { rejectionError } from "../response/rejection_error.ts";
 import { readBody } from "../request/body.ts";
 import { type CollectionRouteDeps, collectionRoutes } from "./collection_routes.ts";
 import { createAuthMiddleware } from "../auth/auth_middleware.ts";
@@ -63,8 +64,9 @@ const ResetRequest = z.object({ current_password: z.string().optional().catch(un
 /** Routes under `/api/users`. */
 export function userRoutes(shared: CollectionRouteDeps) {
   const { deps } = shared;
-  const { accounts: { access }, resources: { users } } = deps;
-  const own = createAuthMiddleware(deps, Permission.ManageUsers).selfOrPermit(Permission.ManageUsers);
+  const { accounts: { access, passwordLinks }, resources: { users } } = deps;
+  const auth = createAuthMiddleware(deps, Permission.ManageUsers);
+  const own = auth.selfOrPermit(Permission.ManageUsers);
   const named = (c: Context<SignedIn>): User => {
     const user = users.get(c.var.principal, c.req.param("id") ?? "");
     if (!user) throw new ApiError(404, "not_found", "No user found with this ID or name");
@@ -102,6 +104,15 @@ export function userRoutes(shared: CollectionRouteDeps) {
     }, async (c) => {
       const { current_password } = ResetRequest.parse(await readBody(c));
       return respondUpdated(c, await access.resetTotp(c.var.principal, named(c).id, current_password), "user");
+    }),
+    route("POST /api/users/:id/sign-in-link", {
+      access: auth.permit(Permission.ManageUsers),
+      summary: "Create a single-use link with which a user chooses a password",
+      response: z.object({ url: z.string(), expires_at: z.string() }),
+    }, async (c) => {
+      const link = await passwordLinks.create(c.var.principal, named(c).id);
+      if (link.kind !== "created") throw rejectionError(link, "user");
+      return { url: link.url, expires_at: formatRfc3339(link.expiresAtMs) };
     }),
     route("GET /api/users/:id/quota", {
       access: own,
