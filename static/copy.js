@@ -11,6 +11,7 @@ addEventListener("click", async ({ target }) => {
   const isCopied = await navigator.clipboard?.writeText(source.textContent).then(() => true, () => false) ??
     document.execCommand("copy");
   if (!isCopied) return;
-  document.querySelector("#news").textContent = button.textContent = "Copied";
+  button.textContent = "Copied";
+  document.querySelector("#news")?.replaceChildren("Copied");
   setTimeout(() => button.textContent = "Copy", CONFIRMATION_MS);
 });

@@ -1,7 +1,7 @@
 import { Hono } from "hono";
 import product from "../../deno.json" with { type: "json" };
 import { apiRoutes } from "../server/api/mod.ts";
-import { type ErrorCode, logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
+import { buildInfo, type ErrorCode, logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
 import type { BackupSchedule } from "../ops/backup/mod.ts";
 import type { CertificateFiles } from "../ops/certificates/mod.ts";
 import { type KnotConfig, parseHostPort } from "../config/mod.ts";
@@ -55,7 +55,8 @@ export function serveRoutes(
   const sso = server.oidc.issuer === ""
     ? undefined
     : stack.use(new SingleSignOn({ ...ssoDeps, caCerts: readCaCerts(config) }));
-  const ui = uiRoutes({ ...common, webProxy, sso, log: logger("ui") });
+  const cli = { executable: buildInfo().executable };
+  const ui = uiRoutes({ ...common, webProxy, sso, cli, log: logger("ui") });
   stack.defer(() => ui.close());
   web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app), webProxy);
   return { sso };

@@ -61,6 +61,7 @@ async function tryForm(
         assert.equal(unsafe, 0, "browsers truncate pasted text there, and change numbers on scroll");
         const typed = form.typed?.(sender.name) ?? {};
         await fill(page, typed);
+        if (form.ticked !== undefined) await page.getByLabel(form.ticked).check();
         await body({ form, sender, page, address, typed });
       },
     });

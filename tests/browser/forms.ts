@@ -20,6 +20,8 @@ export interface FilledForm {
   open(sender: Sender): Promise<string>;
   /** Input values by field ID. */
   typed?(name: string): Readonly<Record<string, string>>;
+  /** The label of a choice to select. */
+  readonly ticked?: string;
   readonly button: string;
   /** The success message. */
   readonly done: RegExp;
@@ -174,7 +176,7 @@ const [newSpace, ...oldSpaces] = formsOf({
   update: ({ spaces }, id, input) => spaces.service.update(OPERATOR, id, input),
 });
 
-const account = () => Promise.resolve("/account");
+const account = (section: string) => () => Promise.resolve(`/account${section}`);
 
 /** Creates another user with two sessions and two tokens, and returns their page. */
 async function otherUser({ server, name }: Sender): Promise<string> {
@@ -207,7 +209,7 @@ export const FORMS: readonly FilledForm[] = [
   },
   {
     title: "profile",
-    open: account,
+    open: account(""),
     typed: () => ({ github_username: "octocat" }),
     button: "Save profile",
     done: /Saved your profile/,
@@ -216,15 +218,16 @@ export const FORMS: readonly FilledForm[] = [
   },
   {
     title: "new password",
-    open: account,
+    open: account("/security"),
     typed: () => ({ current_password: PASSWORD, password: "battery staple", password_again: "battery staple" }),
     button: "Change password",
     done: /Changed your password/,
   },
   {
     title: "new token",
-    open: account,
+    open: account("/tokens"),
     typed: (name) => ({ name: `token of ${name}` }),
+    ticked: "Full access",
     button: "Create token",
     done: /Created token “token of/,
     recordKind: "api_token",
@@ -244,7 +247,7 @@ export const FORMS: readonly FilledForm[] = [
     async open({ server, name }) {
       await server.signIn(name);
       await server.signIn(name);
-      return "/account";
+      return "/account/sessions";
     },
     button: `Revoke session of test from ${CALLER.ip}`,
     done: /Revoked the session/,

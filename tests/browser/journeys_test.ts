@@ -131,6 +131,7 @@ async function travel(page: Page, name: string, input: InputMethod, arrived = as
     await follow(input.press(`Delete ${singular}`), `Deleted ${singular} “`);
   }
   await follow(input.open(/my account/), "My account");
+  await follow(input.open(/Password and sign-in/), "Changing your password");
   await input.type("current_password", PASSWORD);
   await input.type("password", NEW_PASSWORD);
   await input.type("password_again", NEW_PASSWORD);

@@ -79,7 +79,7 @@ Deno.test("single sign-on against a real provider", async (t) => {
         await visitor.waitForURL(visitor === page ? `${second.url}/` : `${second.url}/auth/link`);
       }
       assert.match(await unlinked.getByRole("alert").innerText(), /link was used/);
-      await page.goto(`${second.url}/account`);
+      await page.goto(`${second.url}/account/security`);
       assert.deepEqual(await accessibilityProblems(page), []);
       await page.fill("#sso-password", ADMIN.password);
       await page.getByRole("button", { name: "Link SSO" }).click();

@@ -57,7 +57,7 @@ Deno.test("deletion, password change and token creation tolerate duplicate submi
   for (const response of [...await Promise.all([send(), send()]), await send()]) {
     assert.equal(response.headers.get("Location"), "/groups");
   }
-  const token = { name: "backup", request: "a key" };
+  const token = { name: "backup", access: "full", request: "a key" };
   const create = async () => await (await root.post("/account/tokens", token)).text();
   const shown = [await create(), await create()];
   const bearer = /knot_[\w-]+/.exec(shown[1])![0];
@@ -66,7 +66,7 @@ Deno.test("deletion, password change and token creation tolerate duplicate submi
     "the one that is seen works",
   );
   assert.deepEqual(shown.map((html) => /shown earlier is no longer valid/.test(html)), [false, true]);
-  assert.equal((await (await root.get("/account")).text()).match(/Delete token backup/g)?.length, 1);
+  assert.equal((await (await root.get("/account/tokens")).text()).match(/Delete token backup/g)?.length, 1);
   const password = { current_password: "correct horse", password: "battery staple", password_again: "battery staple" };
   for (let click = 0; click < 2; click++) assert.equal((await root.post("/account/password", password)).status, 303);
 });

@@ -37,6 +37,9 @@ import type { SignedIn, Site, UiDeps } from "./site.ts";
 import { spaceRoutes } from "./space_routes.ts";
 import { createSpaceProbes } from "./space_probes.ts";
 import { permit, signedIn } from "./auth_middleware.ts";
+import { cliDownloadRoutes } from "./cli_downloads.ts";
+import { installCliPage } from "./pages/install_cli.tsx";
+import { newLinkPage, passwordLinkRoutes } from "./pages/password_link.tsx";
 import { ssoRoutes } from "./pages/sso.tsx";
 
 /** The web UI's routes and lifecycle. */
@@ -73,6 +76,8 @@ export function uiRoutes(parts: UiDeps): Ui {
   app.route("/setup", setupRoutes(site));
   app.route("/", signInRoutes(site));
   app.route("/", ssoRoutes(site));
+  app.route("/", passwordLinkRoutes(site));
+  app.route("/cli/download", cliDownloadRoutes(site));
   app.route("/", pagesBehindSignIn(site, events));
   app.all("*", (c) => notFoundPage(c, site));
   app.onError((error, c) => {
@@ -92,6 +97,7 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
   const guard = signedIn(site);
   app.get("/", guard, (c) => dashboardPage(c, site));
   app.get("/search", guard, (c) => searchPage(c, site));
+  app.get("/cli", guard, (c) => installCliPage(c, site));
   app.get(AUTHORIZE_PATH, guard, (c) => portSignInPage(c, site));
   // The address of the browser editor in upstream knot.
   app.get(
@@ -104,7 +110,11 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
   app.route("/volumes", unusedVolumeRoutes(site));
   app.use("/account/*", guard);
   app.route("/account", accountRoutes(site));
-  app.get("/api-tokens/create/:name", guard, (c) => newTokenPage(c, site, { input: { name: c.req.param("name") } }));
+  app.get(
+    "/api-tokens/create/:name",
+    guard,
+    (c) => newTokenPage(c, site, { input: { name: c.req.param("name"), access: "full" } }),
+  );
   const { users, groups, templates, variables, roles, all } = site.resources;
   const pages = new Map<unknown, Hono<SignedIn>>([
     [users, recordPages(site, users, userPages(site))],
@@ -121,6 +131,11 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
     else setFlash(c, rejectionText(outcome, "user"), { problem: true });
     return c.redirect(`/users/${encodeURIComponent(id)}/edit`, 303);
   });
+  app.post(
+    "/users/:id/sign-in-link",
+    permit(site, Permission.ManageUsers),
+    (c) => newLinkPage(c, site, c.req.param("id")),
+  );
   app.use("/users/:id/:part{sessions|tokens}/*", permit(site, Permission.ManageUsers));
   app.route("/users", accessRoutes(site));
   app.post("/templates/starter", guard, permit(site, Permission.ManageTemplates), (c) => addStarterTemplate(c, site));

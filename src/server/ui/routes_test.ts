@@ -41,7 +41,7 @@ Deno.test("a form in flight has no effect once its user loses access", async () 
     const writer = writable.getWriter();
     await writer.write(new TextEncoder().encode("name="));
     await fixture.resources.users.update(OPERATOR, "boss", change);
-    await writer.write(new TextEncoder().encode("late"));
+    await writer.write(new TextEncoder().encode("late&access=full"));
     await writer.close();
     assert.equal((await response).status, 403, path);
     await fixture.resources.users.update(OPERATOR, "boss", { active: true });

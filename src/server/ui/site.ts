@@ -6,6 +6,7 @@ import type { Node } from "../../cluster/node/mod.ts";
 import type { WebProxy } from "../proxy/mod.ts";
 import type { Resources } from "../../model/resources/mod.ts";
 import type { Assets } from "./assets.ts";
+import type { CliSources } from "./cli_downloads.ts";
 import type { PeerViewWatch } from "./peer_view_watch.ts";
 import type { SpaceProbes } from "./space_probes.ts";
 import type { SingleSignOn } from "../../model/sso/mod.ts";
@@ -28,6 +29,7 @@ export interface UiDeps {
   readonly url: string;
   /** Absent unless single sign-on is configured. */
   readonly sso?: SingleSignOn;
+  readonly cli?: CliSources;
   readonly clock: Clock;
   readonly log: Logger;
 }

@@ -82,6 +82,7 @@ export async function uiFixture(
     accounts: fixture.accounts,
     resources: fixture.resources,
     spaces,
+    cli: { executable: Deno.execPath() },
     version: "1.2.3",
     zone: "au",
     url,

@@ -6,22 +6,25 @@ import { contested } from "../contested.ts";
 import { setFlash } from "../flash.ts";
 import { applyBase, encodeBase, type FormBody, type Input, readForm } from "../form_body.ts";
 import { type Errors, ErrorSummary, NewPasswordFields, TextField } from "../parts/fields.tsx";
-import { page, PageTitle } from "../parts/layout.tsx";
 import { RecoveryCodes } from "../parts/recovery_codes.tsx";
 import { WithheldNotice } from "../parts/withheld_grants.tsx";
 import { type FormErrors, formErrorsOf } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf } from "../values.ts";
-import { GitKeyCard, gitKeyRoutes } from "./account_git_key.tsx";
-import { ServicePasswordCard, servicePasswordRoutes } from "./account_service_password.tsx";
+import { gitKeyRoutes } from "./account_git_key.tsx";
+import { servicePasswordRoutes } from "./account_service_password.tsx";
 import { endSession, SessionsCard } from "./account_sessions.tsx";
-import { SshKeysCard } from "./account_ssh_keys.tsx";
-import { tokenRoutes, TokensCard } from "./account_tokens.tsx";
+import { sshKeyRoutes } from "./account_ssh_keys.tsx";
+import { tokenRoutes } from "./account_tokens.tsx";
+import { accountSectionPage } from "./account_layout.tsx";
+import { dismissChecklist } from "../parts/getting_started.tsx";
 import { notFoundPage } from "./not_found.tsx";
 import { PREFERENCES, Preferences, readPreferences, USER_LABELS, userInput } from "./user_form.tsx";
 import { authorizeCliRoutes } from "./authorize_cli.tsx";
 import { beginLinking } from "./sso.tsx";
 import { gitCredentialPages } from "./account_git_credentials.tsx";
+
+const SECURITY_PATH = "/account/security";
 
 const PASSWORD_LABELS = {
   current_password: "Current password",
@@ -32,7 +35,7 @@ const PASSWORD_LABELS = {
 /** A submitted form's state, displayed instead of the stored values. */
 interface Attempt {
   readonly form: "profile" | "password" | "codes" | "sso";
-  readonly formErrors: FormErrors;
+  readonly formErrors?: FormErrors;
   readonly values?: Input;
   readonly base?: string;
 }
@@ -41,13 +44,11 @@ interface Attempt {
 export function accountRoutes(site: Site): Hono<SignedIn> {
   const { users } = site.resources;
   const routes = new Hono<SignedIn>();
-  routes.get("/", (c) => accountPage(c, site));
+  routes.get("/", (c) => accountPage(c, site, { form: "profile" }));
+  routes.get("/security", (c) => accountPage(c, site, { form: "password" }));
   // Handle GET requests to the URL of a rejected form.
-  routes.on(
-    "GET",
-    ["/profile", "/password", "/codes", "/recovery-codes", "/tokens", "/sso"],
-    (c) => c.redirect("/account", 303),
-  );
+  routes.get("/profile", (c) => c.redirect("/account", 303));
+  routes.on("GET", ["/password", "/codes", "/recovery-codes", "/sso"], (c) => c.redirect(SECURITY_PATH, 303));
   routes.post("/profile", async (c) => {
     const form = await readForm(c, { bytesMax: users.kind.bodyBytesMax });
     const sent = { email: form.line("email"), ...readPreferences(form) };
@@ -66,7 +67,7 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
     }
     const input = { ...changes, current_password: form.text("current_password") };
     const outcome = await users.update(principal, principal.userId, input, { read });
-    if (outcome.kind === "updated") return done(c, "Saved your profile.");
+    if (outcome.kind === "updated") return done(c, "/account", "Saved your profile.");
     const user = users.get(principal, principal.userId);
     if (outcome.kind === "contested" && user !== undefined) {
       const now = userInput(user);
@@ -85,20 +86,24 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
   routes.post("/password", async (c) => {
     const form = await readForm(c);
     const outcome = await changePassword(site, c.var.principal, form);
-    if (outcome.kind === "updated") return done(c, "Changed your password and signed out your other sessions.");
+    if (outcome.kind === "updated") {
+      return done(c, SECURITY_PATH, "Changed your password and signed out your other sessions.");
+    }
     return accountPage(c, site, { form: "password", formErrors: formErrorsOf(outcome, "user") });
   });
   routes.post("/codes", async (c) => {
     const form = await readForm(c);
     const { principal } = c.var;
     const outcome = await site.accounts.access.resetTotp(principal, principal.userId, form.text("current_password"));
-    if (outcome.kind === "updated") return done(c, "You will set up a new authenticator at your next sign-in.");
+    if (outcome.kind === "updated") {
+      return done(c, SECURITY_PATH, "You will set up a new authenticator at your next sign-in.");
+    }
     return accountPage(c, site, { form: "codes", formErrors: formErrorsOf(outcome, "user") });
   });
   routes.post("/recovery-codes", async (c) => {
     const form = await readForm(c);
     const outcome = await site.accounts.access.recoveryCodes(c.var.principal, form.text("current_password"));
-    if (outcome.kind === "codes") return accountPage(c, site, undefined, outcome.codes);
+    if (outcome.kind === "codes") return accountPage(c, site, { form: "codes" }, outcome.codes);
     return accountPage(c, site, { form: "codes", formErrors: formErrorsOf(outcome, "user") });
   });
   routes.post("/sso", (c) => linkAccount(c, site));
@@ -107,7 +112,14 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
   routes.route("/git-key", gitKeyRoutes(site));
   routes.route("/service-password", servicePasswordRoutes(site));
   routes.route("/tokens", tokenRoutes(site));
-  routes.post("/sessions/:session/delete", (c) => endSession(c, site, "/account"));
+  routes.route("/ssh-keys", sshKeyRoutes(site));
+  routes.get("/sessions", (c) => {
+    const path = "/account/sessions", sessions = site.accounts.sessions.list(c.var.principal);
+    const content = <SessionsCard sessions={sessions} nowMs={site.clock.wallMs()} path={path} />;
+    return accountSectionPage(c, site, { path, scripts: ["moments.js"] }, content);
+  });
+  routes.post("/sessions/:session/delete", (c) => endSession(c, site, "/account/sessions"));
+  routes.post("/checklist/dismiss", (c) => dismissChecklist(c, site));
   return routes;
 }
 
@@ -140,57 +152,45 @@ function invalid(fields: Readonly<Record<string, string>>): Rejection {
   return { kind: "invalid", fields };
 }
 
-function done(c: Context, text: string): Response {
+function done(c: Context, path: string, text: string): Response {
   setFlash(c, text);
-  return c.redirect("/account", 303);
+  return c.redirect(path, 303);
 }
 
+/** Renders the section Profile, or the section Password and sign-in for any other `form`. */
 function accountPage(
   c: Context<SignedIn>,
   site: Site,
-  attempt?: Attempt,
+  attempt: Attempt,
   recoveryCodes?: readonly string[],
 ): Response | Promise<Response> {
   const { principal } = c.var;
   const user = site.resources.users.get(principal, principal.userId);
   if (user === undefined) return notFoundPage(c, site, "Your account has been deleted.");
   const hasPassword = passwordHashOf(site.node.get("user", user.id)!) !== "";
-  const head = {
-    title: "My account",
-    active: "/account",
-    status: attempt?.formErrors.status,
-    scripts: ["moments.js", "form.js"],
-  };
+  const head = { status: attempt.formErrors?.status, scripts: ["form.js"] };
+  const attemptAt = (form: Attempt["form"]) => attempt.form === form ? attempt : undefined;
+  if (attempt.form === "profile") {
+    const content = (
+      <>
+        <WithheldNotice grants={user.withheld_grants} />
+        <ProfileCard user={user} hasPassword={hasPassword} attempt={attempt} />
+      </>
+    );
+    return accountSectionPage(c, site, { ...head, path: "/account" }, content);
+  }
   const content = (
     <>
-      <PageTitle title="My account" />
-      <WithheldNotice grants={user.withheld_grants} />
-      <div class="stack">
-        <ProfileCard
-          user={user}
-          hasPassword={hasPassword}
-          attempt={attempt?.form === "profile" ? attempt : undefined}
-        />
-        {hasPassword && <PasswordCard user={user} attempt={attempt?.form === "password" ? attempt : undefined} />}
-        {site.sso && (
-          <SsoCard provider={site.sso.name} user={user} attempt={attempt?.form === "sso" ? attempt : undefined} />
-        )}
-        {user.has_totp && site.accounts.signIn.usesTotp
-          ? <CodesCard attempt={attempt?.form === "codes" ? attempt : undefined} codes={recoveryCodes} />
-          : null}
-        <SshKeysCard keys={site.accounts.sshKeys.list(user.id)} />
-        <GitKeyCard />
-        <ServicePasswordCard />
-        <TokensCard tokens={site.resources.tokens.owned(principal)} nowMs={site.node.agreedWallMs()} />
-        <SessionsCard
-          sessions={site.accounts.sessions.list(principal)}
-          nowMs={site.clock.wallMs()}
-          path="/account/sessions"
-        />
-      </div>
+      {hasPassword
+        ? <PasswordCard user={user} attempt={attemptAt("password")} />
+        : <p class="card">Your account has no password.</p>}
+      {site.sso && <SsoCard provider={site.sso.name} user={user} attempt={attemptAt("sso")} />}
+      {user.has_totp && site.accounts.signIn.usesTotp && (
+        <CodesCard attempt={attemptAt("codes")} codes={recoveryCodes} />
+      )}
     </>
   );
-  return page(c, site, head, content);
+  return accountSectionPage(c, site, { ...head, path: SECURITY_PATH }, content);
 }
 
 function ProfileCard({ user, hasPassword, attempt }: { user: User; hasPassword: boolean; attempt?: Attempt }) {
@@ -200,12 +200,12 @@ function ProfileCard({ user, hasPassword, attempt }: { user: User; hasPassword: 
     ...Object.fromEntries(PREFERENCES.map((name) => [name, user[name]])),
   };
   const values = attempt?.values ?? stored;
-  const errors = attempt?.formErrors.errors ?? {};
+  const errors = attempt?.formErrors?.errors ?? {};
   return (
     <form method="post" action="/account/profile" class="card">
       <h2>Profile</h2>
       <ErrorSummary
-        message={attempt?.formErrors.message}
+        message={attempt?.formErrors?.message}
         errors={errors}
         labels={{ ...USER_LABELS, ...PASSWORD_LABELS }}
         ids={{ current_password: "profile-password" }}
@@ -258,7 +258,7 @@ const CurrentPassword: FC<{ id?: string; required?: boolean; hint?: string; erro
 );
 
 function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly string[] }) {
-  const errors = attempt?.formErrors.errors ?? {};
+  const errors = attempt?.formErrors?.errors ?? {};
   return (
     <form method="post" action="/account/recovery-codes" class="card">
       <h2>Two-factor authentication</h2>
@@ -272,7 +272,7 @@ function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly str
         ? <p class="notice warn">You have no recovery codes left. Change your authenticator to get new ones.</p>
         : <RecoveryCodes codes={codes} />}
       <ErrorSummary
-        message={attempt?.formErrors.message}
+        message={attempt?.formErrors?.message}
         errors={errors}
         labels={PASSWORD_LABELS}
         ids={{ current_password: "codes-password" }}
@@ -288,13 +288,13 @@ function CodesCard({ attempt, codes }: { attempt?: Attempt; codes?: readonly str
 }
 
 function PasswordCard({ user, attempt }: { user: User; attempt?: Attempt }) {
-  const errors = attempt?.formErrors.errors ?? {};
+  const errors = attempt?.formErrors?.errors ?? {};
   return (
     <form method="post" action="/account/password" class="card">
       <h2>Password</h2>
       <p class="quiet">Changing your password signs out your other sessions. API tokens remain valid.</p>
       <ErrorSummary
-        message={attempt?.formErrors.message}
+        message={attempt?.formErrors?.message}
         errors={errors}
         labels={PASSWORD_LABELS}
       />
@@ -310,7 +310,7 @@ function PasswordCard({ user, attempt }: { user: User; attempt?: Attempt }) {
 }
 
 function SsoCard({ provider, user, attempt }: { provider: string; user: User; attempt?: Attempt }) {
-  const errors = attempt?.formErrors.errors ?? {};
+  const errors = attempt?.formErrors?.errors ?? {};
   return (
     <form method="post" action="/account/sso" class="card">
       <h2>Single sign-on</h2>
@@ -324,7 +324,7 @@ function SsoCard({ provider, user, attempt }: { provider: string; user: User; at
           <>
             <p class="quiet">Link this account to sign in with {provider}.</p>
             <ErrorSummary
-              message={attempt?.formErrors.message}
+              message={attempt?.formErrors?.message}
               errors={errors}
               labels={PASSWORD_LABELS}
               ids={{ current_password: "sso-password" }}

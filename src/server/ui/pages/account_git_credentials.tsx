@@ -5,11 +5,10 @@ import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
 import { CheckField, ErrorSummary, TextField } from "../parts/fields.tsx";
-import { page, PageTitle } from "../parts/layout.tsx";
 import type { SignedIn, Site } from "../site.ts";
+import { accountSectionPage } from "./account_layout.tsx";
 
 const PATH = "/account/git-credentials";
-const TITLE = "Git credentials";
 
 /** Builds the page that lists, stores and removes the caller's HTTPS Git credentials. */
 export function gitCredentialPages(site: Site): Hono<SignedIn> {
@@ -42,60 +41,58 @@ function credentialsPage(
   const credentials = site.resources.gitCredentials.list(c.var.principal.userId), errors = formErrors?.errors ?? {};
   const content = (
     <>
-      <PageTitle title={TITLE} up={{ label: "My account", path: "/account" }} />
       <ErrorSummary message={formErrors?.message} errors={errors} labels={{ token: "Access token" }} />
-      <div class="stack">
-        <div class="card">
-          <p>
-            Git uses these tokens for private HTTPS repositories, and sends each only to its host. Anyone who can run
-            commands in a space can read the tokens that the space receives.
-          </p>
-          {credentials.length === 0 && <p class="quiet">You have no Git credentials yet.</p>}
-          {credentials.map((credential) => <CredentialRow {...credential} />)}
-        </div>
-        <form class="card" method="post" action={PATH}>
-          <h2>Add or replace a credential</h2>
-          <div class="fields">
-            <TextField
-              name="host"
-              label="Host"
-              value={draft.host}
-              required
-              errors={errors}
-              hint="For example github.com."
-            />
-            <TextField
-              name="username"
-              label="Username"
-              value={draft.username}
-              autocomplete="off"
-              errors={errors}
-              hint="Only if the host requires a specific one."
-            />
-          </div>
-          <TextField
-            name="token"
-            label="Access token"
-            type="password"
-            required
-            autocomplete="new-password"
-            errors={errors}
-          />
-          <CheckField
-            name="all_spaces"
-            label="Offer in all my spaces"
-            checked={draft.all_spaces}
-            errors={errors}
-            hint="By default, only spaces whose repository or dotfiles are on this host receive the token."
-          />
-          <div class="row">
-            <button class="button primary" type="submit">Save credential</button>
-          </div>
-        </form>
+      <div class="card">
+        <h2>Git credentials</h2>
+        <p>
+          Git uses these tokens for private HTTPS repositories, and sends each only to its host. Anyone who can run
+          commands in a space can read the tokens that the space receives.
+        </p>
+        {credentials.length === 0 && <p class="quiet">You have no Git credentials yet.</p>}
+        {credentials.map((credential) => <CredentialRow {...credential} />)}
       </div>
+      <form class="card" method="post" action={PATH}>
+        <h2>Add or replace a credential</h2>
+        <div class="fields">
+          <TextField
+            name="host"
+            label="Host"
+            value={draft.host}
+            required
+            errors={errors}
+            hint="For example github.com."
+          />
+          <TextField
+            name="username"
+            label="Username"
+            value={draft.username}
+            autocomplete="off"
+            errors={errors}
+            hint="Only if the host requires a specific one."
+          />
+        </div>
+        <TextField
+          name="token"
+          label="Access token"
+          type="password"
+          required
+          autocomplete="new-password"
+          errors={errors}
+        />
+        <CheckField
+          name="all_spaces"
+          label="Offer in all my spaces"
+          checked={draft.all_spaces}
+          errors={errors}
+          hint="By default, only spaces whose repository or dotfiles are on this host receive the token."
+        />
+        <div class="row">
+          <button class="button primary" type="submit">Save credential</button>
+        </div>
+      </form>
     </>
   );
-  return page(c, site, { title: TITLE, active: "/account", status: formErrors?.status }, content);
+  return accountSectionPage(c, site, { path: PATH, status: formErrors?.status }, content);
 }
 
 const CredentialRow: FC<GitCredentialSummary> = ({ host, username, all_spaces }) => (

@@ -1,26 +1,12 @@
 import { Hono } from "hono";
-import type { FC } from "hono/jsx";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { CommandLine } from "../parts/card.tsx";
-import { page, PageTitle } from "../parts/layout.tsx";
 import { rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
+import { accountSectionPage } from "./account_layout.tsx";
 
 const PATH = "/account/git-key";
-
-/** The account page's links to the Git key and credentials. */
-export const GitKeyCard: FC = () => (
-  <section class="card" aria-labelledby="git-key">
-    <h2 id="git-key">Git access</h2>
-    <p>
-      Your spaces use a generated SSH key for private repositories. <a href={PATH}>Show the public key</a>
-    </p>
-    <p>
-      For HTTPS URLs, store an access token per host. <a href="/account/git-credentials">Manage Git credentials</a>
-    </p>
-  </section>
-);
 
 /** Builds the page that shows and replaces the caller's Git key. */
 export function gitKeyRoutes(site: Site): Hono<SignedIn> {
@@ -30,29 +16,27 @@ export function gitKeyRoutes(site: Site): Hono<SignedIn> {
     const key = await gitKeys.publicKey(c.var.principal.userId);
     const content = (
       <>
-        <PageTitle title="Git key" up={{ label: "My account", path: "/account" }} />
-        <div class="stack">
-          <div class="card">
-            <p>Add this key to your account on the Git server, and use SSH URLs for private repositories.</p>
-            {key.kind === "key"
-              ? <CommandLine command={key.publicKey} />
-              : <p class="notice bad">{rejectionText(key, "user")}</p>}
-          </div>
-          <form class="card" method="post" action={PATH}>
-            <h2>Replace the key</h2>
-            <p>
-              Anyone who can run commands in one of your spaces can read the private key. After replacing it, remove the
-              old key from your Git servers and add the new one.
-            </p>
-            <input type="hidden" name="replaces" value={key.kind === "key" ? key.publicKey : ""} />
-            <div class="row">
-              <button class="button bad" type="submit">Replace key</button>
-            </div>
-          </form>
+        <div class="card">
+          <h2>Git key</h2>
+          <p>Add this key to your account on the Git server, and use SSH URLs for private repositories.</p>
+          {key.kind === "key"
+            ? <CommandLine command={key.publicKey} />
+            : <p class="notice bad">{rejectionText(key, "user")}</p>}
         </div>
+        <form class="card" method="post" action={PATH}>
+          <h2>Replace the key</h2>
+          <p>
+            Anyone who can run commands in one of your spaces can read the private key. After replacing it, remove the
+            old key from your Git servers and add the new one.
+          </p>
+          <input type="hidden" name="replaces" value={key.kind === "key" ? key.publicKey : ""} />
+          <div class="row">
+            <button class="button bad" type="submit">Replace key</button>
+          </div>
+        </form>
       </>
     );
-    return await page(c, site, { title: "Git key", active: "/account", scripts: ["copy.js"] }, content);
+    return await accountSectionPage(c, site, { path: PATH, scripts: ["copy.js"] }, content);
   });
   routes.post("/", async (c) => {
     const replaces = (await readForm(c)).line("replaces"), current = await gitKeys.publicKey(c.var.principal.userId);

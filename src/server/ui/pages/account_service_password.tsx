@@ -1,24 +1,12 @@
 import { Hono } from "hono";
-import type { FC } from "hono/jsx";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { rejectionText } from "../form_errors.ts";
 import { CommandLine } from "../parts/card.tsx";
-import { page, PageTitle } from "../parts/layout.tsx";
 import type { SignedIn, Site } from "../site.ts";
+import { accountSectionPage } from "./account_layout.tsx";
 
 const PATH = "/account/service-password";
-
-/** The account page's link to the service password, which stays off a page that is often on screen. */
-export const ServicePasswordCard: FC = () => (
-  <section class="card" aria-labelledby="service-password">
-    <h2 id="service-password">Service password</h2>
-    <p>
-      Templates can use it to protect databases and other services in your spaces.{" "}
-      <a href={PATH}>Show the service password</a>
-    </p>
-  </section>
-);
 
 /** Builds the page that shows and generates the caller's service password. */
 export function servicePasswordRoutes(site: Site): Hono<SignedIn> {
@@ -29,33 +17,31 @@ export function servicePasswordRoutes(site: Site): Hono<SignedIn> {
     const { service_password: password, secrets_error } = access.secrets(c.var.principal) ?? { service_password: "" };
     const content = (
       <>
-        <PageTitle title="Service password" up={{ label: "My account", path: "/account" }} />
-        <div class="stack">
-          <div class="card">
-            <p>
-              Templates use this password as <code>.user.service_password</code>. It does not sign you in to knot.
-            </p>
-            {password === undefined
-              ? <p class="notice bad" role="alert">{secrets_error}</p>
-              : password === ""
-              ? <p class="notice warn">You have no service password, so templates receive an empty one.</p>
-              : <CommandLine command={password} />}
-          </div>
-          <form class="card" method="post" action={PATH}>
-            <h2>{password === "" ? "Generate a password" : "Replace the password"}</h2>
-            <p>
-              Existing spaces receive the new password with their next update. A database that has stored the old one
-              keeps it until you change it there.
-            </p>
-            <input type="hidden" name="replaces" value={versionOf(c.var.principal.userId)} />
-            <div class="row">
-              <button class={password === "" ? "button primary" : "button bad"} type="submit">Generate password</button>
-            </div>
-          </form>
+        <div class="card">
+          <h2>Service password</h2>
+          <p>
+            Templates use this password as <code>.user.service_password</code>. It does not sign you in to knot.
+          </p>
+          {password === undefined
+            ? <p class="notice bad" role="alert">{secrets_error}</p>
+            : password === ""
+            ? <p class="notice warn">You have no service password, so templates receive an empty one.</p>
+            : <CommandLine command={password} />}
         </div>
+        <form class="card" method="post" action={PATH}>
+          <h2>{password === "" ? "Generate a password" : "Replace the password"}</h2>
+          <p>
+            Existing spaces receive the new password with their next update. A database that has stored the old one
+            keeps it until you change it there.
+          </p>
+          <input type="hidden" name="replaces" value={versionOf(c.var.principal.userId)} />
+          <div class="row">
+            <button class={password === "" ? "button primary" : "button bad"} type="submit">Generate password</button>
+          </div>
+        </form>
       </>
     );
-    return page(c, site, { title: "Service password", active: "/account", scripts: ["copy.js"] }, content);
+    return accountSectionPage(c, site, { path: PATH, scripts: ["copy.js"] }, content);
   });
   routes.post("/", async (c) => {
     const { principal } = c.var, replaces = (await readForm(c)).line("replaces");

@@ -44,8 +44,9 @@ Deno.test("a profile form is not applied to a different user who has since signe
 Deno.test("the URL of a rejected form redirects to the account page", async () => {
   await using fixture = await uiFixture();
   const root = await fixture.visitor("root");
-  for (const form of ["profile", "password", "codes", "tokens"]) {
-    assert.equal((await root.get(`/account/${form}`)).headers.get("Location"), "/account", form);
+  assert.equal((await root.get("/account/profile")).headers.get("Location"), "/account");
+  for (const form of ["password", "codes"]) {
+    assert.equal((await root.get(`/account/${form}`)).headers.get("Location"), "/account/security", form);
   }
 });
 
@@ -85,7 +86,7 @@ Deno.test("changing a password requires more than a session", async () => {
   assert.equal((await ann.get("/account")).status, 200, "nor is the page of users");
   assert.equal((await fixture.signIn("ann")).principal.userId, me);
   fixture.clock.advance(30_000);
-  assert.equal((await change(PASSWORD)).headers.get("Location"), "/account");
+  assert.equal((await change(PASSWORD)).headers.get("Location"), "/account/security");
 });
 
 Deno.test("viewing recovery codes requires the current password, and using one notifies the user", async () => {
@@ -107,10 +108,10 @@ Deno.test("viewing recovery codes requires the current password, and using one n
 Deno.test("a new token is shown once and works, and deleting it requires confirmation", async () => {
   await using fixture = await uiFixture();
   const root = await fixture.visitor("root");
-  const html = await (await root.post("/account/tokens", { name: "backup" })).text();
-  const bearer = /class="secret">([^<]+)</.exec(html)![1];
+  const html = await (await root.post("/account/tokens", { name: "backup", access: "full" })).text();
+  const bearer = /class="secret grow">([^<]+)</.exec(html)![1];
   assert.equal(fixture.accounts.authenticator.authenticate({ bearer, ip: "", userAgent: "" })?.username, "root");
-  const listed = await (await root.get("/account")).text();
+  const listed = await (await root.get("/account/tokens")).text();
   assert.ok(listed.includes("backup") && !listed.includes(bearer));
   const path = /href="(\/account\/tokens\/[^"]+\/delete)"/.exec(listed)![1];
   assert.match(await (await root.get(path)).text(), /Delete token “backup”\?/);
@@ -132,7 +133,7 @@ Deno.test("the page that upstream's `knot connect` opens creates a token", async
 
 Deno.test("a token without a name is rejected beside its field", async () => {
   await using fixture = await uiFixture();
-  const response = await (await fixture.visitor("root")).post("/account/tokens", { name: " " });
+  const response = await (await fixture.visitor("root")).post("/account/tokens", { name: " ", access: "full" });
   assert.equal(response.status, 422);
   assert.match(await response.text(), /id="name-error"/);
 });
@@ -145,7 +146,7 @@ Deno.test("users can list and end only their own sessions", async () => {
     await fixture.visitor("root"),
     await fixture.visitor("ann"),
   ];
-  const html = await (await root.get("/account")).text();
+  const html = await (await root.get("/account/sessions")).text();
   const path = /action="(\/account\/sessions\/[^"]+\/delete)"/.exec(html)![1];
   await ann.post(path);
   assert.equal((await elsewhere.get("/account")).status, 200);
@@ -177,9 +178,46 @@ Deno.test("resetting the authenticator requires the current password", async () 
   await using fixture = await uiFixture({ config: { totp: { enabled: true, window: 1, issuer: "Knot" } } });
   const id = await fixture.user("ann");
   const ann = await fixture.visitor("ann");
-  assert.match(await (await ann.get("/account")).text(), /action="\/account\/codes"/);
+  assert.match(await (await ann.get("/account/security")).text(), /action="\/account\/codes"/);
   assert.equal((await ann.post("/account/codes", { current_password: "wrong horse" })).status, 422);
   assert.equal(fixture.resources.users.get(OPERATOR, id)!.has_totp, true);
   assert.equal((await ann.post("/account/codes", { current_password: PASSWORD })).status, 303);
   assert.equal(fixture.resources.users.get(OPERATOR, id)!.has_totp, false);
+});
+
+Deno.test("the token form grants full access only when that is chosen", async () => {
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root"), { principal } = await fixture.signIn("root");
+  const untouched = await root.submit("/account/tokens", { name: "forgotten" });
+  assert.equal(untouched.status, 422);
+  assert.match(await untouched.text(), /select at least one, or choose full access[\s\S]*value="forgotten"/);
+  await root.submit("/account/tokens", { name: "limited", scopes: "read" });
+  await root.submit("/account/tokens", { name: "full", scopes: "read", access: "full" });
+  const scopes = fixture.resources.tokens.owned(principal).map(({ name, scopes }) => [name, scopes]);
+  assert.deepEqual(Object.fromEntries(scopes), { limited: ["read"], full: [] });
+});
+
+Deno.test("SSH keys are added once, survive a profile change, and are removed one at a time", async () => {
+  await using fixture = await uiFixture();
+  const id = await fixture.user("ann"), ann = await fixture.visitor("ann");
+  const key = (letter: string) => `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA${letter.repeat(42)} ${letter}`;
+  const keys = () => fixture.accounts.sshKeys.list(id);
+  for (const letter of "aab") await ann.post("/account/ssh-keys", { ssh_public_key: key(letter) });
+  for (const ssh_public_key of ["", "not a key"]) {
+    assert.equal((await ann.post("/account/ssh-keys", { ssh_public_key })).status, 422);
+  }
+  assert.equal((await ann.post("/account/profile", { email: "ann@example.com", git_name: "Ann" })).status, 303);
+  assert.deepEqual(keys().map(({ comment }) => comment), ["a", "b"]);
+  await ann.post("/account/ssh-keys/delete", { fingerprint: keys()[0].fingerprint });
+  assert.deepEqual(keys().map(({ comment }) => comment), ["b"]);
+});
+
+Deno.test("the search finds the sections of the account by their subject", async () => {
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root");
+  for (const [words, section] of [["ssh key", "ssh-keys"], ["2FA", "security"], ["Token", "tokens"]]) {
+    const html = await (await root.get(`/search?q=${encodeURIComponent(words)}`)).text();
+    assert.ok(html.includes(`href="/account/${section}"`), words);
+    assert.equal((await root.get(`/account/${section}`)).status, 200);
+  }
 });

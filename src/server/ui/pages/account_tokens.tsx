@@ -4,6 +4,7 @@ import type { Token } from "../../../model/resources/mod.ts";
 import { setFlash } from "../flash.ts";
 import { type Input, readForm } from "../form_body.ts";
 import { CheckGroup, type Errors, ErrorSummary, RequestKey, TextField } from "../parts/fields.tsx";
+import { CommandLine } from "../parts/card.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { Moment } from "../parts/moment.tsx";
 import { confirmationPage } from "../parts/confirmation_page.tsx";
@@ -11,19 +12,35 @@ import { Table, Tags } from "../parts/table.tsx";
 import { type FormErrors, formErrorsOf, isGone, rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { textOf, wordsOf } from "../values.ts";
+import { accountSectionPage } from "./account_layout.tsx";
 import { notFoundPage } from "./not_found.tsx";
 
-const UP = { label: "My account", path: "/account" } as const;
+const UP = { label: "API tokens", path: "/account/tokens" } as const;
 
 /** Pages under `/account/tokens`. A new token's value appears only in the form's response. */
 export function tokenRoutes(site: Site): Hono<SignedIn> {
   const { tokens } = site.resources;
   const routes = new Hono<SignedIn>();
+  routes.get("/", (c) => {
+    const content = (
+      <>
+        <TokensCard tokens={tokens.owned(c.var.principal)} nowMs={site.node.agreedWallMs()} />
+        <NewTokenForm input={{}} errors={{}} />
+      </>
+    );
+    return accountSectionPage(c, site, { path: UP.path, scripts: ["moments.js", "form.js"] }, content);
+  });
   routes.post("/", async (c) => {
     const form = await readForm(c);
     const { principal } = c.var; // Re-read after the form has been received.
     const name = form.line("name");
-    const input = { name, scopes: form.list("scopes"), expires_after: form.line("expires_after") };
+    const access = form.text("access"), scopes = access === "full" ? [] : form.list("scopes");
+    const input = { name, scopes, expires_after: form.line("expires_after") };
+    // The API grants everything to a token without scopes, which the form must never do by omission.
+    if (access !== "full" && scopes.length === 0) {
+      const errors = { scopes: "are required: select at least one, or choose full access" };
+      return newTokenPage(c, site, { input, formErrors: { status: 422, errors } });
+    }
     const outcome = await tokens.create(principal, input, { key: form.text("request") });
     if (outcome.kind === "created") {
       const content = (
@@ -40,21 +57,19 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
                 </p>
               )
               : null}
-            <p>
-              <code class="secret">{outcome.secret}</code>
-            </p>
+            <CommandLine command={outcome.secret ?? ""} label="token" />
             <p class="quiet">
               Send it as <code>Authorization: Bearer …</code>. {input.expires_after === ""
                 ? "It expires 14 days after its last use."
                 : `It is valid through ${input.expires_after} (UTC).`}
             </p>
-            <a class="button primary" href="/account">Success</a>
+            <a class="button primary" href={UP.path}>Done</a>
           </div>
         </>
       );
-      return page(c, site, { title: "New API token", active: "/account" }, content);
+      return page(c, site, { title: "New API token", active: "/account", scripts: ["copy.js"] }, content);
     }
-    return newTokenPage(c, site, { input, formErrors: formErrorsOf(outcome, "token") });
+    return newTokenPage(c, site, { input: { ...input, access }, formErrors: formErrorsOf(outcome, "token") });
   });
   routes.post("/delete-expired", async (c) => {
     const expired = expiredOf(tokens.owned(c.var.principal), site.node.agreedWallMs());
@@ -62,10 +77,10 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
       const outcome = await tokens.delete(c.var.principal, id);
       if (isGone(outcome)) continue;
       setFlash(c, rejectionText(outcome, "token"), { problem: true });
-      return c.redirect("/account", 303);
+      return c.redirect(UP.path, 303);
     }
     setFlash(c, `Deleted ${expired.length} expired ${expired.length === 1 ? "token" : "tokens"}.`);
-    return c.redirect("/account", 303);
+    return c.redirect(UP.path, 303);
   });
   routes.get("/:token/delete", (c) => {
     const token = tokens.get(c.var.principal, c.req.param("token"));
@@ -75,10 +90,10 @@ export function tokenRoutes(site: Site): Hono<SignedIn> {
       up: UP,
       text: <p>Clients that use this token will lose access to all servers.</p>,
       yes: "Delete token",
-      no: { label: "Cancel", path: "/account" },
+      no: { label: "Cancel", path: UP.path },
     });
   });
-  routes.post("/:token/delete", (c) => deleteToken(c, site, "/account"));
+  routes.post("/:token/delete", (c) => deleteToken(c, site, UP.path));
   return routes;
 }
 
@@ -101,18 +116,17 @@ export function newTokenPage(
 ): Response | Promise<Response> {
   const content = (
     <>
-      <PageTitle title="New API token" up={UP} />
       {formErrors === undefined
         ? <p>Anyone with this token can act as you. Create it only if you started this request.</p>
         : <ErrorSummary message={formErrors.message} errors={formErrors.errors} />}
       <NewTokenForm input={input} errors={formErrors?.errors ?? {}} />
     </>
   );
-  return page(c, site, { title: "New API token", active: "/account", status: formErrors?.status }, content);
+  return accountSectionPage(c, site, { path: UP.path, status: formErrors?.status }, content);
 }
 
-/** The visitor's API tokens, and a form for another. */
-export const TokensCard: FC<{ tokens: readonly Token[]; nowMs: number }> = ({ tokens, nowMs }) => (
+/** The visitor's API tokens. */
+const TokensCard: FC<{ tokens: readonly Token[]; nowMs: number }> = ({ tokens, nowMs }) => (
   <section class="card" aria-labelledby="tokens">
     <h2 id="tokens">API tokens</h2>
     {tokens.length === 0
@@ -134,7 +148,6 @@ export const TokensCard: FC<{ tokens: readonly Token[]; nowMs: number }> = ({ to
         <button class="button" type="submit">Delete all expired tokens</button>
       </form>
     )}
-    <NewTokenForm input={{}} errors={{}} />
   </section>
 );
 
@@ -152,7 +165,7 @@ export const TokenTable: FC<{ tokens: readonly Token[]; nowMs: number; children:
     rows={tokens}
     columns={[
       { label: "Name", value: ({ name }) => name },
-      { label: "Scopes", cell: ({ scopes }) => scopes.length === 0 ? "everything" : <Tags words={scopes} /> },
+      { label: "Scopes", cell: ({ scopes }) => scopes.length === 0 ? "Full access" : <Tags words={scopes} /> },
       {
         label: "Last used",
         cell: ({ last_used_at: at }) => (
@@ -177,8 +190,14 @@ const SCOPE_CHOICES = [
   { value: "variables", label: "Variables" },
 ];
 
+const ACCESS_CHOICES = [
+  { value: "scoped", label: "Limited access", hint: "Only the scopes that you select" },
+  { value: "full", label: "Full access", hint: "Everything that you are allowed to do" },
+];
+
 const NewTokenForm: FC<{ input: Input; errors: Errors }> = ({ input, errors }) => (
-  <form method="post" action="/account/tokens" class="stack">
+  <form method="post" action="/account/tokens" class="card">
+    <h2>New API token</h2>
     <RequestKey />
     <TextField
       name="name"
@@ -188,13 +207,31 @@ const NewTokenForm: FC<{ input: Input; errors: Errors }> = ({ input, errors }) =
       errors={errors}
       hint="For example, “backup script”."
     />
+    <fieldset>
+      <legend>Access</legend>
+      <div class="picks">
+        {ACCESS_CHOICES.map(({ value, label, hint }) => (
+          <label class="pick">
+            <input
+              type="radio"
+              name="access"
+              value={value}
+              checked={(value === "full") === (input.access === "full")}
+            />
+            <span>
+              <strong>{label}</strong>
+              <small>{hint}</small>
+            </span>
+          </label>
+        ))}
+      </div>
+    </fieldset>
     <CheckGroup
       name="scopes"
       label="Scopes"
       choices={SCOPE_CHOICES}
       chosen={wordsOf(input.scopes)}
       errors={errors}
-      hint="Select none to grant all of your permissions."
     />
     <TextField
       name="expires_after"
@@ -204,6 +241,6 @@ const NewTokenForm: FC<{ input: Input; errors: Errors }> = ({ input, errors }) =
       errors={errors}
       hint="If empty, the token expires 14 days after its last use."
     />
-    <button class="button" type="submit">Create token</button>
+    <button class="button primary" type="submit">Create token</button>
   </form>
 );

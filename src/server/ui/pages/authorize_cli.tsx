@@ -31,7 +31,7 @@ export function authorizeCliRoutes(site: Site): Hono<SignedIn> {
         if (outcome.kind !== "updated") return authorizePage(c, site, formErrorsOf(outcome, "token"), code);
       }
       setFlash(c, "Authorized the knot CLI. You can return to your terminal.");
-      return c.redirect("/account", 303);
+      return c.redirect("/account/tokens", 303);
     });
 }
 

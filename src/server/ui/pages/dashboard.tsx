@@ -1,10 +1,13 @@
 import type { Context } from "hono";
 import type { Child, FC } from "hono/jsx";
 import type { NodeStatus } from "../../../cluster/node/mod.ts";
-import { Permission, type Principal } from "../../../model/accounts/mod.ts";
+import { OPERATOR, Permission, type Principal } from "../../../model/accounts/mod.ts";
 import type { Collection } from "../../../model/resources/mod.ts";
 import { type DerivedStatus, isProblem, statusReader } from "../../../model/spaces/mod.ts";
 import { beginsWithSpaces, usesSpaces } from "../menu.ts";
+import { CommandLine } from "../parts/card.tsx";
+import { serverPath } from "../parts/cluster_table.tsx";
+import { GettingStarted } from "../parts/getting_started.tsx";
 import { Icon, type IconName } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { type Alert, clusterAlerts, clusterChecks, HealthCard } from "../parts/health_card.tsx";
@@ -24,30 +27,41 @@ interface Tile {
 /** The statuses of the spaces that a user oversees, and the path of their list. */
 interface SpaceStatuses {
   readonly path: string;
-  readonly statuses: readonly DerivedStatus[];
+  readonly statuses: ReadonlyArray<DerivedStatus & { readonly id: string; readonly name: string }>;
 }
 
 /** Renders the dashboard: alerts, counts and shortcuts. */
 export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<Response> {
   const { principal } = c.var;
   if (beginsWithSpaces(principal)) return c.redirect("/spaces", 303);
-  const status = site.node.status();
+  if (site.accounts.access.permissions(principal.userId).length === 0) return await noRolePage(c, site);
+  const status = site.node.status(), statusOf = statusReader(site.node, status);
   const seesCluster = status.clustered && principal.can(Permission.ViewClusterInfo);
   const seesAll = principal.can(Permission.ManageSpaces);
   const spaces: SpaceStatuses = {
     path: seesAll ? "/spaces?who=everybody" : "/spaces",
-    statuses: site.spaces.service.list(principal, seesAll ? undefined : principal.userId).map(statusReader(site.node)),
+    statuses: site.spaces.service.list(principal, seesAll ? undefined : principal.userId)
+      .map((space) => ({ ...statusOf(space), id: space.space_id, name: space.name })),
   };
   const spaceProblems = usesSpaces(principal) ? spaceAlerts(spaces) : [];
+  // A user who may not see the spaces of others must not be told that all is healthy either.
+  const hasHiddenProblems = !seesAll &&
+    site.spaces.service.list(OPERATOR).some((space) =>
+      space.user_id !== principal.userId && isProblem(statusOf(space))
+    );
   const needs = [
     ...problemsFor(principal, status),
     ...(principal.can(Permission.ViewClusterInfo) ? snapshotAlerts(site.node) : []),
     ...spaceProblems,
+    ...(hasHiddenProblems ? [OTHER_SPACES] : []),
     ...conflictsOf(principal, site),
     ...lostEditsOf(principal, site),
-  ];
+  ].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad"));
   const tiles = await tilesOf(principal, site, spaces, seesCluster ? clusterSummary(status) : undefined);
-  const checks = [...(seesCluster ? clusterChecks(status) : []), { isOk: true, text: "No name conflicts" }];
+  const checks = [...(seesCluster ? clusterChecks(status) : []), { isOk: true, text: "No failed spaces" }, {
+    isOk: true,
+    text: "No name conflicts",
+  }];
   const showsHealth = managed(principal, site).length > 0 || spaceProblems.length > 0 ||
     (needs.length > 0 && principal.can(Permission.ViewClusterInfo));
   const content = (
@@ -59,7 +73,9 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
           ? <NewLink path="/templates" icon="layout-template" label="New template" />
           : null}
       </PageTitle>
-      {showsHealth ? <HealthCard needs={needs} checks={checks} /> : null}
+      {showsHealth && needs.length > 0 && <HealthCard needs={needs} checks={checks} />}
+      <GettingStarted site={site} principal={principal} />
+      {showsHealth && needs.length === 0 && <HealthCard needs={needs} checks={checks} />}
       <div class="tiles">
         {tiles.map(tileOf)}
       </div>
@@ -79,6 +95,36 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
   return await page(c, site, { title: "Dashboard", active: "/", scripts: ["moments.js"] }, content);
 }
 
+/** Explains to a user without permissions why there is nothing to do, and what to send to an administrator. */
+function noRolePage(c: Context<SignedIn>, site: Site): Response | Promise<Response> {
+  const { username, userId } = c.var.principal;
+  const content = (
+    <>
+      <PageTitle title="Dashboard" lead={`Hello ${username}.`} />
+      <div class="stack">
+        <section class="card">
+          <h2>You need a role</h2>
+          <p>
+            Your account works, but it has no role that allows anything yet. To create spaces, ask an administrator for
+            a role such as Developer. They can assign it on this page:
+          </p>
+          <CommandLine command={`${site.url}/users/${userId}/edit`} />
+          <p class="quiet">
+            Then reload this page. Meanwhile, you can <a href="/account/ssh-keys">add your SSH key</a>.
+          </p>
+        </section>
+      </div>
+    </>
+  );
+  return page(c, site, { title: "Dashboard", active: "/", scripts: ["copy.js"] }, content);
+}
+
+const OTHER_SPACES: Alert = {
+  tone: "warn",
+  title: "A space of another user has a problem",
+  detail: "A user with the Manage Spaces permission can see the cause.",
+};
+
 const NewLink: FC<{ path: string; icon: IconName; label: string }> = ({ path, icon, label }) => (
   <a class="button" href={`${path}/create`}>
     <Icon name={icon} />
@@ -89,8 +135,11 @@ const NewLink: FC<{ path: string; icon: IconName; label: string }> = ({ path, ic
 /** Returns the cluster's problems. A user who may not see them must not be told that all is healthy either. */
 function problemsFor(principal: Principal, status: NodeStatus): Alert[] {
   if (principal.can(Permission.ViewClusterInfo)) {
-    const step = status.clustered ? { label: "View servers", path: "/cluster-info" } : undefined;
-    return clusterAlerts(status).map((alert) => ({ ...alert, step }));
+    return status.problems.flatMap((problem) => {
+      const label = problem.code === "member_dead" ? "Recover or forget" : "View server";
+      const step = status.clustered ? { label, path: serverPath(problem.nodeId) } : undefined;
+      return clusterAlerts({ ...status, problems: [problem] }).map((alert) => ({ ...alert, step }));
+    });
   }
   const detail = "An administrator can see the cause in Cluster Info.";
   return status.problems.length === 0 ? [] : [{ tone: "warn", title: "A server has a problem", detail }];
@@ -99,14 +148,16 @@ function problemsFor(principal: Principal, status: NodeStatus): Alert[] {
 /** Returns one alert for each status that needs attention, with the reason of its first space. */
 function spaceAlerts({ path, statuses }: SpaceStatuses): Alert[] {
   return [...Map.groupBy(statuses.filter(isProblem), ({ code }) => code).values()].map((same) => {
-    const [{ code, label, severity, reason }] = same;
+    const [{ code, label, severity, reason, id, name }] = same;
     return {
       tone: severity === "error" ? "bad" : "warn",
-      title: `${label}: ${same.length} ${same.length === 1 ? "space" : "spaces"}`,
+      title: `${label}: ${same.length === 1 ? `space “${name}”` : `${same.length} spaces`}`,
       detail: same.every((other) => other.reason === reason)
         ? asSentence(reason)
         : `For example: ${asSentence(reason)}`,
-      step: { label: "View spaces", path: `${path}${path.includes("?") ? "&" : "?"}status=${code}` },
+      step: same.length === 1
+        ? { label: "View space", path: `/spaces/${id}` }
+        : { label: "View spaces", path: `${path}${path.includes("?") ? "&" : "?"}status=${code}` },
     };
   });
 }

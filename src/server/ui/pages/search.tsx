@@ -8,6 +8,7 @@ import { type MenuItem, menuSections } from "../menu.ts";
 import { Icon, type IconName } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import type { SignedIn, Site } from "../site.ts";
+import { ACCOUNT_SECTIONS } from "./account_layout.tsx";
 import { textOf } from "../values.ts";
 
 /** Maximum results per kind. */
@@ -18,6 +19,8 @@ interface Hit {
   readonly icon: IconName;
   readonly label: string;
   readonly detail?: string;
+  /** Further words that the search matches. */
+  readonly keywords?: string;
 }
 
 /** Renders `/search`: pages, actions and records. `search.js` displays the results in a dialog. */
@@ -52,11 +55,13 @@ const Found: FC<{ principal: Principal; site: Site; wanted: string; records: rea
   { principal, site, wanted, records },
 ) => {
   const items = menuSections(principal, { clustered: site.node.status().clustered }).flatMap((part) => part.items);
-  const matches = ({ label, detail = "" }: Hit) => searchKey(`${label} ${detail}`).includes(wanted);
+  const matches = ({ label, detail = "", keywords = "" }: Hit) =>
+    wanted.split(" ").every((word) => searchKey(`${label} ${detail} ${keywords}`).includes(word));
   const account: Hit = { path: "/account", icon: "user", label: "My account" };
   const parts: Array<{ title: string; hits: readonly Hit[] }> = [
     { title: "Records", hits: records },
     { title: "Go to", hits: [...items, account].filter(matches) },
+    { title: "My account", hits: wanted === "" ? [] : ACCOUNT_SECTIONS.filter(matches) },
     { title: "New", hits: items.flatMap((item) => newOf(item, principal)).filter(matches) },
   ].filter(({ hits }) => hits.length > 0);
   if (parts.length === 0) return <p role="status">No results.</p>;

@@ -61,7 +61,7 @@ export function ssoRoutes(site: Site): Hono {
 /** Sends a signed-in user to the provider, to link the account of their session. */
 export async function beginLinking(c: Context, site: Site, sso: SingleSignOn, sessionId: string): Promise<Response> {
   try {
-    const url = await beginFlow(c, sso, { next: "/account", linkSessionId: sessionId });
+    const url = await beginFlow(c, sso, { next: "/account/security", linkSessionId: sessionId });
     c.header("Refresh", `0; url=${url}`); // The CSP's `form-action` forbids redirecting a form to another origin.
     return await publicPage(
       c,

@@ -11,7 +11,7 @@ export const USER_LABELS = labelsOf(KINDS.users);
 
 const { fields: FIELDS } = KINDS.users;
 const LIMITS = ["max_spaces", "compute_units", "storage_units"] as const;
-/** The fields that users edit in their own profile. */
+/** The fields that users edit in their own profile. Their SSH keys have a page of their own. */
 export const PREFERENCES = [
   "preferred_shell",
   "timezone",
@@ -19,7 +19,6 @@ export const PREFERENCES = [
   "git_name",
   "git_email",
   "dotfiles_repo",
-  "ssh_public_key",
 ] as const;
 
 /** Converts a user to form values. */
@@ -31,7 +30,8 @@ export function userInput(user: User): Input {
 export function readUser(form: FormBody, user: User | undefined): Input {
   const password = form.text("password");
   return {
-    ...(user === undefined || password !== "" ? { password } : {}),
+    ...(password !== "" && { password }),
+    no_password: user === undefined && password === "" ? true : undefined,
     // These fields are absent when users edit themselves, and must then stay unchanged.
     ...(form.flag("sign_in_offered") ? {} : { email: undefined, active: undefined }),
     oidc_subject: form.flag("sso_offered") ? form.text("oidc_subject") : undefined,
@@ -44,7 +44,9 @@ export function readPreferences(form: FormBody): Input {
 }
 
 /** The form of one user. */
-export const UserForm: FC<{ view: FormView<User>; usesSso: boolean }> = ({ view, usesSso }) => {
+export const UserForm: FC<{ view: FormView<User>; usesSso: boolean; ssoOnly: boolean }> = (
+  { view, usesSso, ssoOnly },
+) => {
   const { values, errors, item, principal } = view;
   const self = item?.id === principal.userId;
   return (
@@ -80,11 +82,12 @@ export const UserForm: FC<{ view: FormView<User>; usesSso: boolean }> = ({ view,
               label={USER_LABELS.password}
               type="password"
               autocomplete="new-password"
-              required={item === undefined}
               minlength={8}
               errors={errors}
               hint={item === undefined
-                ? "At least 8 characters."
+                ? ssoOnly
+                  ? "Leave empty: this server only allows single sign-on."
+                  : "Leave empty to get a sign-in link that you can send instead. Otherwise at least 8 characters."
                 : "At least 8 characters. Leave empty to keep the current password. Changing it revokes all " +
                   "sessions and API tokens."}
             />
@@ -100,6 +103,7 @@ export const UserForm: FC<{ view: FormView<User>; usesSso: boolean }> = ({ view,
       )}
       <Controls fields={FIELDS} names={["roles", "groups"]} view={view} />
       <Preferences values={values} errors={errors} />
+      <Control name="ssh_public_key" field={FIELDS.ssh_public_key} view={view} />
       <TitledPart part={FIELDS.max_spaces.part!}>
         {LIMITS.map((name) => <Control name={name} field={FIELDS[name]} view={view} />)}
       </TitledPart>

@@ -1,5 +1,5 @@
 import { type Context, Hono } from "hono";
-import type { Principal } from "../../../model/accounts/mod.ts";
+import { DEVELOPER, type Principal } from "../../../model/accounts/mod.ts";
 import type { User } from "../../../model/resources/mod.ts";
 import { limitsOf } from "../../../model/spaces/mod.ts";
 import { lostNames } from "../conflicts.ts";
@@ -18,6 +18,7 @@ import { readUser, UserForm, userInput } from "./user_form.tsx";
 
 /** Overrides for `/users`. */
 export function userPages(site: Site): PageOverrides<User> {
+  const { ssoOnly } = site.accounts.signIn;
   return {
     columns: () => columnsOf(site),
     parts: [
@@ -25,9 +26,13 @@ export function userPages(site: Site): PageOverrides<User> {
       { label: "Active", path: "/users/active", where: ({ active }) => active },
       { label: "Inactive", path: "/users/inactive", where: ({ active }) => !active },
     ],
+    get suggested() {
+      const role = site.resources.roles.idOf(DEVELOPER.name);
+      return { roles: role === undefined ? [] : [role] };
+    },
     inputOf: userInput,
     read: readUser,
-    form: (view) => <UserForm usesSso={site.sso !== undefined} view={view} />,
+    form: (view) => <UserForm usesSso={site.sso !== undefined} ssoOnly={ssoOnly} view={view} />,
     conflict: (lost) =>
       lost.includes("email") ? "This user cannot sign in until the conflict is resolved." : "Rename one of the users.",
     extras: (user, principal) => <Access site={site} user={user} principal={principal} />,
@@ -107,7 +112,7 @@ function columnsOf(site: Site): Column<User>[] {
       key: "roles",
       label: "Roles",
       value: (user) => rolesOf(user).join(" "),
-      cell: (user) => <Tags words={rolesOf(user)} />,
+      cell: (user) => user.roles.length === 0 ? <span class="tag warn">No role</span> : <Tags words={rolesOf(user)} />,
     },
     {
       key: "groups",
@@ -145,6 +150,7 @@ function Access({ site, user, principal }: { site: Site; user: User; principal: 
   const made = site.resources.tokens.owned(principal, user.id);
   return (
     <div class="stack">
+      {user.active && !site.accounts.signIn.ssoOnly && <NewLink user={user} />}
       {user.has_totp ? <ResetTotp user={user} /> : null}
       {open.length === 0 ? null : <SessionsCard sessions={open} nowMs={nowMs} path={`/users/${user.id}/sessions`} />}
       {made.length === 0 ? null : (
@@ -170,6 +176,16 @@ export function accessRoutes(site: Site): Hono<SignedIn> {
   routes.post("/:id/sessions/:session/delete", (c) => endSession(c, site, formOf(c)));
   routes.post("/:id/tokens/:token/delete", (c) => deleteToken(c, site, formOf(c)));
   return routes;
+}
+
+function NewLink({ user }: { user: User }) {
+  return (
+    <form method="post" class="card" action={`/users/${user.id}/sign-in-link`}>
+      <h2>Sign-in link</h2>
+      <p>If this user is new or has forgotten their password, send them a link with which they choose one.</p>
+      <button class="button" type="submit">Create sign-in link</button>
+    </form>
+  );
 }
 
 function ResetTotp({ user }: { user: User }) {

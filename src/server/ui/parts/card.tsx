@@ -13,10 +13,10 @@ export const Card: FC<{ id: string; title: string; more?: Child; live?: boolean;
   </section>
 );
 
-/** A shell command with a button that copies it. The page must load `copy.js`. */
-export const CommandLine: FC<{ command: string }> = ({ command }) => (
+/** A shell command with a button that copies it. The page must load `copy.js`. `label` names a secret for screen readers. */
+export const CommandLine: FC<{ command: string; label?: string }> = ({ command, label = command }) => (
   <div class="row">
     <code class="secret grow">{command}</code>
-    <button class="button scripted" type="button" data-copy="" aria-label={`Copy ${command}`}>Copy</button>
+    <button class="button scripted" type="button" data-copy="" aria-label={`Copy ${label}`}>Copy</button>
   </div>
 );
