@@ -14,6 +14,7 @@ import { type Fields, remoteOf, rowsOf } from "../client/remote.ts";
 import { prebuildCommand } from "./prebuild.ts";
 import { remainingSpacesNotice } from "./remaining_spaces.ts";
 import { servicePasswordCommand } from "./service_password.ts";
+import { signInLinkCommand } from "./sign_in_link.ts";
 import { templateFileCommands } from "./template_files.ts";
 
 interface Output {
@@ -33,7 +34,7 @@ export function recordCommands(io: Io): Command[] {
       .addCommand(editCommand(io, kind))
       .addCommand(deleteCommand(io, kind));
     if (kind.hasHistory) { for (const more of historyCommands(io, kind)) group.addCommand(more); }
-    if (one === "user") group.addCommand(servicePasswordCommand(io));
+    if (one === "user") group.addCommand(signInLinkCommand(io)).addCommand(servicePasswordCommand(io));
     if (one === "template") {
       for (const more of [...templateFileCommands(io, kind), prebuildCommand(io)]) group.addCommand(more);
     }

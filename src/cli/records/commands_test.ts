@@ -177,3 +177,13 @@ Deno.test("lists never truncate an ID, even in the narrowest terminal", async ()
   for (const id of ids) assert.ok(stdout.includes(id), stdout);
   assert.match(stdout, /^NAME {4}SCOPES/);
 });
+
+Deno.test("knot users create --sign-in-link reads no password, and sign-in-link replaces its link", async () => {
+  await using ann = await cliFixture();
+  const state = (url: string) =>
+    ann.server.accounts.passwordLinks.inspect(new URL(url).searchParams.get("token")!).kind;
+  const first = await succeed(ann, ["users", "create", "bob", "--set", "email=b@example.com", "--sign-in-link"]);
+  assert.equal(state(first), "valid");
+  const { url } = JSON.parse(await succeed(ann, ["users", "sign-in-link", "bob", "--json"]));
+  assert.deepEqual([first, url].map(state), ["not_found", "valid"]);
+});

@@ -7,6 +7,7 @@ import { type FieldOptions, givenFields, known } from "./given_fields.ts";
 import type { Kind } from "./kinds.ts";
 import { Names } from "./names.ts";
 import { sendable } from "./record.ts";
+import { printSignInLink, requestSignInLink } from "./sign_in_link.ts";
 import { remoteOf } from "../client/remote.ts";
 
 /** `knot KIND create NAME`. */
@@ -17,7 +18,11 @@ export function createCommand(io: Io, kind: Kind): Command {
     !Object.hasOwn(kind.fields, field)
   );
   const secrets = prompted.length === 0 ? "" : `; reads the ${prompted.join(" and ")} from a prompt or standard input`;
-  return withFieldOptions(new Command("create"))
+  const create = withFieldOptions(new Command("create"));
+  if (one === "user") {
+    create.option("--sign-in-link", "print a link with which the user chooses a password, instead of reading one");
+  }
+  return create
     .description(`create a ${one}${secrets}`)
     .argument("<NAME>")
     .option("--json", "print the API response as JSON")
@@ -25,23 +30,33 @@ export function createCommand(io: Io, kind: Kind): Command {
       "after",
       `\nExample:\n  knot ${command} create ${example.name} ${example.create}\n${fieldHelp(kind, "create")}`,
     )
-    .action(async (name: string, { json, ...options }: FieldOptions & { json?: true }) => {
-      const errorPrefix = `Cannot create ${one} "${name}"`;
-      const remote = remoteOf(io);
-      const task = { kind, task: "create", errorPrefix } as const;
-      const fields = Object.entries(await givenFields(io, options, task)).filter(([field]) =>
-        !shownOnly.includes(field)
-      );
-      const given = { ...Object.fromEntries(fields), [nameField]: name };
-      for (const field of Object.keys(given)) known(field, task);
-      const body = await sendable(kind, given, { names: new Names(remote), errorPrefix });
-      const created = await remote.read({ method: "POST", path, json: body, errorPrefix });
-      if (json) return printJson(io, created);
-      const id = printable(String(created[idName]));
-      io.stdout(
-        kind.isOwned
-          ? `Created ${one} "${name}". Copy it now; it will not be shown again:\n${id}\n`
-          : `Created ${one} "${name}", id ${id}\n`,
-      );
-    });
+    .action(
+      async (name: string, { json, signInLink, ...options }: FieldOptions & { json?: true; signInLink?: true }) => {
+        const errorPrefix = `Cannot create ${one} "${name}"`;
+        const remote = remoteOf(io);
+        const task = { kind, task: "create", errorPrefix } as const;
+        const set = [...options.set ?? [], ...signInLink ? ["no_password=yes"] : []];
+        const fields = Object.entries(await givenFields(io, { ...options, set }, task)).filter(([field]) =>
+          !shownOnly.includes(field)
+        );
+        const given = { ...Object.fromEntries(fields), [nameField]: name };
+        for (const field of Object.keys(given)) known(field, task);
+        const body = await sendable(kind, given, { names: new Names(remote), errorPrefix });
+        const created = await remote.read({ method: "POST", path, json: body, errorPrefix });
+        const link = signInLink &&
+          await requestSignInLink(
+            io,
+            String(created[idName]),
+            `Created user "${name}", but cannot create a sign-in link`,
+          );
+        if (json) return printJson(io, { ...created, sign_in_link: link });
+        if (link) return printSignInLink(io, link);
+        const id = printable(String(created[idName]));
+        io.stdout(
+          kind.isOwned
+            ? `Created ${one} "${name}". Copy it now; it will not be shown again:\n${id}\n`
+            : `Created ${one} "${name}", id ${id}\n`,
+        );
+      },
+    );
 }

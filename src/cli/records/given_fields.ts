@@ -35,7 +35,10 @@ export async function givenFields(io: Io, options: FieldOptions, task: Task): Pr
     : fieldsIn(await readText(io, file, task.errorPrefix), { ...task, source: `"${file}"` });
   const inArguments = Object.fromEntries(set.map((given) => argumentField(given, task)));
   const given = { ...inFile, ...inArguments };
-  const prompted = task.task === "create" ? task.kind.prompted.filter((name) => !(name in given)) : [];
+  // A field such as `no_password` states that the secret is left out on purpose.
+  const prompted = task.task === "create"
+    ? task.kind.prompted.filter((name) => !(name in given) && given[`no_${name}`] !== true)
+    : [];
   const secrets = [...new Set([...prompted, ...secret])];
   for (const name of secrets) known(name, task);
   if (secrets.length > 0 && file === "-") {

@@ -79,7 +79,11 @@ export class PasswordLinks {
     if (outcome.kind !== "updated") return outcome;
     const details = `Created a sign-in link for ${username}`;
     audit.record(auditEventOf(principal, { event: "Sign-in Link", details, properties: { id: userId } }));
-    return { kind: "created", url: `${url}${PASSWORD_LINK_PATH}?token=${userId}.${secret}`, expiresAtMs };
+    return {
+      kind: "created",
+      url: `${url.replace(/\/$/, "")}${PASSWORD_LINK_PATH}?token=${userId}.${secret}`,
+      expiresAtMs,
+    };
   }
 
   /** Returns the user of a valid link without using it up. Unknown, used and expired links are all `not_found`. */

@@ -108,6 +108,7 @@ export function userRoutes(shared: CollectionRouteDeps) {
     route("POST /api/users/:id/sign-in-link", {
       access: auth.permit(Permission.ManageUsers),
       summary: "Create a single-use link with which a user chooses a password",
+      statuses: [201],
       response: z.object({ url: z.string(), expires_at: z.string() }),
     }, async (c) => {
       const link = await passwordLinks.create(c.var.principal, named(c).id);
