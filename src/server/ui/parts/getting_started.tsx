@@ -21,6 +21,8 @@ interface Step {
 
 /** Returns the steps that the user has the permissions for, in order. */
 function stepsOf({ node, spaces, resources, accounts }: Site, principal: Principal): Step[] {
+  const hasRuntime = spaces.drivers.available.length > 0 ||
+    node.status().members.some(({ metadata }) => (metadata?.services?.drivers ?? metadata?.runtimes ?? []).length > 0);
   const steps: Array<Step | false> = [
     principal.can(Permission.ManageTemplates) && {
       title: "Add a template",
@@ -30,7 +32,9 @@ function stepsOf({ node, spaces, resources, accounts }: Site, principal: Princip
     },
     principal.can(Permission.UseSpaces) && {
       title: "Create a space",
-      detail: "A space is your own development environment, with a terminal, editors and web ports.",
+      detail: hasRuntime
+        ? "A space is your own development environment, with a terminal, editors and web ports."
+        : "No server can reach Docker or Podman yet. An administrator can find the cause with “knot doctor”.",
       isDone: spaces.service.countOf(principal.userId) > 0,
       action: { label: "Create space", path: "/spaces/create" },
     },
