@@ -31,6 +31,13 @@ Deno.test("--status shows each host's state and requests nothing, and lists mark
   assert.match((await cli.run(["spaces", "list", "--all-users"])).stdout, /prebuild-1 +stopped \(prebuild\)/);
 });
 
+Deno.test("--status shows no usable build once the builder is deactivated, before any host has reacted", async () => {
+  await using cli = await cliFixture();
+  await addPrebuilds(cli.server);
+  await cli.run(["users", "edit", "builder", "--set", "active=no"]);
+  assert.match((await cli.run(["templates", "prebuild", "shop", "--status"])).stdout, /lon1 +gb +waiting +never/);
+});
+
 Deno.test("a request waits for new builds, and succeeds although one host is blocked and one is lost", async () => {
   const { code, stdout, stderr } = await requestBuilds({ syd1: { commit: "abcdef01" }, lon1: {}, nyc2: "blocked" });
   assert.equal(code, 0, stderr);

@@ -93,13 +93,16 @@ export class PrebuildService {
         const builds = all.filter(({ node_id, prebuild }) => node_id === member.id && prebuild.key === key);
         const latest = builds.at(-1), failed = latest?.prebuild.phase === "failed" ? latest : undefined;
         const obstacle = mixedVersionError({ members: [member] }, "prebuilds", "Building") ?? whyClosed(node, member);
+        const builder = node.get("user", entry.user_id), isBuilderActive = builder !== undefined && isActive(builder);
         return {
           entry,
           position: template.prebuilds.indexOf(entry) + 1,
           node_id: member.id,
           hostname: member.metadata?.hostname ?? "",
           zone: member.metadata?.zone ?? "",
-          ready: builds.findLast(({ prebuild }) => prebuild.phase === "ready" && prebuild.source_hash === source),
+          ready: builds.findLast(({ prebuild }) =>
+            isBuilderActive && prebuild.phase === "ready" && prebuild.source_hash === source
+          ),
           building: builds.find(({ prebuild }) => prebuild.phase === "building" || prebuild.phase === "sealed"),
           failed,
           error: obstacle ?? this.errorsOf(member.id)[key] ?? failed?.prebuild.error ?? "",
