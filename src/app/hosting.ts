@@ -21,7 +21,13 @@ import {
 } from "../runtime/drivers/mod.ts";
 import { createMaintenance } from "../runtime/maintenance/mod.ts";
 import { createMoves, type MoveLinks } from "../runtime/moves/mod.ts";
-import { createVolumes, type LocalCopies, UnusedVolumes, VolumeLedger } from "../runtime/volumes/mod.ts";
+import {
+  ClusterVolumes,
+  createVolumes,
+  type LocalCopies,
+  UnusedVolumes,
+  VolumeLedger,
+} from "../runtime/volumes/mod.ts";
 import type { Node } from "../cluster/node/mod.ts";
 import {
   Adoption,
@@ -298,6 +304,16 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     entropy,
     log,
   });
+  const unusedVolumes = new UnusedVolumes({
+    node,
+    nodeId,
+    drivers,
+    ledger,
+    collector,
+    workloadFor: (space, driver) => workloads.forReading(space, driver),
+    audit,
+    clock,
+  });
 
   return {
     service,
@@ -316,16 +332,8 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     ledger,
     localCopies,
     volumeLosses: losses,
-    unusedVolumes: new UnusedVolumes({
-      node,
-      nodeId,
-      drivers,
-      ledger,
-      collector,
-      workloadFor: (space, driver) => workloads.forReading(space, driver),
-      audit,
-      clock,
-    }),
+    unusedVolumes,
+    clusterVolumes: new ClusterVolumes({ node, links, local: unusedVolumes, service, clock }),
     start() {
       reconciler.start();
       volumes.start();

@@ -5,10 +5,12 @@
  *
  * @module
  */
-export { FieldDifference } from "./differences.ts";
+export { differences, FieldDifference } from "./differences.ts";
 export { Dependents, dependentsOf, describeDependents } from "./dependents.ts";
 export {
   History,
+  type HistoryDeps,
+  loadTimeline,
   type Outcome,
   RecordHistory,
   RevertPlan,

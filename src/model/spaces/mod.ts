@@ -80,3 +80,4 @@ export * from "./prebuild_report.ts";
 export * from "./prebuilds.ts";
 export { hostsSupportingVolumes, whyVolumesUnsupported } from "./volume_support.ts";
 export { findOwnerless, qualifiedName } from "./lookup.ts";
+export { type PendingChange, pendingChanges } from "./pending_changes.ts";

@@ -35,6 +35,8 @@ export interface Driver {
   readonly storageDirectory?: string;
   /** The directory with images and containers' own files, if they are not in `storageDirectory`. */
   readonly layerDirectory?: string;
+  /** The job keys whose limits the runtime does not enforce, such as `memory`. */
+  readonly ignoredLimits?: readonly string[];
   /** If the runtime lacks some user and group IDs, a sentence that names those it has and how to get more. */
   readonly idRange?: string;
   /** Checks that the runtime is usable. Throws with the reason if it is not. */

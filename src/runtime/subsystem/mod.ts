@@ -5,7 +5,7 @@ import type { DriverRegistry } from "../drivers/mod.ts";
 import type { MaintenanceService } from "../maintenance/mod.ts";
 import type { MoveService } from "../moves/mod.ts";
 import type { Reconciler } from "../reconciler/mod.ts";
-import type { UnusedVolumes, VolumeLedger, VolumeLosses } from "../volumes/mod.ts";
+import type { ClusterVolumes, UnusedVolumes, VolumeLedger, VolumeLosses } from "../volumes/mod.ts";
 import type { Snapshots } from "../snapshots/mod.ts";
 import type { OperationService } from "./operations.ts";
 
@@ -28,6 +28,7 @@ export interface Spaces {
   readonly ledger: VolumeLedger;
   readonly volumeLosses: VolumeLosses;
   readonly unusedVolumes: UnusedVolumes;
+  readonly clusterVolumes: ClusterVolumes;
   /** Starts reconciling this server's spaces. */
   start(): void;
   /** Closes all connections and stops reconciling. Workloads keep running. */

@@ -29,6 +29,7 @@
  * @module
  */
 export { bindingOf, movedVolumeName, parseBinding } from "./bindings.ts";
+export { ClusterVolumes, type ServerVolumes } from "./cluster_volumes.ts";
 export type { VolumeCollector } from "./collector.ts";
 export type { VolumeCopies } from "./copies.ts";
 export { driverHolding, type InventoryDeps, type MoveInventory, takeInventory } from "./inventory.ts";

@@ -60,8 +60,7 @@ export class DockerDriver implements Driver {
   storageDirectory: string | undefined;
   layerDirectory: string | undefined;
   idRange: string | undefined;
-  /** The limits that the last warning named. */
-  #ignoredLimits = "";
+  ignoredLimits: readonly string[] = [];
   readonly #deps: DockerDriverDeps;
   readonly #engine: Engine;
   readonly #services: ServiceContainers;
@@ -94,14 +93,14 @@ export class DockerDriver implements Driver {
       throw new DriverError("rejected", "Docker's address leads to Podman, which is already in use");
     }
     const limits = ignoredLimits.join(", ");
-    if (limits !== "" && limits !== this.#ignoredLimits) {
+    if (limits !== "" && limits !== this.ignoredLimits.join(", ")) {
       this.#deps.log?.warn("The container engine ignores resource limits, so one space can exhaust this host", {
         driver: this.name,
         limits,
         remedy: "Enable these cgroup controllers. A rootless engine needs cgroup v2, with the controllers delegated",
       });
     }
-    this.#ignoredLimits = limits;
+    this.ignoredLimits = ignoredLimits;
   }
 
   async instances(spaceId?: string): Promise<Instance[]> {
