@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import { Hono } from "hono";
 import product from "../../deno.json" with { type: "json" };
 import { apiRoutes } from "../server/api/mod.ts";
@@ -6,6 +7,8 @@ import type { BackupSchedule } from "../ops/backup/mod.ts";
 import type { CertificateFiles } from "../ops/certificates/mod.ts";
 import { type KnotConfig, parseHostPort } from "../config/mod.ts";
 import type { HostedSpaces } from "./hosting.ts";
+import { measureDisk } from "../runtime/disks/mod.ts";
+import { FactsReader } from "../runtime/maintenance/mod.ts";
 import { createWebProxy } from "../server/proxy/mod.ts";
 import { SingleSignOn } from "../model/sso/mod.ts";
 import { type MixedTransport, noWebsocketClusterBody } from "../cluster/transport/mod.ts";
@@ -55,8 +58,17 @@ export function serveRoutes(
   const sso = server.oidc.issuer === ""
     ? undefined
     : stack.use(new SingleSignOn({ ...ssoDeps, caCerts: readCaCerts(config) }));
+  const serverFacts = new FactsReader({
+    links: core.links,
+    drivers: spaces.drivers,
+    directories: { Database: resolve(server.dataDir), Snapshots: server.snapshots.dir, Backups: server.backup.dir },
+    measure: measureDisk,
+    backups,
+    clock,
+  });
+  const forgetMember = (id: string) => core.node.forget(id);
   const cli = { executable: buildInfo().executable };
-  const ui = uiRoutes({ ...common, webProxy, sso, cli, log: logger("ui") });
+  const ui = uiRoutes({ ...common, webProxy, sso, cli, serverFacts, forgetMember, log: logger("ui") });
   stack.defer(() => ui.close());
   web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app), webProxy);
   return { sso };

@@ -60,6 +60,7 @@ const MENU: ReadonlyArray<{ readonly title?: string; readonly items: readonly Me
       { path: "/", label: "Dashboard", icon: "layout-dashboard", isFor: (principal) => !beginsWithSpaces(principal) },
       { path: "/spaces", label: "Spaces", icon: "box", isFor: usesSpaces, createdBy: Permission.UseSpaces },
       ...listsIn(),
+      { path: "/volumes", label: "Unused volumes", icon: "trash-2", isFor: usesSpaces },
       { path: "/cli", label: "Install the CLI", icon: "square-terminal", isFor: usesSpaces },
     ],
   },

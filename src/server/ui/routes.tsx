@@ -1,4 +1,5 @@
 import { Hono } from "hono";
+import { BoundedMap } from "../../base/mod.ts";
 import { Permission } from "../../model/accounts/mod.ts";
 import { AUTHORIZE_PATH } from "../proxy/mod.ts";
 import { loadAssets } from "./assets.ts";
@@ -9,6 +10,7 @@ import { FormTooLargeError } from "./form_bytes.ts";
 import { accountRoutes } from "./pages/account.tsx";
 import { newTokenPage } from "./pages/account_tokens.tsx";
 import { auditLogPage } from "./pages/audit_log.tsx";
+import { resultsPage } from "./pages/bulk_results.tsx";
 import { clusterInfoPage } from "./pages/cluster_info.tsx";
 import { dashboardPage } from "./pages/dashboard.tsx";
 import { crossSitePage, failurePage, tooLargePage } from "./pages/failure.tsx";
@@ -42,6 +44,9 @@ import { installCliPage } from "./pages/install_cli.tsx";
 import { newLinkPage, passwordLinkRoutes } from "./pages/password_link.tsx";
 import { ssoRoutes } from "./pages/sso.tsx";
 
+/** The number of bulk actions whose results can be shown. Each holds up to 1,000 rows. */
+const BULK_RUNS_MAX = 100;
+
 /** The web UI's routes and lifecycle. */
 export interface Ui {
   /** Handles every path, so mount it at "/" after all other routes. */
@@ -57,7 +62,8 @@ export interface Ui {
  */
 export function uiRoutes(parts: UiDeps): Ui {
   const probes = createSpaceProbes({ ...parts, ...parts.spaces });
-  const site: Site = { ...parts, assets: loadAssets(), peerViews: new PeerViewWatch(parts), probes };
+  const bulkRuns: Site["bulkRuns"] = new BoundedMap(BULK_RUNS_MAX);
+  const site: Site = { ...parts, assets: loadAssets(), peerViews: new PeerViewWatch(parts), probes, bulkRuns };
   const events = clusterEvents(site);
   const app = new Hono({ getPath: normalizedPath });
   app.use("*", securityHeaders);
@@ -105,6 +111,7 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
     (c) => c.redirect(`/spaces/${encodeURIComponent(c.req.param("id"))}/editor`),
   );
   app.use("/spaces/*", guard);
+  app.get("/spaces/-/results/:run", (c) => resultsPage(c, site));
   app.route("/spaces", spaceRoutes(site));
   app.use("/volumes/*", guard);
   app.route("/volumes", unusedVolumeRoutes(site));

@@ -1,10 +1,12 @@
 import type { Accounts, Principal } from "../../model/accounts/mod.ts";
-import type { Clock, Logger } from "../../base/mod.ts";
+import type { BoundedMap, Clock, Logger } from "../../base/mod.ts";
 import type { Spaces } from "../../runtime/subsystem/mod.ts";
 import type { Links } from "../../cluster/links/mod.ts";
-import type { Node } from "../../cluster/node/mod.ts";
+import type { ForgetOutcome, Node } from "../../cluster/node/mod.ts";
 import type { WebProxy } from "../proxy/mod.ts";
 import type { Resources } from "../../model/resources/mod.ts";
+import type { FactsReader } from "../../runtime/maintenance/mod.ts";
+import type { BulkRun } from "./bulk_run.ts";
 import type { Assets } from "./assets.ts";
 import type { CliSources } from "./cli_downloads.ts";
 import type { PeerViewWatch } from "./peer_view_watch.ts";
@@ -21,6 +23,9 @@ export interface UiDeps {
   /** Absent on a server without web ports. */
   readonly webProxy?: WebProxy;
   readonly spaces: Spaces;
+  readonly serverFacts: Pick<FactsReader, "read">;
+  /** Removes a dead member from the cluster. */
+  readonly forgetMember: (nodeId: string) => ForgetOutcome;
   /** The knot version, shown in the menu footer. */
   readonly version: string;
   /** This server's zone. */
@@ -39,6 +44,8 @@ export interface Site extends UiDeps {
   readonly assets: Assets;
   readonly peerViews: PeerViewWatch;
   readonly probes: SpaceProbes;
+  /** The latest bulk actions, by the ID in the address of their results. */
+  readonly bulkRuns: BoundedMap<string, BulkRun>;
 }
 
 /** The Hono environment of authenticated pages. */

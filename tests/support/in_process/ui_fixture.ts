@@ -11,6 +11,9 @@ import { type Ui, uiRoutes } from "../../../src/server/ui/mod.ts";
 import { SESSION_COOKIE } from "../../../src/server/http/mod.ts";
 import { type AccountsFixture, accountsFixture } from "./accounts_fixture.ts";
 import { ConnectError } from "../../../src/runtime/connect/mod.ts";
+import { Links } from "../../../src/cluster/links/mod.ts";
+import { FactsReader } from "../../../src/runtime/maintenance/mod.ts";
+import type { MoveLinks } from "../../../src/runtime/moves/mod.ts";
 import { idleSpaces } from "../../fakes/idle_spaces.ts";
 import { SimulatedEngine } from "../../fakes/simulated_engine.ts";
 
@@ -43,10 +46,12 @@ export interface Visitor {
 
 /** Creates the fixture with the administrator `root`, unless the node is empty. */
 export async function uiFixture(
-  { config, oidc, ready = true, runsSpaces = false, url = "http://knot.example:3000" }: {
+  { config, oidc, links: otherLinks, ready = true, runsSpaces = false, url = "http://knot.example:3000" }: {
     config?: Partial<AccountsConfig>;
     /** Enables single sign-on. */
     oidc?: OidcConfig;
+    /** Stands in for the links to other members, which are unreachable by default. */
+    links?: MoveLinks;
     /** This server has an engine, and is a member `au` of a cluster. */
     runsSpaces?: boolean;
     ready?: boolean;
@@ -57,8 +62,10 @@ export async function uiFixture(
   if (ready) await fixture.user("root", { roles: [ADMIN_ROLE_ID] });
   const engine = new SimulatedEngine({ clock: fixture.clock });
   const { node } = fixture;
+  const links = otherLinks ?? new Links({ ...fixture, entropy: systemEntropy });
   const spaces = idleSpaces({
     ...fixture,
+    links,
     accounts: fixture.accounts,
     engines: runsSpaces ? [engine] : [],
     // Other members act like knot 0.2, which has no links.
@@ -75,7 +82,22 @@ export async function uiFixture(
   const webProxy = createWebProxy({ ...fixture, ...spaces, url, entropy: systemEntropy }, { wildcardDomain: "" });
   const sso = oidc &&
     new SingleSignOn({ ...fixture, config: oidc, url, caCerts: [], timezone: "UTC", entropy: systemEntropy });
+  const serverFacts = new FactsReader({
+    links,
+    drivers: spaces.drivers,
+    directories: { Database: "/var/lib/knot" },
+    measure: () => Promise.resolve({ freeBytes: 30 * 2 ** 30, totalBytes: 80 * 2 ** 30 }),
+    backups: undefined,
+    clock: fixture.clock,
+  });
   const ui = uiRoutes({
+    serverFacts,
+    forgetMember(id) {
+      const { members } = node.status();
+      if (members.some((member) => member.id === id && member.state !== "dead")) return "alive";
+      node.setStatus({ members: members.filter((member) => member.id !== id) });
+      return "forgotten";
+    },
     sso,
     webProxy,
     node: fixture.node,

@@ -4,6 +4,7 @@ import type { NodeStatus } from "../../../cluster/node/mod.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { cordonedServers } from "../../../model/spaces/mod.ts";
 import { clusterSummary, spacesByServer } from "../cluster_summary.ts";
+import { Card, CommandLine } from "../parts/card.tsx";
 import { ClusterTable } from "../parts/cluster_table.tsx";
 import { ClusterZones } from "../parts/cluster_zones.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
@@ -15,7 +16,7 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
   const status = site.node.status();
   const nowMs = site.clock.wallMs();
   const spaces = spacesByServer(site.node);
-  const head = { title: "Cluster Info", active: "/cluster-info", scripts: ["cluster.js"] };
+  const head = { title: "Cluster Info", active: "/cluster-info", scripts: ["cluster.js", "copy.js"] };
   const content = (
     <>
       <PageTitle title="Cluster Info">
@@ -25,6 +26,7 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
           </noscript>
         </span>
         <a class="button" href="/cluster-info/opinions">Connectivity</a>
+        <a class="button" href="#add-server">Add a server</a>
       </PageTitle>
       <p class="visually-hidden" id="announce" role="status"></p>
       <div class="stack" data-events="/cluster-info/events">
@@ -53,10 +55,26 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
           nowMs={nowMs}
         />
       </div>
+      <AddServer />
     </>
   );
   return page(c, site, head, content);
 }
+
+const AddServer: FC = () => (
+  <Card id="add-server" title="Add a server">
+    <div class="body stack tight">
+      <p>1. On any server of this cluster, create an invitation. It prints a token that expires and works once.</p>
+      <CommandLine command="sudo knot cluster invite" />
+      <p>2. Install the package on the new machine. Run this there with its own values, and paste the token.</p>
+      <CommandLine command="sudo knot cluster join --zone ZONE --url https://HOSTNAME --cert-file FILE --key-file FILE --engine docker" />
+      <p class="quiet">
+        The server then appears on this page. This also works from behind NAT. A container takes the token from{" "}
+        <code>KNOT_JOIN_TOKEN</code>.
+      </p>
+    </div>
+  </Card>
+);
 
 /** The cluster's health and member counts. */
 export const ClusterSummaryFacts: FC<{ status: NodeStatus }> = ({ status }) => {

@@ -1,6 +1,6 @@
 import { type Context, Hono } from "hono";
 import type { FC } from "hono/jsx";
-import { isGone } from "../../../cluster/node/mod.ts";
+import { type ClusterProblem, isGone } from "../../../cluster/node/mod.ts";
 import { Permission, type Rejection } from "../../../model/accounts/mod.ts";
 import type { DrainItem, DrainReport, ServerReport } from "../../../runtime/maintenance/mod.ts";
 import { permit } from "../auth_middleware.ts";
@@ -14,10 +14,14 @@ import { SelectField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { isPartWanted, LiveNews } from "../parts/live.tsx";
 import { Moment } from "../parts/moment.tsx";
+import { toneOf } from "../parts/space_state.tsx";
 import { State } from "../parts/state.tsx";
 import type { SignedIn, Site } from "../site.ts";
+import { type SpaceView, spaceViewer } from "../space_view.ts";
 import { capitalised } from "../values.ts";
+import { forgetPage, recoverAllPage, submitForget, submitRecoverAll } from "./lost_server.tsx";
 import { notFoundPage } from "./not_found.tsx";
+import { FactCards } from "./server_facts.tsx";
 
 const ACTIVE_REFRESH_MS = 1_000;
 const IDLE_REFRESH_MS = 10_000;
@@ -26,7 +30,7 @@ const ITEM_TONES = { waiting: "off", moving: "busy", moved: "good", left: "warn"
 
 type Handler = (c: Context<SignedIn>, server: ServerReport) => Response | Promise<Response>;
 
-/** Builds the pages that cordon and drain a server, under `/cluster-info/servers`. */
+/** Builds a server's page and its actions, under `/cluster-info/servers`. */
 export function serverRoutes(site: Site): Hono<SignedIn> {
   const { maintenance } = site.spaces;
   const app = new Hono<SignedIn>();
@@ -65,22 +69,44 @@ export function serverRoutes(site: Site): Hono<SignedIn> {
       return await drainPage(c, site, server, { zone, formErrors: formErrorsOf(outcome, "server") });
     }),
   );
+  app.get("/:id/recover", withServer((c, server) => recoverAllPage(c, site, server)));
+  app.post("/:id/recover", withServer((c, server) => submitRecoverAll(c, site, server)));
+  app.get("/:id/forget", withServer((c, server) => forgetPage(c, site, server)));
+  app.post("/:id/forget", withServer((c, server) => submitForget(c, site, server)));
   return app;
 }
 
 async function serverPage(c: Context<SignedIn>, site: Site, server: ServerReport): Promise<Response> {
-  const status = await site.spaces.maintenance.drainStatus(c.var.principal, server.node_id);
+  const { principal } = c.var, { members, problems } = site.node.status(), nowMs = site.clock.wallMs();
+  const member = members.find(({ id }) => id === server.node_id)!;
+  const [status, facts] = await Promise.all([
+    site.spaces.maintenance.drainStatus(principal, server.node_id),
+    site.serverFacts.read(member),
+  ]);
   const drain = status.kind === "ok" ? status.value : null, isDraining = drain?.phase === "running";
+  const view = spaceViewer(site, principal);
+  const viewOf = (id: string) => [site.spaces.service.get(principal, id) ?? []].flat().map(view).at(0);
   const live = (
     <div
       id="server"
-      class="stack"
+      class="split"
       data-live={isDraining ? ACTIVE_REFRESH_MS : IDLE_REFRESH_MS}
       data-said={drain?.message}
     >
-      <Controls server={server} isDraining={isDraining} />
-      {drain && <Drain report={drain} />}
-      <Spaces server={server} nowMs={site.clock.wallMs()} />
+      <div class="stack">
+        {server.is_reachable
+          ? (
+            <Controls
+              server={server}
+              isDraining={isDraining}
+              problems={problems.filter(({ nodeId }) => nodeId === member.id)}
+            />
+          )
+          : <LostControls server={server} canForget={principal.admin} />}
+        {drain && <Drain report={drain} />}
+        <Spaces server={server} view={viewOf} nowMs={nowMs} />
+      </div>
+      <FactCards member={member} outcome={facts} nowMs={nowMs} />
     </div>
   );
   if (isPartWanted(c)) return await c.html(live);
@@ -92,31 +118,35 @@ async function serverPage(c: Context<SignedIn>, site: Site, server: ServerReport
       {live}
     </>
   );
-  return await page(c, site, { title: server.hostname, active: CLUSTER_INFO.path, scripts: ["live.js"] }, content);
+  return await page(
+    c,
+    site,
+    { title: server.hostname, active: CLUSTER_INFO.path, scripts: ["live.js", "moments.js"] },
+    content,
+  );
 }
 
-const Controls: FC<{ server: ServerReport; isDraining: boolean }> = ({ server, isDraining }) => {
-  const { node_id, hostname, zone, is_cordoned, is_reachable, full_disk } = server, path = serverPath(node_id);
-  const takesSpaces = is_reachable && !is_cordoned && full_disk === "";
+const Controls: FC<{ server: ServerReport; isDraining: boolean; problems: readonly ClusterProblem[] }> = (
+  { server: { node_id, is_cordoned, full_disk }, isDraining, problems },
+) => {
+  const path = serverPath(node_id);
+  const state = is_cordoned
+    ? <State kind="off" label="Cordoned" />
+    : full_disk === ""
+    ? <State kind="good" label="Takes new spaces" />
+    : <State kind="warn" label="Takes no new spaces" />;
   return (
-    <form method="post" class="card" action={`${path}/${is_cordoned ? "uncordon" : "cordon"}`}>
-      <h2>{is_cordoned ? "Cordoned" : takesSpaces ? "Takes new spaces" : "Takes no new spaces"}</h2>
-      <p>
-        {`The server is in zone ${zone}. `}
-        A cordon keeps new, moved, forked and recovered spaces off it, while its own keep running. A drain also moves
-        those to other servers.
-      </p>
-      {is_reachable ? null : (
-        <p class="notice bad">
-          <span>
-            The server is unreachable. If it does not return, recover all of its spaces from their snapshots with{" "}
-            <code>{`knot spaces recover --node ${hostname}`}</code>.
-          </span>
+    <form method="post" class="sheet body stack tight" action={`${path}/${is_cordoned ? "uncordon" : "cordon"}`}>
+      <h2>{state}</h2>
+      {problems.map(({ severity, message, detail, remedy }) => (
+        <p class={severity === "error" ? "notice bad" : "notice warn"}>
+          <strong>{`${message}.`}</strong> {detail && asSentence(detail)} {remedy}
         </p>
-      )}
-      {is_reachable && full_disk !== ""
-        ? <p class="notice warn">{`The disk that holds ${full_disk} is full.`}</p>
-        : null}
+      ))}
+      <p class="quiet">
+        A cordon keeps new, moved, forked and recovered spaces off this server, while its own keep running. A drain also
+        moves those to other servers.
+      </p>
       <div class="row">
         <button class="button" id="cordon" type="submit">{is_cordoned ? "Uncordon" : "Cordon"}</button>
         {isDraining
@@ -125,7 +155,29 @@ const Controls: FC<{ server: ServerReport; isDraining: boolean }> = ({ server, i
               Cancel drain
             </button>
           )
-          : is_reachable && <a class="button" href={`${path}/drain`}>Drain…</a>}
+          : <a class="button" href={`${path}/drain`}>Drain…</a>}
+      </div>
+    </form>
+  );
+};
+
+const LostControls: FC<{ server: ServerReport; canForget: boolean }> = ({ server, canForget }) => {
+  const { node_id, is_cordoned, spaces } = server, path = serverPath(node_id);
+  const hasLostSpaces = spaces.some(({ is_recovered }) => !is_recovered);
+  return (
+    <form method="post" class="sheet body stack tight" action={`${path}/${is_cordoned ? "uncordon" : "cordon"}`}>
+      <h2>
+        <State kind="bad" label={is_cordoned ? "Unreachable and cordoned" : "Unreachable"} />
+      </h2>
+      <p>
+        If the server is only stopped or cut off, start or reconnect it, and it catches up. If it will not return,{" "}
+        {hasLostSpaces && "recover its spaces on other servers from their snapshots, and then "}
+        {canForget ? "forget it." : "ask a user with the Admin role to forget it."}
+      </p>
+      <div class="row">
+        {hasLostSpaces && <a class="button primary" href={`${path}/recover`}>Recover all…</a>}
+        {canForget && <a class="button bad" href={`${path}/forget`}>Forget…</a>}
+        <button class="button plain" id="cordon" type="submit">{is_cordoned ? "Uncordon" : "Cordon"}</button>
       </div>
     </form>
   );
@@ -150,28 +202,36 @@ const DrainRow: FC<{ item: DrainItem }> = ({ item: { kind, name, username, statu
   </li>
 );
 
-const Spaces: FC<{ server: ServerReport; nowMs: number }> = ({ server: { spaces, is_reachable }, nowMs }) => (
-  <Card id="spaces" title="Spaces">
+const Spaces: FC<{ server: ServerReport; view: (id: string) => SpaceView | undefined; nowMs: number }> = (
+  { server: { spaces, is_reachable }, view, nowMs },
+) => (
+  <Card id="spaces" title="Spaces" more={spaces.length}>
     {spaces.length === 0 ? <p class="body quiet">The server hosts no spaces.</p> : (
       <ul class="list">
-        {spaces.map(({ space_id, name, username, state, last_snapshot_at: savedAt, is_recovered }) => (
-          <li>
-            <div class="grow">
-              <a href={`/spaces/${space_id}`}>{name}</a>
-              <small>
-                {`${username} · ${is_recovered ? "already recovered" : is_reachable ? state : "unreachable"} · `}
-                {savedAt === null ? "No backup" : (
-                  <>
-                    Saved <Moment atMs={Date.parse(savedAt)} nowMs={nowMs} isPast />
-                  </>
-                )}
-              </small>
-            </div>
-            {!is_reachable && savedAt !== null && !is_recovered
-              ? <a class="button" href={`/spaces/${space_id}/recover`} aria-label={`Recover ${name}`}>Recover…</a>
-              : null}
-          </li>
-        ))}
+        {spaces.map(({ space_id, name, username, last_snapshot_at: savedAt, is_recovered }) => {
+          const status = view(space_id)?.derived;
+          return (
+            <li>
+              <div class="grow">
+                <a href={`/spaces/${space_id}`}>{name}</a>
+                <small>
+                  {`${username || "deleted user"} · `}
+                  {savedAt === null ? "no snapshot" : (
+                    <>
+                      last snapshot <Moment atMs={Date.parse(savedAt)} nowMs={nowMs} isPast />
+                    </>
+                  )}
+                </small>
+              </div>
+              {is_recovered
+                ? <State kind="off" label="Already recovered" />
+                : status && <State kind={toneOf(status)} label={status.label} />}
+              {!is_reachable && savedAt !== null && !is_recovered
+                ? <a class="button" href={`/spaces/${space_id}/recover`} aria-label={`Recover ${name}`}>Recover…</a>
+                : null}
+            </li>
+          );
+        })}
       </ul>
     )}
   </Card>

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { memberStatus, uiFixture } from "../../../../tests/support/in_process/ui_fixture.ts";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
+import { StreamError } from "../../../channels/mod.ts";
+import { linkedPair } from "../../../../tests/fakes/linked_pair.ts";
 import { isCordoned } from "../../../model/spaces/mod.ts";
 
 Deno.test("Cluster Info leads to a server's page, where an admin cordons, drains and uncordons it", async () => {
@@ -41,5 +43,63 @@ Deno.test("the list and the server's page show a running space on a dead host as
   const root = await fixture.visitor("root");
   assert.match(await (await root.get("/spaces")).text(), /shop: Unreachable.*is unreachable/s);
   const page = await (await root.get(`/cluster-info/servers/${lost.id}`)).text();
-  assert.match(page, /knot spaces recover --node.*root · unreachable · No backup/s);
+  assert.match(page, /Recover all….*Forget….*root · no snapshot.*Unreachable/s);
+});
+
+Deno.test("a server's page shows the facts that it reports, and those of knot 0.4 as unknown", async () => {
+  const [links, farLinks] = linkedPair();
+  await using fixture = await uiFixture({ runsSpaces: true, links });
+  await using far = await uiFixture({ runsSpaces: true, links: farLinks });
+  Object.assign(far.spaces.drivers.available[0], { ignoredLimits: ["memory", "cpus"] });
+  const member = memberStatus("gb"), root = await fixture.visitor("root");
+  fixture.node.setStatus({ members: [...fixture.node.status().members, member] });
+  const text = async () =>
+    (await (await root.get(`/cluster-info/servers/${member.id}`)).text()).replace(/<[^>]*>/g, "");
+  assert.match(
+    await text(),
+    /Version1\.2\.3.*gb\.internal:3100.*Ignored limitsDocker: memory, cpus.*Last backupNot scheduled.*30 GB of 80 GB free/s,
+  );
+  links.call = () => Promise.reject(new StreamError("unsupported", "no such service"));
+  assert.match(
+    await text(),
+    /Version1\.2\.3.*Ignored limitsUnknown.*Last backupUnknown.*DisksUnknown\. The server runs/s,
+  );
+});
+
+Deno.test("an admin recovers the spaces of a dead server and forgets it, which nobody else may", async () => {
+  await using fixture = await uiFixture({ runsSpaces: true });
+  const { node, resources, spaces: { service } } = fixture, lost = memberStatus("gb", { state: "dead" });
+  const [self] = node.status().members, path = `/cluster-info/servers/${lost.id}`;
+  node.setStatus({ members: [self, lost].map((one) => ({ ...one, metadata: { ...one.metadata!, protocolMax: 5 } })) });
+  await resources.templates.create(OPERATOR, { name: "box", platform: "container", job: "image: box" });
+  const fields = {
+    user_id: resources.users.idOf("root")!,
+    node_id: lost.id,
+    template_id: resources.templates.idOf("box")!,
+  };
+  const state = { server: lost.id, request: "", phase: "stopped", has_started: true };
+  const space = [crypto.randomUUID(), crypto.randomUUID()];
+  await node.write([
+    { op: "create", kind: "space", id: space[0], fields: { ...fields, name: "fresh" } },
+    { op: "create", kind: "space", id: space[1], fields: { ...fields, name: "unsaved", state } },
+  ]);
+  const root = await fixture.visitor("root"), text = async (path: string) => await (await root.get(path)).text();
+  assert.match(
+    await text(`${path}/recover`),
+    /Recover 1 space of knot-gb.*To zone au.*cannot be recovered.*unsaved of root/s,
+  );
+  const results = (await root.post(`${path}/recover`, { space })).headers.get("Location")!;
+  assert.match(await text(results), /Recovery of 2 spaces.*1 recovered, 1 failed/s);
+  assert.equal(service.get(OPERATOR, space[0])?.node_id, self.id);
+
+  await fixture.user("ann", {
+    roles: [await fixture.role("ops", [Permission.ViewClusterInfo, Permission.ManageSpaces])],
+  });
+  assert.equal((await (await fixture.visitor("ann")).post(`${path}/forget`)).status, 403);
+  await root.post(`/cluster-info/servers/${self.id}/forget`);
+  assert.match(await text("/cluster-info"), /is alive, so it cannot be forgotten/);
+  assert.match(await text(`${path}/forget`), /It hosts 1 space whose volumes stay unavailable/);
+  await root.post(`${path}/forget`);
+  assert.deepEqual(node.status().members.map(({ id }) => id), [self.id]);
+  assert.match(await text("/cluster-info"), /Forgot knot-gb.*knot cluster invite.*knot cluster join/s);
 });

@@ -1,31 +1,40 @@
 import { type Context, Hono } from "hono";
 import type { FC } from "hono/jsx";
 import { formatBytes } from "../../../base/mod.ts";
-import { Permission } from "../../../model/accounts/mod.ts";
+import { Permission, type Principal, type Rejection } from "../../../model/accounts/mod.ts";
 import { attachmentHeaders } from "../../http/mod.ts";
-import { UNUSED_REASONS, type UnusedVolume } from "../../../runtime/volumes/mod.ts";
-import { type OtherServer, otherServers } from "../../../model/spaces/mod.ts";
+import { type ServerVolumes, UNUSED_REASONS, type UnusedVolume } from "../../../runtime/volumes/mod.ts";
+import { isGone } from "../../../cluster/node/mod.ts";
 import { setFlash } from "../flash.ts";
-import { PAGE_ROWS_MAX } from "../listing.ts";
+import { PAGE_ROWS_MAX, pageIn } from "../listing.ts";
 import { usesSpaces } from "../menu.ts";
-import { ErrorSummary } from "../parts/fields.tsx";
+import { Pager, Table } from "../parts/table.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { Moment } from "../parts/moment.tsx";
 import { confirmationPage } from "../parts/confirmation_page.tsx";
-import { asSentence, type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
+import { asSentence, rejectionText } from "../form_errors.ts";
 import type { SignedIn, Site } from "../site.ts";
 import { webAddress } from "../space_view.ts";
 import { forbiddenPage } from "./forbidden.tsx";
 
 const PATH = "/volumes";
-/** How long the page waits for volume sizes. */
-const SIZES_MS_MAX = 2_000;
-const RESTRICTED = "has a former owner's files, so only an administrator can download or delete it";
+const RESTRICTED = "It has a former owner's files, so only an administrator can download or delete it.";
 
-/** Builds the pages under `/volumes`, which list the volumes that no space on this server uses. */
+/** A volume with its server, whose ID is "" for this one. */
+type Located = UnusedVolume & { readonly serverId: string; readonly hostname: string };
+
+/** Builds the pages under `/volumes`, for the volumes that no space uses. The query's `server` names another member. */
 export function unusedVolumeRoutes(site: Site): Hono<SignedIn> {
-  const { unusedVolumes } = site.spaces;
+  const { clusterVolumes } = site.spaces;
   const routes = new Hono<SignedIn>();
+  const serverOf = (c: Context) => c.req.query("server") ?? "";
+  const change = (action: "delete" | "undelete", done: (name: string) => string) => async (c: Context<SignedIn>) => {
+    const name = c.req.param("name")!;
+    const outcome = await clusterVolumes.change(c.var.principal, serverOf(c), { action, name });
+    if (outcome.kind !== "done") return rejected(c, outcome);
+    setFlash(c, done(name));
+    return c.redirect(PATH, 303);
+  };
   routes.use("*", async (c, next) => {
     if (!usesSpaces(c.var.principal)) return await forbiddenPage(c, site);
     await next();
@@ -33,164 +42,175 @@ export function unusedVolumeRoutes(site: Site): Hono<SignedIn> {
   routes.get("/", (c) => listPage(c, site));
   routes.get("/:name/download", async (c) => {
     const name = c.req.param("name");
-    const outcome = await unusedVolumes.download(c.var.principal, name, c.req.raw.signal);
-    if (outcome.kind === "not_found") return gone(c);
-    if (outcome.kind !== "download") {
-      setFlash(c, "reason" in outcome ? asSentence(outcome.reason) : rejectionText(outcome, "volume"), {
-        problem: true,
-      });
-      return c.redirect(PATH, 303);
-    }
+    const outcome = await clusterVolumes.download(c.var.principal, serverOf(c), { name, signal: c.req.raw.signal });
+    if (outcome.kind !== "download") return rejected(c, outcome);
     const isHead = c.req.method === "HEAD";
     if (isHead) await outcome.body.cancel();
     return c.newResponse(isHead ? null : outcome.body, 200, attachmentHeaders(`${name}.tar`));
   });
   routes.get("/:name/delete", async (c) => {
-    const volume = await unusedVolumes.find(c.var.principal, c.req.param("name"));
-    return volume === undefined ? gone(c) : await deletePage(c, site, volume);
+    const found = await clusterVolumes.listOn(c.var.principal, serverOf(c), c.req.param("name"));
+    if (found.problem !== undefined) return rejected(c, { kind: "unavailable", reason: found.problem });
+    const [volume] = locate(site, found);
+    return volume === undefined ? rejected(c, { kind: "not_found" }) : await deletePage(c, site, volume);
   });
-  routes.post("/:name/delete", async (c) => {
-    const name = c.req.param("name");
-    const outcome = await unusedVolumes.remove(c.var.principal, name);
-    if (outcome.kind === "not_found") return gone(c);
-    if (outcome.kind !== "removed") return await listPage(c, site, formErrorsOf(outcome, "volume"));
-    setFlash(c, `Deleted volume “${shortName(name)}”.`);
-    return c.redirect(PATH, 303);
-  });
+  routes.post("/:name/delete", change("delete", (name) => `Deleted volume “${shortName(name)}”.`));
+  routes.post(
+    "/spaces/:name/undelete",
+    change("undelete", () => "Undeleted the space with its volumes. It is stopped."),
+  );
   return routes;
 }
 
-/** Responds for a volume that is already gone, most likely after a double click. */
-function gone(c: Context): Response {
-  setFlash(c, "This unused volume no longer exists.");
+/** Returns to the list with the reason. A volume that is not found is already gone, most likely after a double click. */
+function rejected(c: Context, rejection: Rejection): Response {
+  if (rejection.kind === "not_found") setFlash(c, "This unused volume no longer exists.");
+  else {setFlash(c, "reason" in rejection ? asSentence(rejection.reason) : rejectionText(rejection, "space"), {
+      problem: true,
+    });}
   return c.redirect(PATH, 303);
 }
 
-async function listPage(c: Context<SignedIn>, site: Site, formErrors?: FormErrors): Promise<Response> {
-  const { principal } = c.var;
-  const { unusedVolumes, drivers } = site.spaces;
-  const volumes = await unusedVolumes.list(principal, { sizesMsMax: SIZES_MS_MAX });
-  const shown = volumes.slice(0, PAGE_ROWS_MAX);
+async function listPage(c: Context<SignedIn>, site: Site): Promise<Response> {
+  const { principal } = c.var, servers = await site.spaces.clusterVolumes.list(principal);
+  const missing = servers.filter(({ problem }) => problem !== undefined);
+  const volumes = servers.flatMap((server) => locate(site, server))
+    .sort((a, b) => a.space_name.localeCompare(b.space_name) || a.name.localeCompare(b.name));
+  const pages = Math.max(1, Math.ceil(volumes.length / PAGE_ROWS_MAX));
+  const pageNumber = Math.min(pageIn(c.req.query("page")), pages);
+  const count = servers.reduce((sum, { count }) => sum + count, 0);
   const content = (
     <>
       <PageTitle
         title="Unused volumes"
-        up={{ label: "Spaces", path: "/spaces" }}
-        lead="Volumes on this server that no space mounts."
+        lead="Volumes that no space mounts, on all servers. They still take disk space."
       />
-      <ErrorSummary message={formErrors?.message} errors={{}} />
-      {shown.length === 0
+      {missing.length > 0 && (
+        <div class="notice warn" role="status">
+          <strong>Volumes from these servers are missing:</strong>
+          <ul>{missing.map((server) => <MissingServer site={site} server={server} />)}</ul>
+        </div>
+      )}
+      {volumes.length === 0
         ? (
           <div class="card empty">
-            <h2>
-              {drivers.available.length === 0
-                ? "No container engine is available on this server"
-                : "No unused volumes on this server"}
-            </h2>
+            <h2>{missing.length > 0 ? "No unused volumes on the servers that responded" : "No unused volumes"}</h2>
+            <p class="quiet">
+              A volume appears here when its space is deleted, moved or restored, or no longer mounts it.
+            </p>
           </div>
         )
         : (
-          <ul class="sheet list" aria-label="Unused volumes">
-            {shown.map((volume) => (
-              <Row
-                volume={volume}
-                owner={ownerOf(site, volume, principal.userId)}
-                nowMs={site.clock.wallMs()}
-                canDownload={principal.can(Permission.CopyFiles)}
-              />
-            ))}
-          </ul>
+          <div class="sheet">
+            <Table
+              label="Unused volumes"
+              rows={volumes.slice((pageNumber - 1) * PAGE_ROWS_MAX, pageNumber * PAGE_ROWS_MAX)}
+              columns={columnsFor(site, principal)}
+            />
+          </div>
         )}
-      {volumes.length > shown.length
-        ? <p class="quiet">{`Showing ${shown.length} of ${volumes.length}. Run "knot spaces volumes" to list all.`}</p>
-        : null}
-      <Elsewhere servers={otherServers(site.node)} />
+      <Pager page={pageNumber} pages={pages} addressOf={(page) => `${PATH}?page=${page}`} />
+      {count > volumes.length && (
+        <p class="quiet">{`Showing ${volumes.length} of ${count}. Run "knot spaces volumes" to list all.`}</p>
+      )}
     </>
   );
-  return await page(c, site, {
-    title: "Unused volumes",
-    active: "/spaces",
-    status: formErrors?.status,
-    scripts: ["moments.js"],
-  }, content);
+  return await page(c, site, { title: "Unused volumes", active: PATH, scripts: ["moments.js"] }, content);
 }
+
+function locate(site: Site, server: ServerVolumes): Located[] {
+  const hostname = hostnameOf(site, server);
+  return server.volumes.map((volume) => ({ ...volume, serverId: server.member?.id ?? "", hostname }));
+}
+
+function hostnameOf({ node }: Site, { member }: ServerVolumes): string {
+  const { metadata, id } = member ?? node.status().members.find(({ self }) => self) ?? {};
+  return metadata?.hostname || id || "this server";
+}
+
+/** Names a server that contributed nothing. A live one may still list its volumes on its own page. */
+const MissingServer: FC<{ site: Site; server: ServerVolumes }> = ({ site, server }) => {
+  const { member, problem = "" } = server, hostname = hostnameOf(site, server);
+  const origin = member && !isGone(member) ? webAddress(member.metadata?.apiEndpoint ?? "") : "";
+  return <li>{origin === "" ? hostname : <a href={origin + PATH}>{hostname}</a>}{`: ${asSentence(problem)}`}</li>;
+};
 
 /** Strips the space ID that most names start with. */
 function shortName(name: string): string {
   return name.replace(/^[\da-f-]{36}-/, "");
 }
 
-/** Returns the owner's username, or "" for the viewer's own volume. */
-function ownerOf({ resources }: Site, { user_id }: UnusedVolume, ownId: string): string {
-  return user_id === ownId ? "" : resources.users.nameOf(user_id) ?? "deleted user";
+function columnsFor({ resources, clock }: Site, principal: Principal): Parameters<typeof Table<Located>>[0]["columns"] {
+  const nowMs = clock.wallMs();
+  const owner = { label: "Owner", value: ({ user_id }: Located) => resources.users.nameOf(user_id) ?? "deleted user" };
+  return [
+    {
+      label: "Volume",
+      cell: ({ name, space_name, reason, is_restricted }) => (
+        <>
+          <span title={name}>{shortName(name)}</span> {is_restricted && <span class="tag warn">Restricted</span>}
+          <small>{`${space_name} · ${UNUSED_REASONS[reason] ?? reason}`}</small>
+          {is_restricted && <small>{RESTRICTED}</small>}
+        </>
+      ),
+    },
+    ...principal.can(Permission.ManageSpaces) ? [owner] : [],
+    {
+      label: "Server",
+      cell: ({ hostname, engine }) => (
+        <>
+          {hostname}
+          <small>{engine}</small>
+        </>
+      ),
+    },
+    { label: "Size", value: ({ size_bytes }) => size_bytes === undefined ? "Unknown" : formatBytes(size_bytes) },
+    {
+      label: "Expires",
+      cell: ({ seconds_left: left }) =>
+        left === undefined ? "Never" : <Moment atMs={nowMs + left * 1_000} nowMs={nowMs} />,
+    },
+    {
+      label: "Actions",
+      isUntitled: true,
+      breakable: true,
+      cell: (volume) => <Actions volume={volume} canDownload={principal.can(Permission.CopyFiles)} />,
+    },
+  ];
 }
 
-const Row: FC<{ volume: UnusedVolume; owner: string; nowMs: number; canDownload: boolean }> = (
-  { volume, owner, nowMs, canDownload },
-) => {
-  const { name, space_id, space_name, is_deleted, size_bytes, seconds_left, engine, reason, is_restricted } = volume;
-  const size = size_bytes === undefined ? "size unknown" : formatBytes(size_bytes);
-  const from = is_deleted ? `of deleted space ${space_name}` : `no longer used by ${space_name}`;
-  const why = ["space_deleted", "not_mounted"].includes(reason) ? "" : UNUSED_REASONS[reason];
+const Actions: FC<{ volume: Located; canDownload: boolean }> = ({ volume, canDownload }) => {
+  const { name, space_id, space_name, is_deleted, is_restricted, serverId, hostname } = volume;
+  const query = serverId && `?server=${encodeURIComponent(serverId)}`;
+  const link = (action: string, label: string) => (
+    <a class="button" href={`${PATH}/${encodeURIComponent(name)}/${action}${query}`}>
+      {label}
+      <span class="visually-hidden">{` ${name} on ${hostname}`}</span>
+    </a>
+  );
   return (
-    <li id={`volume-${name}`}>
-      <div class="grow">
-        {shortName(name)}
-        <small>
-          {[from, why, is_restricted ? RESTRICTED : "", owner, engine, size].filter((text) => text !== "").join(" · ")}
-          {" "}
-          · {seconds_left === undefined ? "kept until deleted" : (
-            <>
-              expires <Moment atMs={nowMs + seconds_left * 1_000} nowMs={nowMs} />
-            </>
-          )}
-        </small>
-      </div>
-      {is_deleted
-        ? (
-          <form method="post" action={`/spaces/${space_id}/undelete`}>
-            <button class="button" type="submit">
-              Restore<span class="visually-hidden">{` ${space_name}`}</span>
-            </button>
-          </form>
-        )
-        : null}
-      {canDownload && !is_restricted && (
-        <a class="button" href={`${PATH}/${encodeURIComponent(name)}/download`}>
-          Download<span class="visually-hidden">{` ${name}`}</span>
-        </a>
+    <div class="row">
+      {canDownload && !is_restricted && link("download", "Download")}
+      {!is_restricted && link("delete", "Delete…")}
+      {is_deleted && (
+        <form method="post" action={`${PATH}/spaces/${encodeURIComponent(space_id)}/undelete${query}`}>
+          <button class="button" type="submit">
+            Undelete space<span class="visually-hidden">{` ${space_name}`}</span>
+          </button>
+        </form>
       )}
-      {!is_restricted && (
-        <a class="button" href={`${PATH}/${encodeURIComponent(name)}/delete`}>
-          Delete…<span class="visually-hidden">{` ${name}`}</span>
-        </a>
-      )}
-    </li>
+    </div>
   );
 };
 
-/** Links to the other servers, each of which lists only its own volumes. */
-const Elsewhere: FC<{ servers: readonly OtherServer[] }> = ({ servers }) =>
-  servers.length === 0 ? null : (
-    <p class="quiet">
-      On other servers: {servers.map(({ hostname, url }, at) => (
-        <>
-          {at === 0 ? "" : ", "}
-          {webAddress(url) === "" ? hostname : <a href={webAddress(url) + PATH}>{hostname}</a>}
-        </>
-      ))}
-    </p>
-  );
-
-function deletePage(c: Context<SignedIn>, site: Site, volume: UnusedVolume): Response | Promise<Response> {
-  const { name, space_name, is_deleted, seconds_left } = volume;
+function deletePage(c: Context<SignedIn>, site: Site, volume: Located): Response | Promise<Response> {
+  const { name, space_name, is_deleted, seconds_left, hostname } = volume;
   return confirmationPage(c, site, {
     title: `Delete volume “${shortName(name)}” of ${space_name}?`,
     up: { label: "Unused volumes", path: PATH },
-    active: "/spaces",
     text: (
       <p>
-        {`Its contents are deleted permanently${is_deleted ? ", even if its space is restored" : ""}.`}
+        {`Its contents on ${hostname} are deleted permanently${is_deleted ? ", even if its space is undeleted" : ""}.`}
         {seconds_left === undefined && " It may hold the only copy of its files."}
       </p>
     ),

@@ -50,7 +50,7 @@ export const ClusterTable: FC<RowContext & { members: readonly MemberStatus[] }>
   <div class="sheet" role="region" aria-label="Servers" tabindex={0}>
     <div class="card-head">
       <h2 class="grow">Servers</h2>
-      {context.canManage ? <span class="quiet">Choose a name to cordon or drain it</span> : null}
+      {context.canManage ? <span class="quiet">Choose a name for details and actions</span> : null}
     </div>
     <table role="table" aria-label="Cluster members">
       <thead role="rowgroup">
@@ -142,7 +142,7 @@ const Reach: FC<{ member: MemberStatus }> = ({ member }) => {
   return text === undefined ? null : <div class="small quiet">{text}</div>;
 };
 
-/** Returns the path of the page that cordons and drains a server. */
+/** Returns the path of a server's page. */
 export function serverPath(nodeId: string): string {
   return `/cluster-info/servers/${encodeURIComponent(nodeId)}`;
 }
