@@ -5,10 +5,10 @@ import { serveUi } from "../support/browser/ui_server.ts";
 import { addPrebuilds } from "../support/in_process/prebuilds_fixture.ts";
 import { newSender, signInAs } from "./forms.ts";
 
-Deno.test("a template's prebuilds are accessible, and can be built and added by keyboard", async () => {
+Deno.test("a template's prebuilds are accessible, and can be built and added by keyboard while their state updates", async () => {
   await using server = await serveUi();
   await using browser = await openBrowser();
-  const { templateId } = await addPrebuilds(server), page = await browser.newPage();
+  const { templateId, build } = await addPrebuilds(server), page = await browser.newPage();
   await signInAs(page, await newSender(server));
   await page.goto(`${server.url}/templates/${templateId}/edit`);
   await page.getByRole("button", { name: "Build now" }).press("Enter");
@@ -18,6 +18,8 @@ Deno.test("a template's prebuilds are accessible, and can be built and added by 
   await page.getByRole("button", { name: "Add a prebuild" }).press("Enter");
   await page.keyboard.type("https://git.example.com/acme/api.git");
   await page.getByRole("group", { name: "Prebuild 2" }).getByLabel("Builder").fill("builder");
+  await build("lon1", { commit: "abcdef01" });
+  await page.getByText("abcdef0").waitFor();
   assert.deepEqual(await problemsAt(page, [390, 1280]), []);
   await page.getByRole("button", { name: "Save" }).press("Enter");
   await page.getByText("Saved template").waitFor();

@@ -8,6 +8,7 @@ import { authorize, findSpace, type PrebuildReport, prebuildReport } from "../..
 import { setFlash } from "../flash.ts";
 import { asSentence, rejectionText } from "../form_errors.ts";
 import { Card } from "../parts/card.tsx";
+import { LiveNews } from "../parts/live.tsx";
 import { Moment } from "../parts/moment.tsx";
 import { State } from "../parts/state.tsx";
 import { Table } from "../parts/table.tsx";
@@ -21,14 +22,27 @@ const STATES = {
   blocked: { kind: "warn", label: "Cannot build" },
 } as const;
 
+/** Builds update the card through space events. Polling catches the rest, such as a host that is cordoned. */
+const REFRESH_MS = 10_000;
+
 interface Props {
   readonly site: Site;
   readonly principal: Principal;
 }
 
 /** The card above a template's form. It is absent if the template has no prebuilds. */
-export const PrebuildsCard: FC<Props & { template: Template }> = ({ site, principal, template }) => {
-  if (template.prebuilds.length === 0) return null;
+export const PrebuildsCard: FC<Props & { template: Template }> = (props) =>
+  props.template.prebuilds.length === 0 ? null : (
+    <>
+      <div id="prebuilds-live" data-live={REFRESH_MS}>
+        <States {...props} />
+      </div>
+      <LiveNews />
+      <script type="module" src={props.site.assets.url("live.js")}></script>
+    </>
+  );
+
+const States: FC<Props & { template: Template }> = ({ site, principal, template }) => {
   const reports = site.spaces.service.prebuilds.states(template.id).map(prebuildReport),
     path = `/templates/${template.id}`;
   if (reports.length === 0) {
@@ -44,7 +58,6 @@ export const PrebuildsCard: FC<Props & { template: Template }> = ({ site, princi
   }
   const actions = (
     <form class="row" method="post" action={`${path}/prebuild`}>
-      <a href={`${path}/edit`}>Refresh</a>
       <button class="button" type="submit">Build now</button>
     </form>
   );
@@ -61,7 +74,11 @@ export const PrebuildsCard: FC<Props & { template: Template }> = ({ site, princi
             breakable: true,
             cell: (report) => <LatestBuild {...{ site, principal, report }} />,
           },
-          { label: "New spaces get", cell: (report) => <UsedBuild report={report} nowMs={site.clock.wallMs()} /> },
+          {
+            label: "New spaces get",
+            breakable: true,
+            cell: (report) => <UsedBuild report={report} nowMs={site.clock.wallMs()} />,
+          },
         ]}
       />
     </Card>
