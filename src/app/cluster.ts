@@ -72,6 +72,7 @@ export async function openNode(
     freeMemoryBytes: () => Deno.systemMemoryInfo().available,
     onExpelled,
     checkJoin: (members) => joinObstacle(new Keyring(server, entropy), members),
+    wasInvited: server.cluster.id !== "" && server.cluster.advertiseAddr !== "",
     cluster: cluster && clusterOptions(server.cluster, { nodeId, bootId, ...cluster }),
   });
 }

@@ -19,6 +19,7 @@ import { openKvStore } from "../cluster/storage/mod.ts";
 import { backUp, scheduleBackups } from "./backups.ts";
 import { followClusterKey, openCluster, openNode } from "./cluster.ts";
 import { openWeb, serveRoutes, startupRoutes } from "./http.ts";
+import { serveInvitations } from "./invitations.ts";
 import { preparePlatform } from "./platform.ts";
 import { checkStore, watchSettings } from "./secrets.ts";
 import { openServices } from "./services.ts";
@@ -103,6 +104,11 @@ export async function startServer(
 
   const { sso } = serveRoutes(config, { ...core, spaces, backups, web, transport }, stack);
   links.start();
+  let { oidc } = config.server; // A joining server must receive a client secret that was reloaded since the start.
+  const invitations = cluster && clusterKey && await serveInvitations(
+    () => ({ ...config, server: { ...config.server, oidc } }),
+    { node, store, audit: accounts.audit, clusterKey, cluster },
+  );
 
   stack.use(
     await serveAdminSocket({
@@ -115,6 +121,7 @@ export async function startServer(
         backup: () => trackPasswordBackup(node, () => backUp(config, store)),
         stop: () => exit.resolve(0),
         maintenance: spaces.maintenance,
+        invitations,
         cluster: clusterKey && {
           key: () => clusterKey.present,
           changeKey: (key, options) => clusterKey.change(key, options),
@@ -145,7 +152,10 @@ export async function startServer(
       exit.resolve(0);
       await finished;
     },
-    useOidcClientSecret: (secret) => sso?.useClientSecret(secret),
+    useOidcClientSecret(clientSecret) {
+      oidc = { ...oidc, clientSecret };
+      sso?.useClientSecret(clientSecret);
+    },
     renewCertificates() {
       transport?.trust(readCaCerts(config));
       return web.renewCertificate();

@@ -35,6 +35,8 @@ export interface KnotConfig {
     readonly dataDir: string;
     readonly cluster: {
       readonly key: string;
+      /** The cluster whose invitation this server has redeemed, or "". */
+      readonly id: string;
       /** '' turns cluster mode off. */
       readonly advertiseAddr: string;
       /** The URL at which a `host:port` server also accepts WebSocket peers, or "". */

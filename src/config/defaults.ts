@@ -41,6 +41,7 @@ export const DEFAULTS: Values = {
   "server.trusted_proxies": [],
   "server.data_dir": "./knot-data",
   "server.cluster.key": "",
+  "server.cluster.id": "",
   "server.cluster.advertise_addr": "",
   "server.cluster.websocket_addr": "",
   "server.cluster.bind_addr": "",

@@ -227,6 +227,14 @@ export const KEYS = {
     help: "shared cluster key, from knot genkey",
     secret: true,
   },
+  "server.cluster.id": {
+    schema: label({ lengthMax: 128 }),
+    form: "text",
+    flag: "cluster-id",
+    environment: "KNOT_CLUSTER_ID",
+    placeholder: "ID",
+    help: "cluster that knot cluster join has joined; if set, the server never offers setup",
+  },
   "server.cluster.advertise_addr": {
     schema: checkedText((value) => value === "" ? undefined : clusterAddressProblem(value), withAsciiHost),
     form: "text",

@@ -181,6 +181,7 @@ function toConfig(values: Values): KnotConfig {
       dataDir: values["server.data_dir"],
       cluster: {
         key: values["server.cluster.key"],
+        id: values["server.cluster.id"],
         advertiseAddr: values["server.cluster.advertise_addr"],
         websocketAddr: values["server.cluster.websocket_addr"],
         bindAddr: values["server.cluster.bind_addr"],

@@ -12,6 +12,7 @@ export { definitionOf, type Key, KEY_NAMES, type KeyDefinition } from "./keys.ts
 export { CLUSTER_KEY_LENGTH } from "./keys.ts";
 export { type ConfigSources, loadConfig, type LoadResult } from "./load.ts";
 export { UPSTREAM_FLAGS } from "./upstream.ts";
+export { OVERRIDABLE_SETTINGS, sharedSettings } from "./shared_settings.ts";
 export { scaffold } from "./scaffold.ts";
 export { type Environment, type Flags, readEnvironment, readFlags } from "./text_sources.ts";
 export type { BackupConfig } from "./backup_keys.ts";

@@ -34,7 +34,7 @@ function ignoredWarning(origin: string, flag: string): string {
 }
 
 /** Variables read elsewhere, which must not be reported as typos. */
-const OTHER_VARIABLES = ["KNOT_CONFIG", "KNOT_DEBUG", "KNOT_PASSWORD", "KNOT_SERVER", "KNOT_TOKEN"];
+const OTHER_VARIABLES = ["KNOT_CONFIG", "KNOT_DEBUG", "KNOT_JOIN_TOKEN", "KNOT_PASSWORD", "KNOT_SERVER", "KNOT_TOKEN"];
 
 /**
  * Reads `KNOT_*` variables. Empty values count as unset, for Compose files and systemd units. Unknown names only warn

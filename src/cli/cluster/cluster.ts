@@ -3,6 +3,7 @@ import type { AdminConnector, WithServer } from "../admin/connection.ts";
 import { clusterCordonCommand } from "./cordon.ts";
 import { clusterDrainCommand } from "./drain.ts";
 import { clusterForgetCommand } from "./forget.ts";
+import { clusterInvitationsCommand, clusterInviteCommand, clusterRevokeCommand } from "./invite.ts";
 import { clusterKeyCommand, clusterRotateKeyCommand } from "./key.ts";
 import { clusterLeaveCommand } from "./leave.ts";
 import { clusterLostEditsCommand } from "./lost_edits.ts";
@@ -27,6 +28,9 @@ export function clusterCommand(io: Io, connector: AdminConnector): Command {
     .description("inspect and manage cluster membership through the local server")
     .addHelpText("after", "\nExample:\n  knot cluster members")
     .addCommand(addConfigOptions(clusterMembersCommand(io, connector), ["server.data_dir"]))
+    .addCommand(addConfigOptions(clusterInviteCommand(io, atServer), ["server.data_dir"]))
+    .addCommand(addConfigOptions(clusterInvitationsCommand(io, atServer), ["server.data_dir"]))
+    .addCommand(addConfigOptions(clusterRevokeCommand(atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterKeyCommand(atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterRotateKeyCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterCordonCommand(io, connector, "cordon"), ["server.data_dir"]))

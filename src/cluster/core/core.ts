@@ -45,6 +45,8 @@ export interface CoreOptions {
   /** False where packets share the stream: websockets, and `tcp_only`. */
   readonly hasDatagrams: boolean;
   readonly checkJoin?: JoinCheck;
+  /** The cluster is known to exist, so this server waits for it while empty, and never offers setup. */
+  readonly wasInvited?: boolean;
   /** The state loaded from disk. The core takes ownership of it. */
   readonly stored: {
     readonly clusterId: string | undefined;
@@ -161,6 +163,7 @@ export class Core implements MembershipObserver {
     if (this.clusterId !== undefined) return { kind: "ready" };
     const { obstacle } = this.#replication.joining;
     if (obstacle !== undefined) return { kind: "joining", tried: [obstacle] };
+    if (this.#options.wasInvited) return { kind: "joining", tried };
     const isOverdue = this.#now.monotonicMs - this.#startedMs >= SETUP_AFTER_MS;
     return { kind: isOverdue || this.#peers.allResponded ? "setup_needed" : "joining", tried };
   }

@@ -64,7 +64,7 @@ function handshakeError(reason: string): StreamError {
 }
 
 /** Records of a 2-byte length and a Noise message. An empty record announces that the sender has rekeyed. */
-class EncryptedStream implements ByteStream {
+export class EncryptedStream implements ByteStream {
   readonly closed: Promise<StreamError | undefined>;
   readonly #raw: ByteStream;
   readonly #reader: ExactReader;

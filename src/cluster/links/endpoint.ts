@@ -7,6 +7,7 @@ import { type Channel, type Destination, dialAddress, type NodeId, type NodeMeta
 import type { Messenger, MessengerEvents } from "../node/mod.ts";
 import type { Stream, StreamHandlers, Transport } from "../transport/mod.ts";
 import { HEADER_BYTES, type ServerKeys, startsLikeHeader } from "../wire/mod.ts";
+import type { JoinerConnection } from "./invitations/issuer.ts";
 import { TransportStreamAdapter } from "./transport_stream.ts";
 
 /** The events of a {@link LinkEndpoint}. */
@@ -23,6 +24,8 @@ export class LinkEndpoint {
   readonly keys: ServerKeys;
   /** Until it is set, incoming links are closed. */
   listener: EndpointListener | undefined;
+  /** Serves a machine that redeems an invitation. Until it is set, such connections are closed. */
+  onJoiner: ((connection: JoinerConnection) => void) | undefined;
   readonly #transport: Transport;
   readonly #clock: Clock;
   /** The source of each member's latest message. Behind NAT, that is the only route to it. */
@@ -90,7 +93,7 @@ export class LinkEndpoint {
     };
   }
 
-  /** Hands an accepted stream to links or to gossip, depending on its first bytes. */
+  /** Hands an accepted stream to links, to invitations or to gossip, depending on its first bytes. */
   #route(stream: Stream, acceptGossip: () => StreamHandlers): StreamHandlers {
     let head: Uint8Array = new Uint8Array();
     let owner: StreamHandlers | undefined;
@@ -99,16 +102,19 @@ export class LinkEndpoint {
       data: (chunk) => {
         if (owner) return owner.data(chunk);
         head = concatBytes(head, chunk);
-        if (!startsLikeHeader("link", head)) owner = acceptGossip();
-        else if (head.length >= HEADER_BYTES) owner = this.#acceptLink(stream);
+        const isLink = startsLikeHeader("link", head);
+        if (!isLink && !startsLikeHeader("invitation", head)) owner = acceptGossip();
+        else if (head.length >= HEADER_BYTES) owner = this.#accept(stream, { isLink });
         owner?.data(head);
       },
     };
   }
 
-  #acceptLink(stream: Stream): StreamHandlers {
+  #accept(stream: Stream, { isLink }: { isLink: boolean }): StreamHandlers {
     const adapter = new TransportStreamAdapter();
-    if (this.listener) this.listener.onConnection(adapter.wrap(stream, this.#clock), () => stream.markAuthenticated());
+    const raw = adapter.wrap(stream, this.#clock), authenticated = () => stream.markAuthenticated();
+    if (isLink && this.listener) this.listener.onConnection(raw, authenticated);
+    else if (!isLink && this.onJoiner) this.onJoiner({ raw, remote: stream.remote, authenticated });
     else stream.close();
     return adapter;
   }

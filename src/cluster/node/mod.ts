@@ -23,7 +23,7 @@ export { ClusterNode, type ForgetOutcome } from "./node.ts";
 export type { NodeOptions } from "./node_options.ts";
 export { otherPeers } from "./other_peers.ts";
 export { EncryptedMessenger, type EncryptedMessengerOptions } from "./encrypted_messenger.ts";
-export { CLUSTER_ID as CLUSTER_ID_KEY, commitRows } from "./rows.ts";
+export { CLUSTER_ID as CLUSTER_ID_KEY, commitRows, readStoredIdentity } from "./rows.ts";
 export { schedulerScope, withSchedulerScope } from "./scheduler_scope.ts";
 export { ANNOUNCED_CAPABILITIES, type Capability, hasCapability, PROBLEM_KINDS, shareUdp } from "../core/mod.ts";
 export { SETTINGS_PROBLEMS, settingsOf, settingsSummary } from "./member_settings.ts";

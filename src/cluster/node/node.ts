@@ -94,6 +94,7 @@ export class ClusterNode implements Node {
       packetBytesMax: cluster?.packetBytesMax ?? 0,
       hasDatagrams: cluster?.hasDatagrams ?? false,
       checkJoin: options.checkJoin,
+      wasInvited: options.wasInvited,
       stored: { ...stored, members: cluster === undefined ? [] : stored.members },
     });
     this.#warnings = rateLimited(options.log, { perKeyMs: LOG_INTERVAL_MS, clock, keysMax: LOG_KEYS_MAX });

@@ -21,6 +21,8 @@ export interface NodeOptions {
   /** Called once if the server was removed or its ID is in use elsewhere. The server must then stop. */
   readonly onExpelled?: (reason: string) => void;
   readonly checkJoin?: JoinCheck;
+  /** The server has redeemed an invitation, and therefore never offers setup. */
+  readonly wasInvited?: boolean;
   /** Absent: cluster mode is off. */
   readonly cluster?: {
     readonly peers: readonly string[];

@@ -1,7 +1,7 @@
 import { FRAMING_VERSION, type ProtocolRange } from "./protocol.ts";
 
 /** The channel that carries a message. */
-export type Carrier = "datagram" | "stream" | "link";
+export type Carrier = "datagram" | "stream" | "link" | "invitation";
 
 /** The type of a message. `sealed` and `lost` occur only in datagrams, because stream frames have no header. */
 export type MessageType =
@@ -26,7 +26,7 @@ export type MessageType =
  * | Bytes | Contents |
  * |---|---|
  * | 0, 1 | `kn` |
- * | 2 | 1 in datagrams, 2 in gossip streams, 3 in links; no common UDP protocol starts like this |
+ * | 2 | 1 in datagrams, 2 in gossip streams, 3 in links, 4 in joins; no common UDP protocol starts like this |
  * | 3, 4 | the sender's minimum and maximum protocol version |
  * | 5 | message type |
  */
@@ -54,6 +54,7 @@ const MAGIC: Readonly<Record<Carrier, readonly number[]>> = {
   datagram: [0x6b, 0x6e, 1],
   stream: [0x6b, 0x6e, 2],
   link: [0x6b, 0x6e, 3],
+  invitation: [0x6b, 0x6e, 4],
 };
 
 /** Encodes a header. */

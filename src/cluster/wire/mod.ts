@@ -8,6 +8,13 @@ export { TAG_BYTES } from "./cipher.ts";
 export { MESSAGE_BYTES_MAX, messageBytes, readMessage } from "./codec.ts";
 export { Handshakes, HELLO_BYTES, HELLO_RESPONSE_BYTES, type Peer } from "./handshake.ts";
 export { HEADER_BYTES, startsLikeHeader } from "./header.ts";
+export {
+  greetIssuer,
+  INVITATION_HELLO_BYTES,
+  INVITATION_ID_BYTES,
+  INVITATION_RESPONSE_BYTES,
+  respondToJoiner,
+} from "./invitation_handshake.ts";
 export { type ClusterKeys, deriveKeys, publicKeyBytes, publicKeyText, ServerKeys } from "./keys.ts";
 export { NOISE_MESSAGE_BYTES_MAX, type NoiseTransport, NonceExhaustedError } from "./noise.ts";
 export {

@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { Invitation } from "../../cluster/links/mod.ts";
 import type { Node, NodeStatus } from "../../cluster/node/mod.ts";
 import { DrainInput, DrainReport, ServerReport } from "../../runtime/maintenance/mod.ts";
 import { SecretCount } from "./secret_counts.ts";
@@ -132,6 +133,21 @@ export const CALLS = {
   },
   /** Returns the current cluster key. */
   clusterKey: { input: nothing, outcome: z.discriminatedUnion("kind", [resultSchema("key", { key: text }), failed]) },
+  /** Issues an invitation with a lifetime in milliseconds. Its token is not stored, and cannot be shown again. */
+  invite: {
+    input: number.int().positive(),
+    outcome: z.discriminatedUnion("kind", [resultSchema("created", { invitation: Invitation, token: text }), failed]),
+  },
+  /** Lists the invitations that this server has issued, oldest first. */
+  listInvitations: {
+    input: nothing,
+    outcome: z.discriminatedUnion("kind", [resultSchema("listed", { invitations: z.array(Invitation) }), failed]),
+  },
+  /** Revokes an invitation by its ID. One that was used keeps the state `used`. */
+  revokeInvitation: {
+    input: text,
+    outcome: z.discriminatedUnion("kind", [resultSchema("revoked", { invitation: Invitation }), failed]),
+  },
   /** Re-encrypts some secrets and reports what remains. The caller repeats it until nothing does. */
   reseal: {
     /** `encrypt` is the key in the caller's configuration, or "". */

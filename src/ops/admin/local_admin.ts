@@ -10,6 +10,7 @@ import {
   type UpdateOutcome,
 } from "../../model/accounts/mod.ts";
 import { systemClock } from "../../base/mod.ts";
+import type { Invitations } from "../../cluster/links/mod.ts";
 import {
   type ForgetOutcome,
   isGone,
@@ -22,6 +23,7 @@ import { ADMIN_ROLE_ID } from "../../cluster/records/mod.ts";
 import type { Resources } from "../../model/resources/mod.ts";
 import { cordonedServers, rememberHostname } from "../../model/spaces/mod.ts";
 import type { Admin, Outcome, StoreCheck } from "./admin.ts";
+import { invitationAdmin } from "./invitations.ts";
 import { membersOnOldKey } from "./key_rollout.ts";
 import { maintenanceAdmin } from "./maintenance.ts";
 import type { MaintenanceService } from "../../runtime/maintenance/mod.ts";
@@ -38,6 +40,8 @@ export interface LocalAdminDeps {
   readonly check: () => Promise<StoreCheck>;
   /** Absent when offline or when cluster mode is disabled. */
   readonly cluster?: ClusterControls;
+  /** Absent when offline or when cluster mode is disabled. */
+  readonly invitations?: Invitations;
   /** Absent when offline. */
   readonly maintenance?: MaintenanceService;
 }
@@ -63,7 +67,9 @@ const NO_CLUSTER: Failed = {
 const OPERATOR_CALLER = { ip: "", userAgent: "knot admin" };
 
 /** Implements {@link Admin} for the server in this process. */
-export function localAdmin({ node, accounts, resources, check, cluster, maintenance }: LocalAdminDeps): Admin {
+export function localAdmin(
+  { node, accounts, resources, check, cluster, invitations, maintenance }: LocalAdminDeps,
+): Admin {
   const servers = maintenanceAdmin(maintenance);
   const { setup, resealer } = accounts;
   const { users, roles } = resources;
@@ -94,6 +100,7 @@ export function localAdmin({ node, accounts, resources, check, cluster, maintena
   }
   return {
     ...servers,
+    ...invitationAdmin({ node, invitations, note }),
     previewRemoval(name) {
       const found = name === "" ? [node.status().nodeId] : findMember(node, name).found.map(({ id }) => id);
       if (cluster === undefined || found.length !== 1) return Promise.resolve(failed("No single server has this name"));
