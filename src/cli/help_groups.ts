@@ -22,7 +22,7 @@ const GROUPS: Readonly<Record<string, Groups>> = {
     "Follow operations": "wait cancel",
   },
   cluster: {
-    "Add and remove servers": "members invite invitations join leave forget",
+    "Add and remove servers": "members invite invitations revoke join leave forget",
     "Maintain a server": "cordon uncordon drain",
     "Cluster key": "key rotate-key",
   },

@@ -4,6 +4,7 @@ import { clusterCordonCommand } from "./cordon.ts";
 import { clusterDrainCommand } from "./drain.ts";
 import { clusterForgetCommand } from "./forget.ts";
 import { clusterInvitationsCommand, clusterInviteCommand, clusterRevokeCommand } from "./invite.ts";
+import { clusterJoinCommand } from "./join/command.ts";
 import { clusterKeyCommand, clusterRotateKeyCommand } from "./key.ts";
 import { clusterLeaveCommand } from "./leave.ts";
 import { clusterLostEditsCommand } from "./lost_edits.ts";
@@ -31,6 +32,7 @@ export function clusterCommand(io: Io, connector: AdminConnector): Command {
     .addCommand(addConfigOptions(clusterInviteCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterInvitationsCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterRevokeCommand(atServer), ["server.data_dir"]))
+    .addCommand(clusterJoinCommand(io, connector))
     .addCommand(addConfigOptions(clusterKeyCommand(atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterRotateKeyCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterCordonCommand(io, connector, "cordon"), ["server.data_dir"]))

@@ -49,10 +49,16 @@ export function serverCommand(io: Io, startServer: StartServer, serverState: Ser
     .addHelpText("after", EXAMPLES);
   for (const flag of UPSTREAM_FLAGS) command.addOption(new Option(`--${flag} [VALUE]`).hideHelp());
   return addConfigOptions(command).action(async ({ adopt, reseed }: { adopt?: true; reseed?: true }) => {
+    const token = io.env.KNOT_JOIN_TOKEN;
+    const joined = token ? await (await import("../cluster/join/at_start.ts")).joinAtStart(token, command, io) : [];
     const { config, warnings } = readConfig(command, io);
     const fresh = adopt ? "adopt" : reseed ? "reseed" : undefined;
     if (fresh !== undefined) checkPeers(config, fresh);
     await announce(warnings, config, io);
+    if (joined.length > 0) {
+      await configureLog(config.log);
+      logger("cluster").info("Redeemed KNOT_JOIN_TOKEN", { result: joined.join(" ") });
+    }
     let reloaded = Promise.resolve(); // Serializes reloads.
     const unsubscribe = io.onReloadSignal(() => {
       reloaded = reloaded.then(() => reload({ command, io, started: config, serverState }));
@@ -89,6 +95,7 @@ function checkPeers({ server: { cluster } }: KnotConfig, fresh: "adopt" | "resee
 const EXAMPLES = "\n" +
   "Settings can also come from knot.toml (see knot scaffold --server) or the environment variable in [brackets].\n" +
   "Flags override environment variables, which override the file.\n" +
+  "With KNOT_JOIN_TOKEN, a server without a cluster key first joins, and writes the keys to its configuration file.\n" +
   "SIGHUP reloads log settings, certificates and the SSO client secret, and logs changes that need a restart.\n\n" +
   "Examples:\n" +
   "  knot server\n" +

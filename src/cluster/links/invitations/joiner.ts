@@ -1,4 +1,4 @@
-import { type Clock, type Entropy, type Logger, printable } from "../../../base/mod.ts";
+import { type Clock, type Entropy, isUrlAddress, type Logger, printable } from "../../../base/mod.ts";
 import { ExactReader, sendJson } from "../../../channels/mod.ts";
 import { mixedTransport, type Transport, type WebsocketOptions } from "../../transport/mod.ts";
 import {
@@ -43,7 +43,9 @@ export async function redeemToken(token: JoinToken, options: RedeemOptions): Pro
   await using transport = mixedTransport({ ...dialOnly, admission, caCerts, skipVerify, useProxy, clock, log });
   await transport.start({ packet() {}, accepted: () => new TransportStreamAdapter() });
   const failures: string[] = [];
-  for (const address of token.addresses) {
+  // A joiner that advertises a URL may be in a network that allows only HTTPS, so it tries the issuer's URL first.
+  const addresses = isUrlAddress(options.joiner.address) ? token.addresses.toReversed() : token.addresses;
+  for (const address of addresses) {
     try {
       return { ...await exchange(token, { address, transport, keys }, options), address };
     } catch (error) {

@@ -12,6 +12,7 @@ const Contents = z.object({
   secret: z.string(),
   clusterId: z.string(),
   issuerKey: z.string().refine((text) => publicKeyBytes(text) !== undefined),
+  /** The advertised address, followed by the WebSocket address if that is another. */
   addresses: z.array(z.string()).min(1),
 });
 
