@@ -69,6 +69,7 @@ Deno.test("loadConfig() defaults to a standalone server on port 3000 with data i
       dataDir: "./knot-data",
       cluster: {
         key: "",
+        id: "",
         advertiseAddr: "",
         websocketAddr: "",
         bindAddr: "",

@@ -30,7 +30,7 @@ export function clusterCommand(io: Io, connector: AdminConnector): Command {
     .addHelpText("after", "\nExample:\n  knot cluster members")
     .addCommand(addConfigOptions(clusterMembersCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterInviteCommand(io, atServer), ["server.data_dir"]))
-    .addCommand(addConfigOptions(clusterInvitationsCommand(io, atServer), ["server.data_dir"]))
+    .addCommand(addConfigOptions(clusterInvitationsCommand(atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterRevokeCommand(atServer), ["server.data_dir"]))
     .addCommand(clusterJoinCommand(io, connector))
     .addCommand(addConfigOptions(clusterKeyCommand(atServer), ["server.data_dir"]))

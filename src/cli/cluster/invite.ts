@@ -39,7 +39,7 @@ export function clusterInviteCommand(io: Io, atServer: WithServer): Command {
 }
 
 /** `knot cluster invitations`: lists the invitations that this server has issued. */
-export function clusterInvitationsCommand(io: Io, atServer: WithServer): Command {
+export function clusterInvitationsCommand(atServer: WithServer): Command {
   const command = new Command("invitations")
     .description("list the invitations that this server has issued")
     .option("--json", "print JSON")
