@@ -19,7 +19,7 @@ export interface CommandDeps extends Backend {
 type CommandLoader = (deps: CommandDeps) => Promise<Command | Command[]>;
 
 /**
- * Top-level commands in help order. A key lists the names that its loader provides, separated by spaces.
+ * Top-level commands, which `help_groups.ts` arranges in the help. A key lists the names that its loader provides, separated by spaces.
  * Modules are imported on demand, so that one command does not pay for the libraries of the others.
  */
 const LOADERS: Readonly<Record<string, CommandLoader>> = {
@@ -33,6 +33,10 @@ const LOADERS: Readonly<Record<string, CommandLoader>> = {
   cluster: async ({ io, admin }) => (await import("./cluster/cluster.ts")).clusterCommand(io, admin),
   admin: async ({ io, admin }) => (await import("./admin/admin.ts")).adminCommand(io, admin),
   connect: async ({ io }) => (await import("./client/connect.ts")).connectCommand(io),
+  "whoami logout": async ({ io }) => {
+    const { logoutCommand, whoamiCommand } = await import("./client/account.ts");
+    return [whoamiCommand(io), logoutCommand(io)];
+  },
   "users groups roles templates variables tokens": async ({ io }) =>
     (await import("./records/commands.ts")).recordCommands(io),
   spaces: async ({ io }) => (await import("./spaces/commands.ts")).spacesCommand(io),

@@ -1,5 +1,5 @@
 import { Command, CommanderError, Option } from "commander";
-import { logger, rateLimited, systemClock } from "../base/mod.ts";
+import { describeLookalike, logger, rateLimited, systemClock } from "../base/mod.ts";
 import { type Backend, loadCommands } from "./commands.ts";
 import { CommandFailure, EXIT, readable, RemoteExit } from "./failure.ts";
 import { GROUPED_HELP } from "./help_groups.ts";
@@ -31,7 +31,9 @@ export async function run(args: readonly string[], io: Io, backend: Backend): Pr
     else await program.parseAsync([...args], { from: "user" });
     return serverState.exitCode;
   } catch (error) {
-    return reported(error, io);
+    const exitCode = reported(error, io);
+    if (isInputError(error)) reportLookalike(args, error, io);
+    return exitCode;
   } finally {
     unsubscribe();
   }
@@ -100,6 +102,21 @@ function reported(error: unknown, io: Io): number {
   for (const line of lines) io.stderr(`knot: ${line}\n`);
   if (io.env.KNOT_DEBUG === "1" && error instanceof Error) io.stderr(`${stackOf(error)}\n`);
   return error instanceof CommandFailure && error.kind === "usage" ? EXIT.usage : EXIT.failed;
+}
+
+/** Checks whether a command failed because of what it was given: its usage, a rejected value or an unknown name. */
+function isInputError(error: unknown): error is Error {
+  if (error instanceof CommanderError) return error.exitCode !== 0;
+  if (!(error instanceof CommandFailure)) return false;
+  return error.kind === "usage" || [400, 404].includes(Reflect.get(error, "status"));
+}
+
+/** Names a no-break space or a curly quote in the arguments, or in a value that the error quotes from a file. */
+function reportLookalike(args: readonly string[], { message }: Error, io: Io): void {
+  const index = args.findIndex((argument) => describeLookalike(argument));
+  const found = describeLookalike(args[index] ?? message.replace(/‘.*?’/g, "")); // Programs in spaces quote like that.
+  // By position, because an argument can be a secret.
+  if (found) io.stderr(`knot: ${index < 0 ? "The input" : `Argument ${index + 1}`} has ${found}\n`);
 }
 
 function stackOf(error: Error): string {

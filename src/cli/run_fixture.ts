@@ -46,6 +46,7 @@ export function fakeIo(world: World, out: string[] = [], err: string[] = []): Io
     editFile: () => Promise.resolve(0),
     hostname: () => "laptop",
     onStopSignal: () => () => {},
+    onInterrupt: () => () => {},
     onReloadSignal: () => () => {},
     onUncaughtError: () => () => {},
     exitNow: () => {},

@@ -23,6 +23,17 @@ export function readConfig(
   throw new CommandFailure(loaded.problems, "usage");
 }
 
+/** Keys that clients use too, so that setting them does not indicate a server. */
+const CLIENT_KEYS: readonly Key[] = ["log.level", "server.tls.ca_file"];
+
+/** Checks for any sign of a local server: a configuration file, a server's flag or variable, or a data directory. */
+export function hasServerConfig(command: Command, io: Io): boolean {
+  const { config, file } = readConfig(command, io), flags = flagsOf(command);
+  const isSet = KEY_NAMES.filter((key) => !CLIENT_KEYS.includes(key)).map(definitionOf)
+    .some(({ flag, environment }) => flag in flags || io.env[environment]);
+  return file !== undefined || isSet || io.ownershipOf(resolve(io.cwd, config.server.dataDir)) !== undefined;
+}
+
 const OTHERS_WRITE = 0o002;
 
 /**

@@ -73,9 +73,9 @@ Deno.test("a space's files survive mistakes, its host and the whole cluster", as
     await fixture.destroy(1);
     assert.match(await machine.run("knot spaces list"), /shop +unreachable .* knot2 \(unreachable\)/);
     const forgotten = await machine.attempt(`knot cluster forget knot2 --data-dir ${cluster.servers[2].dataDir}`);
-    assert.match(forgotten.stderr, /knot2 hosts 1 space:.*shop.*recover --node knot2/s);
+    assert.match(forgotten.stderr, /knot2 hosts 1 space:.*shop.*recover --server knot2/s);
     assert.deepEqual([forgotten.code, (await api.get(SPACE_PATH)).host_state], [0, "removed"]);
-    await machine.run("knot spaces recover --node knot2 --zone au --yes");
+    await machine.run("knot spaces recover --server knot2 --zone au --yes");
     await assertRecovered("au");
   });
 

@@ -13,6 +13,7 @@ import { adminResealCommand } from "./reseal.ts";
 import { adminRestoreCommand } from "./restore.ts";
 import { adminSignInLinkCommand } from "./sign_in_link.ts";
 import { adminSnapshotPasswordsCommand } from "./snapshot_passwords.ts";
+import { printResult } from "../io/print_json.ts";
 
 const KEYS = ["server.encrypt", "server.encrypt_previous"] as const;
 
@@ -29,14 +30,14 @@ export function adminCommand(io: Io, connector: AdminConnector): Command {
           return started;
         },
       );
-    io.stdout(`${await task(connection.admin, config)}\n`);
+    printResult(io, command.opts(), await task(connection.admin, config));
   };
   const command = new Command("admin")
     .description("administer the local server, running or stopped, without signing in")
     .addHelpText("after", NOTES)
     .addCommand(addConfigOptions(adminCreateUserCommand(io, withAdmin), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminSetPasswordCommand(io, withAdmin), ["server.data_dir"]))
-    .addCommand(addConfigOptions(adminResetTotpCommand(withAdmin), ["server.data_dir"]))
+    .addCommand(addConfigOptions(adminResetTotpCommand(io, withAdmin), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminSignInLinkCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminBackupCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(adminRestoreCommand(io), ["server.data_dir", ...KEYS, "server.zone"]))

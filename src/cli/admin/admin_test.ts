@@ -175,6 +175,7 @@ Deno.test("knot admin reads the password from KNOT_PASSWORD, then a pipe, then a
   const set = (io: Partial<Io>) => runIn({ admin: admins, io }, "admin", "set-password", "ann");
   const terminal = (...responses: Array<string | undefined>): Partial<Io> => ({
     stdinIsTerminal: true,
+    readLine: () => Promise.resolve("y"),
     readSecret: () => Promise.resolve(responses.shift()),
   });
   await set({ ...piped("from pipe"), env: { KNOT_PASSWORD: "from environment" } });
@@ -182,11 +183,9 @@ Deno.test("knot admin reads the password from KNOT_PASSWORD, then a pipe, then a
   await set(terminal("typed", "typed"));
   assert.deepEqual(passwords, ["from environment", "from pipe", "typed"]);
 
-  assert.deepEqual(await set(terminal("typed", "tpyed")), {
-    code: 1,
-    stdout: "",
-    stderr: "knot: The passwords do not match; nothing was changed\n",
-  });
+  const { code, stdout, stderr } = await set(terminal("typed", "tpyed"));
+  assert.deepEqual([code, stdout], [1, ""]);
+  assert.match(stderr, /^This revokes the sessions .* knot: The passwords do not match; nothing was changed\n$/);
   assert.equal((await set(terminal(undefined))).code, 1);
   assert.equal((await set({})).code, 2);
   assert.equal(passwords.length, 3);

@@ -5,6 +5,7 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { readServerConfig } from "../settings.ts";
 import { tableOf } from "../io/table.ts";
+import { type JsonOption, jsonOption, printJson } from "../io/print_json.ts";
 
 /** Prefix of the rows that hold the server's identity. */
 const OWN_ROWS = "meta/";
@@ -13,6 +14,7 @@ const OWN_ROWS = "meta/";
 export function adminCheckCommand(io: Io, connector: AdminConnector): Command {
   const command = new Command("check")
     .description("check the database for corruption without modifying it")
+    .addOption(jsonOption())
     .addHelpText(
       "after",
       "\n" +
@@ -23,18 +25,18 @@ export function adminCheckCommand(io: Io, connector: AdminConnector): Command {
         "  knot admin check\n" +
         "  knot admin check --data-dir /var/lib/knot",
     );
-  return command.action(async () => {
+  return command.action(async ({ json }: JsonOption) => {
     const { config } = readServerConfig(command, io);
     const { dataDir } = config.server;
     await using connection = await connector.connect(dataDir);
     if (connection === undefined) {
       if (!await connector.hasData(dataDir)) throw noData(dataDir);
       const hasKeys = config.server.encrypt !== ""; // With --data-dir alone, the server's keys are unknown.
-      return report(io, await connector.checkOffline(config), { dataDir, running: false, hasKeys });
+      return report(io, await connector.checkOffline(config), { dataDir, running: false, hasKeys, json });
     }
     const outcome = await connection.admin.checkDatabase();
     if (outcome.kind === "failed") throw new CommandFailure(`Cannot check the database: ${outcome.reason}`);
-    report(io, { faults: [], check: outcome.check }, { dataDir, running: true, hasKeys: true });
+    report(io, { faults: [], check: outcome.check }, { dataDir, running: true, hasKeys: true, json });
   });
 }
 
@@ -42,19 +44,30 @@ export function adminCheckCommand(io: Io, connector: AdminConnector): Command {
 function report(
   io: Io,
   { faults, check }: OfflineCheck,
-  { dataDir, running, hasKeys }: { dataDir: string; running: boolean; hasKeys: boolean },
+  { dataDir, running, hasKeys, json }: { dataDir: string; running: boolean; hasKeys: boolean } & JsonOption,
 ): void {
-  if (check !== undefined) io.stdout(countsOf(check));
+  const print = json ? () => {} : io.stdout;
+  if (check !== undefined) print(countsOf(check));
   const secrets = check?.secrets ?? [];
-  if (secrets.length > 0) io.stdout(`\n${secretsTable(secrets)}\n`);
+  if (secrets.length > 0) print(`\n${secretsTable(secrets)}\n`);
   const lines = [
     ...faults.map((fault) => `The database file is corrupt: ${fault}`),
     ...check?.problems.map(({ row, reason }) => `Cannot read row "${row}": ${reason}`) ?? [],
   ];
   const unlisted = (check?.problemCount ?? 0) - (check?.problems.length ?? 0);
   if (unlisted > 0) lines.push(`${unlisted} more rows cannot be read`);
-  if (lines.length > 0) throw new CommandFailure([...lines, remedyFor(faults, check, dataDir)]);
   const unreadable = secrets.reduce((sum, count) => sum + count.unreadable, 0);
+  if (json) {
+    printJson(io, {
+      ok: lines.length === 0 && !(unreadable > 0 && hasKeys),
+      file_checked: !running,
+      rows: check?.counts ?? null,
+      problems: lines,
+      quarantined_rows: check?.setAsideCount ?? 0,
+      secrets: secrets.map(({ byKey, ...counts }) => ({ ...counts, by_key: byKey })),
+    });
+  }
+  if (lines.length > 0) throw new CommandFailure([...lines, remedyFor(faults, check, dataDir)]);
   if (unreadable > 0 && hasKeys) {
     throw new CommandFailure(
       `The database is intact, but server.encrypt cannot decrypt ${unreadable} of its secrets. Correct that setting, or ` +
@@ -63,13 +76,13 @@ function report(
   }
   const quarantinedCount = check?.setAsideCount ?? 0;
   if (quarantinedCount > 0) {
-    io.stdout(
+    print(
       `${quarantinedCount} corrupt rows were quarantined. A cluster restores their data from peers; on a standalone ` +
         "server it is lost.\n",
     );
   }
   const scope = running ? "The server is running. Stop it to also check the database file.\n" : "";
-  io.stdout(`No problems found in the database in "${dataDir}".\n${scope}`);
+  print(`No problems found in the database in "${dataDir}".\n${scope}`);
 }
 
 function countsOf({ rows, counts }: StoreCheck): string {

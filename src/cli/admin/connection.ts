@@ -2,6 +2,7 @@ import type { Command } from "commander";
 import type { Admin, StoreCheck } from "../../ops/admin/mod.ts";
 import type { KnotConfig } from "../../config/mod.ts";
 import { CommandFailure } from "../failure.ts";
+import type { CommandResult } from "../io/print_json.ts";
 
 /** An open admin connection to a running server or its store. */
 export interface AdminConnection extends AsyncDisposable {
@@ -32,7 +33,7 @@ export type AdminTask = (admin: Admin) => Promise<string>;
 /** Runs a task against the local server, or against its store if it is stopped. */
 export type WithAdmin = (
   command: Command,
-  task: (admin: Admin, config: KnotConfig) => Promise<string>,
+  task: (admin: Admin, config: KnotConfig) => Promise<CommandResult>,
   /** The option allows creating a new data directory. */
   options?: { readonly mayCreate?: boolean },
 ) => Promise<void>;

@@ -5,6 +5,7 @@ import { collect } from "../collect.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { readNewPassword } from "../io/password.ts";
+import { type CommandResult, jsonOption } from "../io/print_json.ts";
 
 type NewUser = Parameters<Admin["createUser"]>[0];
 
@@ -20,6 +21,7 @@ export function adminCreateUserCommand(io: Io, withAdmin: WithAdmin): Command {
     .option("--admin", "grant the Admin role (always granted to the first user)")
     .option("--role <ROLE>", "grant a role by name or ID (repeatable)", collect)
     .option("--new", "create the data directory if the server has never been started")
+    .addOption(jsonOption())
     .addHelpText("after", EXAMPLES);
   return command.action(
     async (username: string, email: string, options: { admin?: true; role?: string[]; new?: true }) => {
@@ -37,12 +39,15 @@ Examples:
   knot admin create-user ann ann@example.com --admin
   pass show knot/ann | knot admin create-user ann ann@example.com --role Developer`;
 
-async function create(admin: Admin, user: NewUser): Promise<string> {
+async function create(admin: Admin, user: NewUser): Promise<CommandResult> {
   const errorPrefix = `Cannot create user "${user.username}"`;
   const outcome = await admin.createUser(user);
   switch (outcome.kind) {
     case "created":
-      return `Created ${outcome.admin ? "admin" : "user"} ${user.username}, who signs in as ${user.email}.`;
+      return {
+        text: `Created ${outcome.admin ? "admin" : "user"} ${user.username}, who signs in as ${user.email}.`,
+        json: { username: user.username, email: user.email, admin: outcome.admin },
+      };
     case "invalid":
     case "name_taken":
       throw new CommandFailure(invalidFields(errorPrefix, outcome.fields));

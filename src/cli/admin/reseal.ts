@@ -1,9 +1,12 @@
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import { pause, printable, systemClock } from "../../base/mod.ts";
 import type { Admin } from "../../ops/admin/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import type { WithAdmin } from "./connection.ts";
+import { type CommandResult, jsonOption } from "../io/print_json.ts";
+import { confirmOnTerminal, type YesOption, yesOption } from "../io/confirm.ts";
+import { parseSeconds } from "../duration.ts";
 
 /** Long enough for a member to restart. */
 const DEFAULT_TIMEOUT_SECONDS = 30;
@@ -25,7 +28,7 @@ const MAYBE_NOT_SWAPPED = "If the new key is still in server.encrypt_previous, t
   "swap the two on every server, and run this command again.\n" +
   "If server.encrypt is the new key, you can remove server.encrypt_previous. Keep the old key for older backups.";
 
-interface Flags {
+interface Flags extends YesOption {
   readonly timeout: number;
   readonly acceptLoss?: true;
 }
@@ -34,17 +37,30 @@ interface Flags {
 export function adminResealCommand(io: Io, withAdmin: WithAdmin): Command {
   const command = new Command("reseal")
     .description("re-encrypt all stored secrets with server.encrypt, so that previous keys can be removed")
-    .option("--timeout <SECONDS>", "time to wait for other servers", parseSeconds, DEFAULT_TIMEOUT_SECONDS)
+    .option(
+      "--timeout <DURATION>",
+      "time to wait for other servers, such as 90s or 10m",
+      parseSeconds,
+      DEFAULT_TIMEOUT_SECONDS,
+    )
     .option("--accept-loss", "a key is lost: let users replace the secrets that no server can decrypt")
+    .addOption(yesOption()).addOption(jsonOption())
     .addHelpText("after", HELP);
   // Without `encrypt`, the command was not given the server's configuration, and cannot know its previous keys.
-  return command.action((flags: Flags) =>
-    withAdmin(
+  return command.action(async (flags: Flags) => {
+    if (flags.acceptLoss) {
+      await confirmOnTerminal(
+        io,
+        flags,
+        "Secrets that no server can decrypt can then be overwritten. Accept their loss?",
+      );
+    }
+    await withAdmin(
       command,
       (admin, { server: { encrypt, encryptPrevious } }) =>
         reseal(io, admin, { ...flags, encrypt, mayHavePreviousKeys: encrypt === "" || encryptPrevious.length > 0 }),
-    )
-  );
+    );
+  });
 }
 
 /** Repeats steps until every server has confirmed, or until nothing has changed for the timeout. */
@@ -52,7 +68,7 @@ async function reseal(
   io: Io,
   admin: Admin,
   { timeout, acceptLoss, encrypt, mayHavePreviousKeys }: Flags & { encrypt: string; mayHavePreviousKeys: boolean },
-): Promise<string> {
+): Promise<CommandResult> {
   let total = 0, shown = "", changedMs = systemClock.monotonicMs();
   for (let isFirst = true;; isFirst = false) {
     const outcome = await admin.reseal({ encrypt, acceptLoss: isFirst && acceptLoss === true });
@@ -60,7 +76,8 @@ async function reseal(
     const { resealed, remaining, unreadable } = outcome, waitingFor = outcome.waitingFor.map((line) => printable(line));
     total += resealed;
     if (remaining === 0 && waitingFor.length === 0) {
-      return (acceptLoss ? LOSS_ACCEPTED : "") + conclude({ total, unreadable, mayHavePreviousKeys });
+      const text = (acceptLoss ? LOSS_ACCEPTED : "") + conclude({ total, unreadable, mayHavePreviousKeys });
+      return { text, json: { resealed: total, message: text } };
     }
     const progress = waitingFor.length > 0
       ? waitingFor.map((line) => `Waiting: ${line}\n`).join("")
@@ -95,9 +112,4 @@ function conclude(
     `${done}, but no key of this server decrypts ${unreadable} others (see "knot admin check")`,
     "Add their key to server.encrypt_previous and run the command again, or add --accept-loss if that key is lost",
   ]);
-}
-
-function parseSeconds(text: string): number {
-  if (!/^\d{1,6}$/.test(text)) throw new InvalidArgumentError("It must be a whole number of seconds.");
-  return Number(text);
 }

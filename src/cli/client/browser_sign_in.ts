@@ -4,6 +4,7 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import type { Connection } from "./connection.ts";
 import type { ResponseOf } from "./remote.ts";
+import { openBrowser } from "../io/open_browser.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 const POLL_TIMEOUT_MS = 10_000;
@@ -34,14 +35,4 @@ export async function signInWithBrowser(
   throw new CommandFailure(
     `Cannot connect to ${server}: not authorized within ${WAIT_MINUTES} minutes. Run knot connect again`,
   );
-}
-
-function openBrowser(url: string, browser: string | undefined): void {
-  const openers: Record<string, string[]> = { darwin: ["open"], windows: ["rundll32", "url.dll,FileProtocolHandler"] };
-  const [program, ...args] = browser ? [browser] : openers[Deno.build.os] ?? ["xdg-open"];
-  try {
-    new Deno.Command(program, { args: [...args, url], stdin: "null", stdout: "null", stderr: "null" }).spawn().unref();
-  } catch {
-    // No browser on this machine: the user opens the printed URL elsewhere.
-  }
 }

@@ -32,6 +32,16 @@ export function saveConnection(io: Io, connection: Connection): string {
   return file;
 }
 
+/** Deletes the saved connection. */
+export function removeConnection(io: Io): void {
+  io.removeFile(fileOf(io));
+}
+
+/** Checks whether {@link currentConnection} has anything to go by. */
+export function hasConnection(io: Io): boolean {
+  return Boolean(io.env.KNOT_SERVER) || savedConnection(io) !== undefined;
+}
+
 /** Loads the connection saved by `knot connect`, if any. Throws if the file is corrupt. */
 export function savedConnection(io: Io): Connection | undefined {
   if (io.home === undefined) return undefined;

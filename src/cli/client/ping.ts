@@ -3,9 +3,11 @@ import { Command } from "commander";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { bearer, proxyHint, RESPONSE_TIMEOUT_MS, sendRequest } from "./request.ts";
-import { addConfigOptions, flagsOf, readConfig } from "../settings.ts";
+import { addConfigOptions, flagsOf, hasServerConfig, readConfig } from "../settings.ts";
+import { type JsonOption, jsonOption, printResult } from "../io/print_json.ts";
+import { savedConnection } from "./connection.ts";
 
-interface PingOptions {
+interface PingOptions extends JsonOption {
   readonly server?: string;
   readonly token?: string;
 }
@@ -14,19 +16,28 @@ interface PingOptions {
 export function pingCommand(io: Io): Command {
   const command = new Command("ping")
     .description("check whether a server is healthy")
-    .option("-s, --server <URL>", "server URL (default: server.url from the configuration) [KNOT_SERVER]")
+    .option(
+      "-s, --server <URL>",
+      "server URL (default: server.url, or without a configuration that of knot connect) [KNOT_SERVER]",
+    )
     .option("-t, --token <TOKEN>", "API token, to also show version and zone [KNOT_TOKEN]")
+    .addOption(jsonOption())
     .addHelpText("after", "\nExamples:\n  knot ping\n  knot ping --server https://knot1.example.com");
   addConfigOptions(command, ["server.tls.ca_file"]);
   return command.action(async (options: PingOptions) => {
     const explicitUrl = options.server ?? (io.env.KNOT_SERVER || undefined);
     const { url, caFile } = readServerSettings(command, io, { isServerNamed: explicitUrl !== undefined });
-    const server = (explicitUrl ?? url).replace(/\/+$/, "");
-    const token = options.token ?? io.env.KNOT_TOKEN;
-    const get = createGetter(io, server, caFile === "" ? [] : [io.readFile(resolve(io.cwd, caFile))]);
+    const saved = explicitUrl === undefined && !hasServerConfig(command, io) ? savedConnection(io) : undefined;
+    const server = (explicitUrl ?? saved?.server ?? url).replace(/\/+$/, "");
+    const token = options.token ?? (io.env.KNOT_TOKEN || saved?.token);
+    const ca = caFile === "" ? saved?.ca : io.readFile(resolve(io.cwd, caFile));
+    const get = createGetter(io, server, ca === undefined ? [] : [ca]);
     await get("/healthz");
-    const details = token ? formatDetails(await get("/api/ping", token)) : "";
-    io.stdout(`${server} is healthy\n${details}`);
+    const details = token ? parseDetails(await get("/api/ping", token)) : undefined;
+    printResult(io, options, {
+      text: `${server} is healthy${details ? `\nVersion: ${details.version}\nZone: ${details.zone}` : ""}`,
+      json: { server, healthy: true, ...details },
+    });
   });
 }
 
@@ -59,10 +70,10 @@ function createGetter(io: Io, server: string, caCerts: readonly string[]) {
   };
 }
 
-function formatDetails(body: string): string {
+function parseDetails(body: string): { version: string; zone: string } {
   try {
     const { version, zone } = JSON.parse(body) as Record<string, unknown>;
-    return `Version: ${oneLine(version)}\nZone: ${oneLine(zone)}\n`;
+    return { version: oneLine(version), zone: oneLine(zone) };
   } catch {
     throw new CommandFailure("The response from /api/ping is not JSON. Is this a knot server?");
   }

@@ -4,7 +4,7 @@ import { printable } from "../../base/mod.ts";
 import { type Admin, AdminError } from "../../ops/admin/mod.ts";
 import type { ServerReport } from "../../runtime/maintenance/mod.ts";
 import { CommandFailure } from "../failure.ts";
-import { confirm } from "../io/confirm.ts";
+import { confirm, willAsk } from "../io/confirm.ts";
 import type { Io } from "../io/io.ts";
 import { tableOf, timeCell } from "../io/table.ts";
 
@@ -14,27 +14,31 @@ export interface Removal {
   readonly member: string;
   /** The removal also works while the server is alive. */
   readonly allowsLive: boolean;
+  /** The removal also revokes all sessions and API tokens. */
+  readonly endSessions?: boolean;
   /** Skips the confirmation prompt. */
   readonly yes?: boolean;
 }
 
 /**
- * Lists a server's spaces and snapshots on stderr. If it has any, prompts for confirmation on a terminal only.
+ * Lists a server's spaces and snapshots on stderr, and prompts for confirmation on a terminal only.
  *
  * @throws {CommandFailure} if the user declines
  */
-export async function confirmRemoval(io: Io, admin: Admin, { member, allowsLive, yes }: Removal): Promise<void> {
+export async function confirmRemoval(
+  io: Io,
+  admin: Admin,
+  { member, allowsLive, endSessions, yes }: Removal,
+): Promise<void> {
   const outcome = await admin.previewRemoval(member).catch((error) => {
     if (!(error instanceof AdminError)) throw error; // Servers before 0.4 lack the operation.
   });
   // The removal itself reports an unknown or live server.
-  if (outcome?.kind !== "ok" || (outcome.value.is_reachable && !allowsLive)) return;
-  const server = outcome.value;
-  if (server.spaces.length === 0 && server.snapshot_repositories === 0) return;
-  io.stderr(describeRemoval(server));
-  if (io.stdinIsTerminal && !yes && !await confirm(io, `Remove ${server.hostname} from the cluster?`)) {
-    throw new CommandFailure("The server was not removed");
-  }
+  if (outcome && (outcome.kind !== "ok" || (outcome.value.is_reachable && !allowsLive))) return;
+  if (outcome) io.stderr(describeRemoval(outcome.value));
+  const name = outcome?.value.hostname ?? (member || "this server");
+  const question = `Remove ${name} from the cluster${endSessions ? ", and revoke all sessions and API tokens" : ""}?`;
+  if (willAsk(io, { yes }) && !await confirm(io, question)) throw new CommandFailure("The server was not removed");
 }
 
 /** Formats a server's spaces as a table. */
@@ -54,7 +58,7 @@ function describeRemoval(server: ServerReport): string {
   const lines = (...texts: string[]) => texts.map((text) => `${printable(text)}\n`).join("");
   const remedy = server.is_reachable
     ? `To move them to other servers first, run knot cluster drain ${hostname}`
-    : `To bring them back from their snapshots, run knot spaces recover --node ${hostname}`;
+    : `To bring them back from their snapshots, run knot spaces recover --server ${hostname}`;
   const ofSpaces = lines(`${hostname} hosts ${spaces.length === 1 ? "1 space" : `${spaces.length} spaces`}:`) +
     spacesTable(server) + lines(
       "Their volumes stay on that machine, and are unavailable unless it joins again.",

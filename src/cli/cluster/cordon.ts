@@ -10,11 +10,11 @@ const DESCRIPTIONS = {
   uncordon: "let a server take new spaces again, and cancel its drain",
 };
 
-/** `knot cluster cordon NODE` and `knot cluster uncordon NODE`. */
+/** `knot cluster cordon SERVER` and `knot cluster uncordon SERVER`. */
 export function clusterCordonCommand(io: Io, connector: AdminConnector, verb: keyof typeof DESCRIPTIONS): Command {
   const command = new Command(verb)
     .description(DESCRIPTIONS[verb])
-    .argument("<node>", "server ID, address, hostname or zone, as listed by knot cluster members")
+    .argument("<SERVER>", "server ID, address, hostname or zone, as listed by knot cluster members")
     .option("--json", "print the server and its spaces as JSON")
     .addHelpText("after", `\nExample:\n  knot cluster ${verb} knot2`);
   return command.action(async (server: string, { json }: { json?: true }) => {

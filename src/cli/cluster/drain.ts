@@ -3,13 +3,14 @@ import { printable } from "../../base/mod.ts";
 import type { DrainItem, DrainReport } from "../../runtime/maintenance/mod.ts";
 import type { AdminConnector } from "../admin/connection.ts";
 import { CommandFailure } from "../failure.ts";
-import { confirm } from "../io/confirm.ts";
+import { confirm, yesOption } from "../io/confirm.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
 import { spacesTable } from "./affected.ts";
 import { type MaintenanceClient, openMaintenance } from "./maintenance_client.ts";
 import { follow, hasEnded } from "../spaces/progress.ts";
+import { formerFlag } from "../former_flag.ts";
 
 const HELP = `
 Each space moves as with knot spaces move, preferably within its zone, and its owner's volumes go with it. A volume at
@@ -23,7 +24,7 @@ Examples:
 
 interface DrainOptions {
   readonly zone?: string;
-  readonly to?: string;
+  readonly server?: string;
   readonly yes?: true;
   readonly wait: boolean;
   readonly status?: true;
@@ -31,17 +32,18 @@ interface DrainOptions {
   readonly json?: true;
 }
 
-/** `knot cluster drain NODE`: cordons a server and moves its spaces away. */
+/** `knot cluster drain SERVER`: cordons a server and moves its spaces away. */
 export function clusterDrainCommand(io: Io, connector: AdminConnector): Command {
   const command = new Command("drain")
     .description("cordon a server, and move its spaces and users' volumes to other servers")
-    .argument("<node>", "server ID, address, hostname or zone, as listed by knot cluster members")
+    .argument("<SERVER>", "server ID, address, hostname or zone, as listed by knot cluster members")
     .option("--zone <ZONE>", "move spaces only to this zone")
-    .option("--to <SERVER>", "move spaces only to this server, by hostname or ID")
-    .option("-y, --yes", "skip the confirmation, which only a terminal gets")
+    .option("--server <SERVER>", "move spaces only to this server, by hostname or ID")
+    .addOption(formerFlag("--to <SERVER>", "server"))
+    .addOption(yesOption())
     .option("--no-wait", "return once the drain has started")
-    .addOption(new Option("--status", "show the status of the latest drain").conflicts(["zone", "to", "cancel"]))
-    .addOption(new Option("--cancel", "cancel the drain in progress").conflicts(["zone", "to"]))
+    .addOption(new Option("--status", "show the status of the latest drain").conflicts(["zone", "server", "cancel"]))
+    .addOption(new Option("--cancel", "cancel the drain in progress").conflicts(["zone", "server"]))
     .option("--json", "print the drain's status as JSON")
     .addHelpText("after", HELP);
   return command.action(async (server: string, options: DrainOptions) => {
@@ -52,7 +54,7 @@ export function clusterDrainCommand(io: Io, connector: AdminConnector): Command 
       errorPrefix: `Cannot ${action} "${server}"`,
     });
     const first = status || cancel ? await client.drainStatus({ cancel }) : await start(io, client, options);
-    const report = wait && !status && first.phase === "running" ? await followDrain(io, client) : first;
+    const report = wait && !status && first.phase === "running" ? await followDrain(io, client, server) : first;
     if (json) printJson(io, report);
     else io.stdout(formatReport(report));
     if (status || cancel || report.phase === "running" || (report.phase === "done" && report.left === 0)) return;
@@ -62,7 +64,11 @@ export function clusterDrainCommand(io: Io, connector: AdminConnector): Command 
   });
 }
 
-async function start(io: Io, client: MaintenanceClient, { zone, to, yes }: DrainOptions): Promise<DrainReport> {
+async function start(
+  io: Io,
+  client: MaintenanceClient,
+  { zone, server: target, yes }: DrainOptions,
+): Promise<DrainReport> {
   const server = await client.describe();
   if (io.stdinIsTerminal && !yes && server.is_reachable && server.spaces.length > 0) {
     io.stderr(
@@ -70,15 +76,17 @@ async function start(io: Io, client: MaintenanceClient, { zone, to, yes }: Drain
     );
     if (!await confirm(io, `Drain ${server.hostname}?`)) throw new CommandFailure("The server was not drained");
   }
-  return await client.drain({ zone, node_id: to });
+  return await client.drain({ zone, node_id: target });
 }
 
 /** Prints a line for each item that ends. A terminal also gets the progress of the current move. */
-function followDrain(io: Io, client: MaintenanceClient): Promise<DrainReport> {
+function followDrain(io: Io, client: MaintenanceClient, server: string): Promise<DrainReport> {
   const printed = new Set<string>();
   return follow(io, {
     read: () => client.drainStatus({ cancel: false }),
     isEnded: hasEnded,
+    interruptNote:
+      `The drain continues. Check it with knot cluster drain ${server} --status, or cancel it with --cancel`,
     isTransient: () => true, // The drained server may be restarting, and then continues.
     describe(report) {
       for (const item of report.items.filter(({ status }) => status !== "waiting")) {

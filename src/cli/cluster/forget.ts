@@ -5,6 +5,8 @@ import { CommandFailure } from "../failure.ts";
 import { generateKey } from "../server/genkey.ts";
 import type { Io } from "../io/io.ts";
 import { confirmRemoval } from "./affected.ts";
+import { yesOption } from "../io/confirm.ts";
+import { type CommandResult, formatResult, jsonOption } from "../io/print_json.ts";
 
 type ForgetResult = Awaited<ReturnType<Admin["forgetMember"]>>;
 type Removed = Extract<Awaited<ReturnType<Admin["removeStolen"]>>, { kind: "removed" }>;
@@ -15,11 +17,11 @@ interface ForgetOptions {
   readonly yes?: true;
 }
 
-/** `knot cluster forget NODE`: removes a server that is permanently gone. */
+/** `knot cluster forget SERVER`: removes a server that is permanently gone. */
 export function clusterForgetCommand(io: Io, atServer: WithServer): Command {
   const command = new Command("forget")
     .description("permanently remove a dead server from the cluster")
-    .addArgument(new Argument("<node>", "server ID, address, hostname or zone, as listed by knot cluster members"))
+    .addArgument(new Argument("<SERVER>", "server ID, address, hostname or zone, as listed by knot cluster members"))
     .addHelpText(
       "after",
       "\n" +
@@ -33,12 +35,13 @@ export function clusterForgetCommand(io: Io, atServer: WithServer): Command {
     )
     .option("--stolen", "the server or its disk is compromised")
     .option("--end-sessions", "with --stolen: revoke all sign-in sessions and API tokens")
-    .option("-y, --yes", "skip the confirmation, which only a terminal gets");
+    .addOption(yesOption()).addOption(jsonOption());
   return command.action((node: string, { stolen, endSessions = false, yes }: ForgetOptions) => {
     if (endSessions && !stolen) throw new CommandFailure("--end-sessions requires --stolen");
     return atServer(command, async (admin) => {
-      if (node !== "") await confirmRemoval(io, admin, { member: node, allowsLive: stolen === true, yes });
-      return await (stolen ? removeStolen(admin, { node, endSessions }) : forget(admin, node));
+      if (node !== "") await confirmRemoval(io, admin, { member: node, allowsLive: stolen === true, endSessions, yes });
+      const result = await (stolen ? removeStolen(admin, { node, endSessions }) : forget(admin, node));
+      return formatResult(command.opts(), result);
     });
   });
 }
@@ -46,10 +49,10 @@ export function clusterForgetCommand(io: Io, atServer: WithServer): Command {
 async function removeStolen(
   admin: Admin,
   { node, endSessions }: { node: string; endSessions: boolean },
-): Promise<string> {
+): Promise<CommandResult> {
   const outcome = await admin.removeStolen({ member: node, key: generateKey(), endSessions });
   if (outcome.kind !== "removed") throw failureFor(`Cannot remove "${node}"`, outcome);
-  return [
+  const text = [
     `Removed ${forgotten(outcome)} and rotated the cluster key`,
     ...describeRollout(outcome.stillTrusting),
     ...exposed(outcome.exposure),
@@ -60,6 +63,8 @@ async function removeStolen(
     'Replace server.encrypt before you replace the secrets above: "knot admin reseal --help" lists the steps',
     "Take a new backup of each server: one that is restored from an older backup trusts the stolen server again",
   ].join("\n");
+  const still_trusting = outcome.stillTrusting?.map(({ nodeId }) => nodeId) ?? null;
+  return { text, json: { node_id: outcome.nodeId, address: outcome.address, still_trusting, message: text } };
 }
 
 /** Lists the servers that the stolen one can still connect to, with the remedy. */
@@ -95,10 +100,11 @@ function exposed(
   ];
 }
 
-async function forget(admin: Admin, node: string): Promise<string> {
+async function forget(admin: Admin, node: string): Promise<CommandResult> {
   const outcome = await admin.forgetMember(node);
-  if (outcome.kind === "forgotten") return `Forgot ${forgotten(outcome)}${sparedNote(outcome)}`;
-  throw failureFor(`Cannot forget "${node}"`, outcome);
+  if (outcome.kind !== "forgotten") throw failureFor(`Cannot forget "${node}"`, outcome);
+  const json = { node_id: outcome.nodeId, address: outcome.address };
+  return { text: `Forgot ${forgotten(outcome)}${sparedNote(outcome)}`, json };
 }
 
 function failureFor(errorPrefix: string, outcome: Exclude<ForgetResult, { kind: "forgotten" }>): CommandFailure {

@@ -4,12 +4,14 @@ import type { WithServer } from "../admin/connection.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { confirmRemoval } from "./affected.ts";
+import { yesOption } from "../io/confirm.ts";
+import { formatResult, jsonOption } from "../io/print_json.ts";
 
 /** `knot cluster leave`: removes the local server from its cluster and stops it. */
 export function clusterLeaveCommand(io: Io, atServer: WithServer): Command {
   const command = new Command("leave")
     .description("permanently remove this server from the cluster and stop it")
-    .option("-y, --yes", "skip the confirmation, which only a terminal gets")
+    .addOption(yesOption()).addOption(jsonOption())
     .addHelpText(
       "after",
       "\n" +
@@ -24,7 +26,8 @@ export function clusterLeaveCommand(io: Io, atServer: WithServer): Command {
       await confirmRemoval(io, admin, { member: "", allowsLive: true, yes });
       const outcome = await admin.leaveCluster();
       if (outcome.kind === "failed") throw new CommandFailure(`Cannot leave the cluster: ${outcome.reason}`);
-      return leavingText(outcome);
+      const json = { node_id: outcome.nodeId, peers: outcome.others, peers_notified: outcome.reached };
+      return formatResult(command.opts(), { text: leavingText(outcome), json });
     })
   );
 }

@@ -63,7 +63,10 @@ async function removeHost(args: string[], answer?: string) {
 
 Deno.test("knot cluster leave and forget list a server's spaces, and prompt for confirmation only on a terminal", async () => {
   for (
-    const [args, remedy] of [[["leave"], "cluster drain knot1"], [["forget", "knot1"], "recover --node knot1"]] as const
+    const [args, remedy] of [[["leave"], "cluster drain knot1"], [
+      ["forget", "knot1"],
+      "recover --server knot1",
+    ]] as const
   ) {
     const script = await removeHost([...args]);
     assert.deepEqual([script.code, script.isRemoved, script.stderr.includes(remedy)], [0, true, true]);

@@ -1,22 +1,18 @@
 import { Command, Option } from "commander";
 import { printable } from "../../base/mod.ts";
 import {
-  type ClusterProblem,
   isGone,
   keyFingerprints,
   memberPath,
   type MemberStatus as Member,
   type PeerViews,
-  problemJson,
-  settingsSummary,
 } from "../../ops/admin/mod.ts";
 import type { AdminConnector } from "../admin/connection.ts";
-import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { readServerConfig } from "../settings.ts";
 import { peerViewMatrix } from "./peer_view_matrix.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
+import { type ListedMember, type MemberList, readMemberList } from "./member_list.ts";
 
 /** `knot cluster members`: lists members and their status. */
 export function clusterMembersCommand(io: Io, connector: AdminConnector): Command {
@@ -27,41 +23,30 @@ export function clusterMembersCommand(io: Io, connector: AdminConnector): Comman
     .option("--json", "print as a JSON array")
     .addHelpText(
       "after",
-      "\nExamples:\n  knot cluster members\n  knot cluster members --connectivity\n  knot cluster members --json | jq '.[] | select(.in_sync | not)'",
+      "\nOn a machine without a server configuration, this uses the connection of knot connect.\n\nExamples:\n  knot cluster members\n  knot cluster members --connectivity\n  knot cluster members --json | jq '.[] | select(.in_sync | not)'",
     );
   return command.action(async ({ json, connectivity }: { json?: true; connectivity?: true }) => {
-    const { config } = readServerConfig(command, io);
-    await using connection = await connector.connect(config.server.dataDir);
-    if (connection === undefined) {
-      throw new CommandFailure(
-        `Cannot list the members: no server is running with data directory "${config.server.dataDir}" (see ` +
-          "--data-dir)",
-      );
-    }
-    const peerViews = await connection.admin.peerViews(); // Also tests each member's TCP port.
-    // An older server sends no `cordoned` or `problems`.
-    const { members, cordoned = [], problems = [] } = await connection.admin.members();
+    const { members, problems, views: peerViews } = await readMemberList(io, connector, command);
     const views = connectivity ? peerViews : undefined;
     if (json) {
       printJson(
         io,
         members.map((member) => ({
           ...asJson(member, io.nowMs(), views),
-          cordoned: cordoned.includes(member.id),
-          settings: settingsSummary(member, problems),
-          problems: problems.filter(({ nodeId }) => nodeId === member.id).map(problemJson),
+          cordoned: member.isCordoned,
+          settings: member.settings,
+          problems: problems.filter(({ node_id }) => node_id === member.id),
         })),
       );
     } else {
-      io.stdout(views ? peerViewMatrix(members, views) : asTable({ members, cordoned, problems }, io.nowMs()));
+      io.stdout(views ? peerViewMatrix(members, views) : asTable(members, io.nowMs()));
       if (problems.length > 0) io.stderr(`\nProblems:\n${problems.map(problemText).join("")}`);
     }
   });
 }
 
 /** Formats a problem and its remedy. It goes to standard error, so that scripts can still parse the table. */
-function problemText(problem: ClusterProblem): string {
-  const { code, message, remedy } = problemJson(problem);
+function problemText({ code, message, remedy }: MemberList["problems"][number]): string {
   return `  ${printable(message)} [${printable(code)}]\n    ${printable(remedy)}\n`;
 }
 
@@ -116,15 +101,8 @@ function timeOf(ms: number | undefined): string | null {
   return Number.isNaN(time.getTime()) ? null : time.toISOString();
 }
 
-function asTable(
-  { members, cordoned, problems }: {
-    members: readonly Member[];
-    cordoned: readonly string[];
-    problems: readonly ClusterProblem[];
-  },
-  nowMs: number,
-): string {
-  const showsSettings = members.some((member) => settingsSummary(member, problems) !== "same");
+function asTable(members: readonly ListedMember[], nowMs: number): string {
+  const showsSettings = members.some(({ settings }) => settings !== "same");
   const showsClock = members.some(isClockOff);
   const header = [
     "ZONE",
@@ -148,7 +126,7 @@ function asTable(
     metadata?.zone ?? "?",
     metadata?.hostname || "?",
     member.shortId,
-    cordoned.includes(member.id) ? `${member.state},cordoned` : member.state,
+    member.isCordoned ? `${member.state},cordoned` : member.state,
     metadata?.address ?? member.id,
     metadata?.version ?? "?",
     memberPath({ ...member, metadata }) ?? "-",
@@ -159,7 +137,7 @@ function asTable(
     keyFingerprints({ metadata })?.own ?? "?",
     keyFingerprints({ metadata })?.cluster ?? "?",
     ...(showsClock ? [clockText(member)] : []),
-    ...(showsSettings ? [settingsSummary({ ...member, metadata }, problems)] : []),
+    ...(showsSettings ? [member.settings] : []),
     member.problem ?? "",
   ]);
   return tableOf([header, ...rows]);

@@ -52,6 +52,8 @@ export interface Io {
   readonly hostname: () => string;
   /** Subscribes to SIGINT and SIGTERM. Returns an unsubscribe function. */
   readonly onStopSignal: (listener: () => void) => () => void;
+  /** Runs the listener on Ctrl-C, which then ends the process as usual. Returns an unsubscribe function. */
+  readonly onInterrupt: (listener: () => void) => () => void;
   /** Subscribes to SIGHUP. Returns an unsubscribe function. */
   readonly onReloadSignal: (listener: () => void) => () => void;
   /** Subscribes to uncaught errors, which then do not terminate the process. Returns an unsubscribe function. */

@@ -45,6 +45,7 @@ export function systemIo(): Io {
     editFile,
     hostname: () => Deno.hostname(),
     onStopSignal,
+    onInterrupt,
     onReloadSignal,
     onUncaughtError,
     exitNow: (code) => Deno.exit(code),
@@ -187,6 +188,22 @@ function onStopSignal(listener: () => void): () => void {
   return () => {
     for (const signal of signals) Deno.removeSignalListener(signal, listener);
   };
+}
+
+/** The exit code that shells report for SIGINT. */
+const INTERRUPTED = 130;
+
+function onInterrupt(listener: () => void): () => void {
+  const unsubscribe = () => Deno.removeSignalListener("SIGINT", onSignal);
+  const onSignal = () => {
+    listener();
+    unsubscribe();
+    // A shell stops a loop or script only if its command dies of the signal. The exit is for Windows.
+    if (Deno.build.os !== "windows") Deno.kill(Deno.pid, "SIGINT");
+    setTimeout(() => Deno.exit(INTERRUPTED), 100);
+  };
+  Deno.addSignalListener("SIGINT", onSignal);
+  return unsubscribe;
 }
 
 function onReloadSignal(listener: () => void): () => void {

@@ -6,15 +6,16 @@ import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf, timeCell } from "../io/table.ts";
 import { type Fields, remoteAt, remoteOf } from "../client/remote.ts";
+import { formerFlag } from "../former_flag.ts";
 
 const COLUMNS = ["when", "actor", "event", "details", "zone"] as const;
 
 interface AuditOptions {
   readonly text?: string;
-  readonly actor?: string;
+  readonly user?: string;
   readonly event?: string;
-  readonly from?: string;
-  readonly to?: string;
+  readonly since?: string;
+  readonly until?: string;
   readonly limit: string;
   readonly allServers?: true;
   readonly json?: true;
@@ -26,25 +27,36 @@ export function auditCommand(io: Io): Command {
     .description("show the audit log of the connected server, newest first")
     .option("--all-servers", "merge the logs of all reachable servers")
     .option("--text <TEXT>", "only entries that contain this text")
-    .option("--actor <USERNAME>", "only this user's actions")
+    .option("--user <NAME>", "only this user's actions")
     .option("--event <EVENT>", 'only this event, such as "Group Update"')
-    .option("--from <TIME>", "not before this time, such as 2027-01-31 or 2027-01-31T12:00:00Z")
-    .option("--to <TIME>", "not after this time")
+    .option("--since <TIME>", "not before this time, such as 2027-01-31 or 2027-01-31T12:00:00Z")
+    .option("--until <TIME>", "not after this time")
+    .addOption(formerFlag("--actor <NAME>", "user"))
+    .addOption(formerFlag("--from <TIME>", "since"))
+    .addOption(formerFlag("--to <TIME>", "until"))
     .option("--limit <NUMBER>", "maximum number of entries, up to 1000", "100")
     .option("--json", "print as a JSON array")
     .addHelpText(
       "after",
-      '\nExamples:\n  knot audit --all-servers --actor ann\n  knot audit --event "Login Failed" --from 2027-01-31 --json',
+      '\nExamples:\n  knot audit --all-servers --user ann\n  knot audit --event "Login Failed" --since 2027-01-31 --json',
     )
     .action(
-      async ({ text = "", actor = "", event = "", from = "", to = "", limit, allServers, json }: AuditOptions) => {
+      async ({ text = "", user = "", event = "", since = "", until = "", limit, allServers, json }: AuditOptions) => {
         if (!/^\d+$/.test(limit)) {
           throw new CommandFailure(
             `Cannot show the audit log: --limit must be a whole number, not "${limit}"`,
             "usage",
           );
         }
-        const query = { q: text, actor, event, from, to, "max-items": limit, scope: allServers && "cluster" };
+        const query = {
+          q: text,
+          actor: user,
+          event,
+          from: since,
+          to: until,
+          "max-items": limit,
+          scope: allServers && "cluster",
+        };
         const remote = allServers ? remoteOf(io) : await remoteAt(io);
         const { items, missing_servers } = await remote
           .request("GET /api/audit-logs", { query, errorPrefix: "Cannot show the audit log" });

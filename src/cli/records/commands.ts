@@ -16,6 +16,7 @@ import { remainingSpacesNotice } from "./remaining_spaces.ts";
 import { servicePasswordCommand } from "./service_password.ts";
 import { signInLinkCommand } from "./sign_in_link.ts";
 import { templateFileCommands } from "./template_files.ts";
+import { confirmOnTerminal, willAsk, yesOption } from "../io/confirm.ts";
 
 interface Output {
   readonly json?: true;
@@ -107,7 +108,7 @@ function deleteCommand(io: Io, kind: Kind): Command {
   return new Command("delete")
     .description(kind.hasHistory ? `delete a ${one}; undelete brings it back` : `permanently delete a ${one}`)
     .argument("<NAME>", "name or ID")
-    .option("-y, --yes", "skip the confirmation, which only a terminal gets")
+    .addOption(yesOption())
     .option("--json", "print the ID as JSON")
     .addHelpText("after", `\nExample:\n  knot ${command} delete ${example.name}`)
     .action(async (name: string, { json, yes }: Output & { yes?: true }) => {
@@ -115,10 +116,13 @@ function deleteCommand(io: Io, kind: Kind): Command {
       const remote = remoteOf(io);
       const { record } = await find(remote, kind, { name, errorPrefix });
       const id = String(record[idName]);
-      if (kind.hasHistory && io.stdinIsTerminal && !yes && !json) {
-        await confirmDeletion(io, kind, { id, name, errorPrefix });
-      }
       const notice = one === "user" ? await remainingSpacesNotice(remote, id) : "";
+      if (!kind.hasHistory) {
+        const effect = one === "user"
+          ? `Their sessions, tokens and SSH access end${notice && ", and their spaces are stopped"}`
+          : "Programs that use it lose their access";
+        await confirmOnTerminal(io, { yes }, `${effect}. Permanently delete ${one} "${name}"?`);
+      } else if (willAsk(io, { yes })) await confirmDeletion(io, kind, { id, name, errorPrefix });
       await remote.call({ method: "DELETE", path: `${path}/${encodeURIComponent(id)}`, errorPrefix });
       if (json) printJson(io, { [idName]: id });
       else io.stdout(`Deleted ${one} "${name}"\n`);

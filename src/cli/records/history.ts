@@ -11,7 +11,7 @@ import type { ApiResponses } from "../../server/api/mod.ts";
 import { hasCode, isUnknownRoute, remoteOf, type ResponseOf, type RouteCall } from "../client/remote.ts";
 import { collect } from "../collect.ts";
 import { CommandFailure } from "../failure.ts";
-import { confirm } from "../io/confirm.ts";
+import { confirm, willAsk, yesOption } from "../io/confirm.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf, timeCell } from "../io/table.ts";
@@ -87,10 +87,10 @@ function historyCommand(io: Io, kind: Kind): Command {
 function revertCommand(io: Io, kind: Kind): Command {
   const { command, one, example } = kind;
   return new Command("revert")
-    .description(`restore an earlier version of a ${one}`)
+    .description(`revert a ${one} to an earlier version`)
     .argument("<NAME>", "name or ID")
     .requiredOption("--version <VERSION>", `a version from knot ${command} history`)
-    .option("--field <FIELD>", "restore only this field (repeatable)", collect)
+    .option("--field <FIELD>", "revert only this field (repeatable)", collect)
     .option("--dry-run", "show the changes without applying them")
     .option("-y, --yes", "skip the confirmation, which a change of restrictions or permissions needs")
     .option("--json", "print the changes as JSON")
@@ -101,10 +101,10 @@ function revertCommand(io: Io, kind: Kind): Command {
       const route = "POST /api/:kind/:id/revert", call = callFor(kind, name, errorPrefix);
       const plan = await request(io, route, { ...call, json: { version, fields, dry_run: true } });
       const access = plan.changes.filter(({ affects_access }) => affects_access).map(({ label }) => label);
-      if (!json) io.stdout(linesOf([...plan.changes.flatMap(changeLines), ...plan.notes]));
+      previewWriter(io, options)(linesOf([...plan.changes.flatMap(changeLines), ...plan.notes]));
       if (!dryRun && !yes && access.length > 0) {
         const warning = `This changes restrictions or permissions (${access.join(", ")})`;
-        if (json || !io.stdinIsTerminal) throw new CommandFailure(`${errorPrefix}: ${warning}. Add --yes`, "usage");
+        if (!io.stdinIsTerminal) throw new CommandFailure(`${errorPrefix}: ${warning}. Add --yes`, "usage");
         if (!await confirm(io, `${warning}. Revert?`)) throw new CommandFailure(`The ${one} was not reverted`);
       }
       if (!dryRun) {
@@ -159,10 +159,11 @@ function undeleteCommand(io: Io, kind: Kind): Command {
     .argument("<NAME>", "ID, or name for the one that was deleted last")
     .option("--name <NAME>", "a new name, if the old one is taken")
     .option("--dry-run", "show the effects without applying them")
-    .option("-y, --yes", "skip the confirmation, which only a terminal gets")
+    .addOption(yesOption())
     .option("--json", "print the effects as JSON")
     .addHelpText("after", `\nExample:\n  knot ${command} undelete ${example.name}`)
-    .action(async (idOrName: string, { name, dryRun, yes, json }: Options & { name?: string }) => {
+    .action(async (idOrName: string, options: Options & { name?: string }) => {
+      const { name, dryRun, json } = options;
       const route = "POST /api/:kind/:id/undelete";
       const call = {
         ...callFor(kind, idOrName, `Cannot undelete ${one} "${idOrName}"`),
@@ -171,9 +172,9 @@ function undeleteCommand(io: Io, kind: Kind): Command {
       let plan = await request(io, route, { ...call, json: { name, dry_run: true } });
       const relinked = describeDependents(plan.relinked, Infinity);
       const regain = relinked.length > 0 ? [`These get the ${one} back:`, ...indented(relinked)] : [];
-      if (!json) io.stdout(linesOf([...plan.access.flatMap(changeLines), ...regain]));
+      previewWriter(io, options)(linesOf([...plan.access.flatMap(changeLines), ...regain]));
       io.stderr(linesOf(plan.warnings.map((warning) => `Warning: ${warning}`)));
-      const asks = regain.length + plan.warnings.length > 0 && !dryRun && !yes && !json && io.stdinIsTerminal;
+      const asks = regain.length + plan.warnings.length > 0 && !dryRun && willAsk(io, options);
       if (asks && !await confirm(io, `Undelete ${one} "${plan.name}"?`)) {
         throw new CommandFailure(`The ${one} was not undeleted`);
       }
@@ -192,6 +193,11 @@ function undeleteCommand(io: Io, kind: Kind): Command {
         : "Undeleted";
       io.stdout(linesOf([`${result} ${one} "${plan.name}", with the new ID ${plan.id}`]));
     });
+}
+
+/** Returns where to print the effects of a change. With `--json`, they are only printed to explain a prompt. */
+function previewWriter(io: Io, options: Options): (text: string) => void {
+  return !options.json ? io.stdout : willAsk(io, options) ? io.stderr : () => {};
 }
 
 /** Returns a kind's segment in the paths of the API, such as `groups`. */
@@ -249,7 +255,7 @@ function historyHints({ command }: Kind, { id, is_deleted, count, events, lost_e
     `An edit of ${fields.join(", ")} by ${author ?? "an unknown user"} on ${server} lost a merge.`,
     version === null
       ? "  No server that responded has its contents."
-      : `  Restore it: knot ${command} revert ${id} --version ${version} --field ${fields.join(" --field ")}`,
+      : `  Reapply it: knot ${command} revert ${id} --version ${version} --field ${fields.join(" --field ")}`,
   ]);
   return [
     ...omitted > 0 ? [`Show all ${count} versions with --limit ${count}`] : [],

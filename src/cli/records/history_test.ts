@@ -57,10 +57,10 @@ Deno.test("a revert that changes permissions shows them, and needs a confirmatio
   const revert = ["roles", "revert", "ops", "--version", (await versionsOf(cli, "roles ops"))[1]];
   const permissions = () => cli.server.resources.roles.get(OPERATOR, id)!.permissions;
   const script = await cli.run(revert), declined = await cli.run(revert, "", terminal("n"));
-  assert.deepEqual([script.code, declined.code, (await cli.run([...revert, "--json"], "", terminal("y"))).code], [
+  assert.deepEqual([script.code, declined.code, (await cli.run([...revert, "--json"], "", terminal("n"))).code], [
     2,
     1,
-    2,
+    1,
   ]);
   assert.match(script.stdout + script.stderr, /permissions: added Manage Users\n.*Add --yes/);
   assert.deepEqual(permissions(), [1]);
@@ -85,7 +85,7 @@ Deno.test("a lost edit is flagged in list, show and history until it is restored
     stdout,
     /edited by remote on bbbbbbbb.*\n {2}max_spaces: 0 → 2\n[^]*by ann .*\(lost a merge: max_spaces\)/,
   );
-  await knot(cli, `${/Restore it: knot (.*)/.exec(stderr)![1]} --yes`);
+  await knot(cli, `${/Reapply it: knot (.*)/.exec(stderr)![1]} --yes`);
   const { max_spaces, compute_units, has_lost_edits } = cli.server.resources.groups.get(OPERATOR, id)!;
   assert.deepEqual([max_spaces, compute_units, has_lost_edits], [1, 2, undefined]);
 

@@ -58,6 +58,8 @@ function followBuilds(io: Io, read: () => Promise<Reports>): Promise<Reports> {
     );
   return follow(io, {
     read,
+    interruptNote:
+      "The builds continue. Check them with --status. To cancel them, remove the prebuilds from the template",
     isEnded: (reports) => pendingOf(reports).length === 0,
     describe: (reports) => ({
       message: `Building: ${reports.length - pendingOf(reports).length} of ${reports.length} ended`,

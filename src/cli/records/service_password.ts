@@ -4,15 +4,18 @@ import { remoteOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
+import { confirmOnTerminal, yesOption } from "../io/confirm.ts";
 
 /** Builds `knot users service-password`. */
 export function servicePasswordCommand(io: Io): Command {
   return new Command("service-password")
     .description("print your own service password, which templates give to the services in your spaces")
     .option("--generate", "replace it with a random one first; spaces receive it with their next update")
+    .addOption(yesOption())
     .option("--json", "print as JSON")
     .addHelpText("after", "\nExamples:\n  knot users service-password\n  knot users service-password --generate")
-    .action(async ({ generate, json }: { generate?: true; json?: true }) => {
+    .action(async ({ generate, json, yes }: { generate?: true; json?: true; yes?: true }) => {
+      if (generate) await confirmOnTerminal(io, { yes }, "The current password cannot be shown again. Replace it?");
       const { service_password } = await remoteOf(io).request(
         `${generate ? "POST" : "GET"} /api/users/whoami/service-password`,
         {

@@ -1,6 +1,6 @@
 import { Command } from "commander";
 import { load } from "js-yaml";
-import { printable } from "../../base/mod.ts";
+import { lookalikeHint, printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
@@ -81,7 +81,11 @@ function validateCommand(io: Io, kind: Kind): Command {
       );
       if (json) printJson(io, result);
       printWarnings(io, file, result.warnings);
-      if (!result.valid) throw new CommandFailure(result.errors.map((issue) => describe(file, issue)));
+      if (!result.valid) {
+        const problems = result.errors.map((issue) => describe(file, issue)).join("\n");
+        // YAML accepts a lookalike as part of a key or value, which is then invalid for no visible reason.
+        throw new CommandFailure(problems + (problems.includes("(U+") ? "" : lookalikeHint(text)));
+      }
       if (!json) io.stdout(`${file} is valid\n`);
     });
 }

@@ -2,6 +2,7 @@ import { Command } from "commander";
 import { type Entropy, systemEntropy } from "../../base/mod.ts";
 import { CLUSTER_KEY_LENGTH } from "../../config/mod.ts";
 import type { Io } from "../io/io.ts";
+import { type JsonOption, jsonOption, printResult } from "../io/print_json.ts";
 
 const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
@@ -10,10 +11,11 @@ export function genkeyCommand(io: Io): Command {
   return new Command("genkey")
     .description("generate a key for server.cluster.key or server.encrypt")
     .addHelpText("after", "\nExamples:\n  knot genkey\n  KNOT_CLUSTER_KEY=$(knot genkey) knot server")
-    .action(() => {
+    .addOption(jsonOption())
+    .action((options: JsonOption) => {
       const key = generateKey();
       // Upstream's format on a terminal, and the bare key for `$(knot genkey)`.
-      io.stdout(io.stdoutIsTerminal ? `Encryption Key: ${key}\n\n` : `${key}\n`);
+      printResult(io, options, { text: io.stdoutIsTerminal ? `Encryption Key: ${key}\n` : key, json: { key } });
     });
 }
 

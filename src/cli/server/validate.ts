@@ -3,6 +3,7 @@ import { type ClusterMode, clusterMode, type KnotConfig, loadConfig } from "../.
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { flagsOf, printWarnings } from "../settings.ts";
+import { type JsonOption, jsonOption, printJson } from "../io/print_json.ts";
 
 /** `knot validate [FILE]`: validates and summarizes a configuration. Exits with 2 on errors. */
 export function validateCommand(io: Io): Command {
@@ -10,6 +11,7 @@ export function validateCommand(io: Io): Command {
     .description("validate a configuration file; exits with 2 if it has errors")
     .argument("[FILE]", "configuration file (default: the one knot server would read)")
     .option("-c, --config <FILE>", "alternative to the FILE argument")
+    .addOption(jsonOption())
     .addHelpText(
       "after",
       "\n" +
@@ -17,14 +19,23 @@ export function validateCommand(io: Io): Command {
         "Example:\n" +
         "  knot validate /etc/knot/knot.toml",
     );
-  return command.action((file: string | undefined) => {
+  return command.action((file: string | undefined, { json }: JsonOption) => {
     const { env, cwd, home, readFile } = io;
     const flags = flagsOf(command);
     const loaded = loadConfig({ flags: { ...flags, config: file ?? flags.config }, env, cwd, home, readFile });
+    if (json) {
+      const { warnings } = loaded;
+      printJson(
+        io,
+        loaded.kind === "invalid"
+          ? { valid: false, problems: loaded.problems, warnings }
+          : { valid: true, file: loaded.file ?? null, problems: [], warnings: [...warnings, ...loaded.advice] },
+      );
+    }
     printWarnings(loaded.warnings, io);
     if (loaded.kind === "invalid") throw new CommandFailure(loaded.problems, "usage");
     printWarnings(loaded.advice, io);
-    io.stdout(summary(loaded.config, loaded.file));
+    if (!json) io.stdout(summary(loaded.config, loaded.file));
   });
 }
 

@@ -8,7 +8,7 @@ import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
 import { addFilterOptions, filterOf, type FilterOptions } from "./filters.ts";
-import { type ListedSpace, qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
+import { confirmForSpace, type ListedSpace, qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
 import { poll } from "./progress.ts";
 
 /** Small enough for a response within the request timeout, even on a slow disk. */
@@ -54,7 +54,7 @@ export function addBulkOptions(command: Command, action: BulkAction): Command {
   const example = action === "stop" ? "--unused-for 2w" : "--template Debian";
   return command
     .option("--dry-run", "list what would happen, and change nothing")
-    .option("--yes", "skip the confirmation for several spaces")
+    .option("-y, --yes", "skip the confirmation; for filters or several names, required without a terminal")
     .option("--json", "print the result for each space as JSON")
     .addHelpText(
       "after",
@@ -62,9 +62,16 @@ export function addBulkOptions(command: Command, action: BulkAction): Command {
     );
 }
 
-/** Checks whether a command line is more than the form for one space, which asks nothing and starts what it updates. */
+/** Checks whether a command line is more than the form for one space, which starts what it updates. */
 export function isBulk(names: readonly string[], { wait: _wait, yes: _yes, ...options }: BulkOptions): boolean {
   return names.length !== 1 || Object.keys(options).length > 0;
+}
+
+/** Confirms the update of one named space on a terminal. Stopping one space needs no confirmation. */
+export async function confirmSingle(io: Io, action: BulkAction, name: string, options: BulkOptions): Promise<void> {
+  if (action === "stop") return;
+  const question = `Files outside volumes are discarded. Update space "${name}"?`;
+  await confirmForSpace(io, options, { name, errorPrefix: `Cannot update space "${name}"`, question });
 }
 
 /** Acts on the named or matching spaces after confirmation. Fails, after printing all results, if any space fails. */
@@ -79,7 +86,8 @@ export async function runBulk(
   let results = await send(remote, { action, force, ...selection, dry_run: true });
   const planned = results.filter(({ result }) => result === "planned");
   if (!options.dryRun && planned.length > 0) {
-    if (!options.yes) await askToProceed(io, action, planned);
+    if (names.length === 1) await confirmSingle(io, action, names[0], options);
+    else if (!options.yes) await askToProceed(io, action, planned);
     // By ID, so that only the confirmed spaces are affected.
     for (let start = 0; start < planned.length; start += REQUEST_SPACES_MAX) {
       const space_ids = planned.slice(start, start + REQUEST_SPACES_MAX).map(({ space_id }) => space_id);
@@ -139,6 +147,7 @@ async function awaitResults(io: Io, remote: Remote, action: BulkAction, sent: re
     const list of poll(io, () => remote.request("GET /api/spaces", call), {
       intervalMs: POLL_MS,
       timeoutMs: WAIT_MS_MAX,
+      interruptNote: "The requests were sent, and continue. They cannot be cancelled. Check them with knot spaces list",
     })
   ) {
     const spaces = new Map(list.spaces.map((space) => [space.space_id, space])), before = pending.size;

@@ -24,6 +24,7 @@ import { listCommand, showCommand } from "./inspect.ts";
 import { actionCommand, bulkCommand } from "./lifecycle.ts";
 import { createCommand, deleteCommand, editCommand } from "./manage.ts";
 import { cancelCommand, waitCommand } from "./operations.ts";
+import { openCommand } from "./open.ts";
 
 /** `knot spaces …`: manages spaces on any server. */
 export function spacesCommand(io: Io): Command {
@@ -36,6 +37,7 @@ export function spacesCommand(io: Io): Command {
     )
     .addCommand(listCommand(io))
     .addCommand(showCommand(io))
+    .addCommand(openCommand(io))
     .addCommand(createCommand(io))
     .addCommand(actionCommand(io, "start", "start a space and wait until it is running"))
     .addCommand(bulkCommand(io, "stop", "stop spaces; on Nomad and Kubernetes, only their volumes are kept"))

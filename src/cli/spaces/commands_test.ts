@@ -121,7 +121,7 @@ Deno.test("delete explains how to undo it, if the space ever had volumes", async
   const remove = async (has_ever_started: boolean) =>
     (await ann.run(["spaces", "delete", "web"], "", { fetch: responding({ has_ever_started }) })).stdout;
   assert.equal(await remove(false), 'Deleted space "web"\n');
-  assert.match(await remove(true), /^Deleted space "web"\. Restore it .* knot spaces undelete web\n$/);
+  assert.match(await remove(true), /^Deleted space "web"\. Bring it back .* knot spaces undelete web\n$/);
 });
 
 Deno.test("delete does not offer undelete if the space's host was removed", async () => {
@@ -130,10 +130,13 @@ Deno.test("delete does not offer undelete if the space's host was removed", asyn
   assert.equal((await ann.run(["spaces", "delete", "web"], "", { fetch })).stdout, 'Deleted space "web"\n');
 });
 
-Deno.test("list shows the ID of a space whose owner was deleted", async () => {
+Deno.test("list shows the ID of a deleted owner's space if the server has no name for it", async () => {
   await using ann = await cliFixture();
-  await ann.server.node.write([{ op: "create", kind: "space", id: "s1", fields: { name: "web", user_id: "gone" } }]);
-  assert.match((await ann.run(["spaces", "list", "--all-users"])).stdout, /^s1 .* Space "web" of a deleted user$/m);
+  const fetch = responding({ user_id: "u1", spaces: [{ space_id: "s1", name: "web", user_id: "gone", username: "" }] });
+  assert.match(
+    (await ann.run(["spaces", "list", "--all-users"], "", { fetch })).stdout,
+    /^s1 .* Space "web" of a deleted user$/m,
+  );
 });
 
 Deno.test("edit switches the template by name", async () => {

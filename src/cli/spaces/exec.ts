@@ -9,6 +9,7 @@ import { execOverSocket, interruptionOf, type Invocation } from "./exec_socket.t
 import { BROKEN_PIPE, jsonLines } from "./output.ts";
 import { addressOf } from "./space.ts";
 import { checkServiceSupport } from "./services.ts";
+import { formerFlag } from "../former_flag.ts";
 
 const OPTION_WITH_VALUE = /^(?:--service|--workdir|--env|--user|-[dit]*[weu])$/;
 /** Starts its arguments in the background. If the program is missing, the shell reports that instead. */
@@ -19,7 +20,6 @@ interface ExecOptions {
   readonly workdir?: string;
   readonly env?: readonly string[];
   readonly interactive?: true;
-  readonly stdin?: true;
   readonly tty?: true;
   readonly detach?: true;
   readonly user?: string;
@@ -48,7 +48,7 @@ export function execCommand(io: Io): Command {
     .option("-w, --workdir <PATH>", "working directory, relative to the space's repository or home directory")
     .option("-e, --env <KEY[=VALUE]>", "set an environment variable, or pass on a local one (repeatable)", collect)
     .option("-i, --interactive", "pass on standard input")
-    .option("--stdin", "same as --interactive")
+    .addOption(formerFlag("--stdin", "interactive"))
     .option("-t, --tty", "allocate a terminal")
     .option("-d, --detach", "run in the background, without input or output")
     .addOption(new Option("-u, --user <USER>").hideHelp())
@@ -67,7 +67,7 @@ export function execCommand(io: Io): Command {
 
 function invocationOf(io: Io, options: ExecOptions & { space: string; program: string[] }): Invocation {
   const { space, service, program, workdir = "", env = [], detach, user } = options;
-  const interactive = !detach && Boolean(options.interactive || options.stdin), tty = !detach && Boolean(options.tty);
+  const interactive = !detach && Boolean(options.interactive), tty = !detach && Boolean(options.tty);
   const errorPrefix = `Cannot run "${program[0]}" in space "${space}"`;
   if (user !== undefined) {
     throw new CommandFailure([

@@ -22,7 +22,7 @@ export interface FilterOptions {
 export function addFilterOptions(command: Command): Command {
   return command
     .option("--template <NAME>", "only spaces of this template")
-    .option("--server <NAME>", "only spaces on this server, by hostname or ID")
+    .option("--server <SERVER>", "only spaces on this server, by hostname or ID")
     .option("--zone <ZONE>", "only spaces in this zone")
     .option("--status <STATUS>", "only spaces that are listed as this, such as setup_failed; problem for any problem")
     .option("--state <STATE>", "only spaces whose container is running, stopped, starting, stopping, failed or waiting")

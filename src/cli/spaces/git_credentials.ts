@@ -2,8 +2,9 @@ import { Command } from "commander";
 import { remoteOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { printJson } from "../io/print_json.ts";
+import { type JsonOption, jsonOption, printJson, printResult } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
+import { confirmOnTerminal, type YesOption, yesOption } from "../io/confirm.ts";
 
 const PATH = "/api/users/whoami/git-credentials";
 
@@ -42,30 +43,39 @@ function setCommand(io: Io): Command {
     .option("--username <NAME>", "username, if the host requires a specific one")
     .option("--all-spaces", "also offer it in spaces whose repository and dotfiles are on other hosts")
     .option("--no-all-spaces", "offer it only in spaces whose repository or dotfiles are on this host")
-    .action(async (host: string, { username, allSpaces }: { username?: string; allSpaces?: boolean }) => {
-      const remote = remoteOf(io), errorPrefix = "Cannot store the Git credential";
-      const token = await (io.stdinIsTerminal ? io.readSecret("Access token: ") : io.readLine());
-      if (!token) throw new CommandFailure(`${errorPrefix}: no token was entered`, "usage");
-      await remote.call({
-        method: "POST",
-        path: PATH,
-        json: { host, username, token, all_spaces: allSpaces },
-        errorPrefix,
-      });
-      io.stdout("Stored the Git credential\n");
-    });
+    .addOption(jsonOption())
+    .action(
+      async (host: string, { username, allSpaces, json }: JsonOption & { username?: string; allSpaces?: boolean }) => {
+        const remote = remoteOf(io), errorPrefix = "Cannot store the Git credential";
+        const token = await (io.stdinIsTerminal ? io.readSecret("Access token: ") : io.readLine());
+        if (!token) throw new CommandFailure(`${errorPrefix}: no token was entered`, "usage");
+        await remote.call({
+          method: "POST",
+          path: PATH,
+          json: { host, username, token, all_spaces: allSpaces },
+          errorPrefix,
+        });
+        printResult(io, { json }, { text: "Stored the Git credential", json: { host } });
+      },
+    );
 }
 
 function deleteCommand(io: Io): Command {
   return new Command("delete")
     .description("remove the token for a host, also from running spaces")
     .argument("<HOST>", "Git host")
-    .action(async (host: string) => {
+    .addOption(yesOption()).addOption(jsonOption())
+    .action(async (host: string, options: JsonOption & YesOption) => {
+      await confirmOnTerminal(
+        io,
+        options,
+        `Your spaces lose access to private repositories on ${host}. Remove the token?`,
+      );
       await remoteOf(io).call({
         method: "DELETE",
         path: `${PATH}/${encodeURIComponent(host)}`,
         errorPrefix: `Cannot remove the Git credential for ${host}`,
       });
-      io.stdout(`Removed the Git credential for ${host}\n`);
+      printResult(io, options, { text: `Removed the Git credential for ${host}`, json: { host } });
     });
 }

@@ -2,7 +2,7 @@
 import { Command } from "commander";
 import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
-import { type Fields, remoteOf } from "../client/remote.ts";
+import { ApiFailure, type Fields, remoteOf } from "../client/remote.ts";
 import { tableOf, timeCell } from "../io/table.ts";
 import { addFilterOptions, type FilterOptions, findSpaces } from "./filters.ts";
 import { type AnySpace, qualifiedNameOf, type SpaceDetails } from "./space.ts";
@@ -70,12 +70,42 @@ export function showCommand(io: Io): Command {
       const cells: Fields = { ...space, state: stateCell(space), reason, node_hostname: serverCell(space) };
       const rows = shown.map((field) => [`${field}:`, timeCell(String(cells[field] ?? ""))]);
       const { status = "none", error } = space.setup ?? {};
+      rows.splice(1, 0, ["owner:", space.username || "deleted user"]);
       if (space.repo) rows.push(["repo:", `${space.repo} ${space.branch}`.trim()]);
       if (status !== "none") rows.push(["setup:", error ? `${status}: ${error}` : status]);
       io.stdout(
-        tableOf([...rows, ...noticeRows(space, name), ...serviceRows(space), ...portRows(space.published_ports)]),
+        tableOf([
+          ...rows,
+          ...noticeRows(space, name),
+          ...serviceRows(space),
+          ...await accessRows(io, space),
+          ...portRows(space.published_ports),
+        ]),
       );
     });
+}
+
+/** Lists the ways to connect to a space. Only a running space has any. */
+async function accessRows(io: Io, space: SpaceDetails): Promise<string[][]> {
+  if (space.state !== "running") return [];
+  const remote = remoteOf(io), call = { id: space.space_id, errorPrefix: "Cannot list the ports" };
+  const [{ user_id }, { ports = [] }] = await Promise.all([
+    remote.request("GET /api/users/whoami", { errorPrefix: "Cannot identify you" }),
+    remote.request("GET /api/spaces/:id/ports", call).catch((error) => {
+      if (!(error instanceof ApiFailure)) throw error;
+      io.stderr(`knot: warning: ${error.message}\n`); // The other details are still useful.
+      return { ports: [] };
+    }),
+  ]);
+  const handle = space.user_id === user_id ? space.name : qualifiedNameOf(space);
+  return [
+    ...space.has_ssh ? [["ssh:", `ssh knot.${handle}`], ["ssh_setup:", "knot ssh-config update"]] : [],
+    ...space.has_code_server ? [["editor:", space.code_server_url]] : [],
+    ...ports.map(({ port, name, url, visibility }) => [
+      "port:",
+      [port, name, url && `${url} (${visibility})`].filter(Boolean).join(" "),
+    ]),
+  ];
 }
 
 /** Lists the conditions that may need the user's attention. */

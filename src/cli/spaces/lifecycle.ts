@@ -4,10 +4,11 @@ import { printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { hasCode, type Remote, remoteOf } from "../client/remote.ts";
-import { confirm } from "../io/confirm.ts";
-import { addBulkOptions, type BulkOptions, isBulk, runBulk } from "./bulk.ts";
-import { addressOf, settled } from "./space.ts";
+import { confirm, type YesOption } from "../io/confirm.ts";
+import { addBulkOptions, type BulkOptions, confirmSingle, isBulk, runBulk } from "./bulk.ts";
+import { addressOf, printSpaceResult, settled } from "./space.ts";
 import { warnOfVolumeLoss } from "./volume_loss.ts";
+import { type JsonOption, jsonOption } from "../io/print_json.ts";
 
 /** Creates `knot spaces start` or `restart`. */
 export function actionCommand(io: Io, action: "start" | "restart", description: string): Command {
@@ -15,23 +16,25 @@ export function actionCommand(io: Io, action: "start" | "restart", description: 
     .description(description)
     .argument("<NAME>", "name or ID")
     .option("--no-wait", "return without waiting for completion")
-    .action(async (name: string, { wait }: { wait: boolean }) => {
-      const remote = remoteOf(io);
+    .option("-y, --yes", "apply an update that the template requires without asking")
+    .addOption(jsonOption())
+    .action(async (name: string, options: JsonOption & YesOption & { wait: boolean }) => {
+      const remote = remoteOf(io), { wait } = options;
       try {
         await act(remote, io, { name, shown: name, action, wait });
       } catch (error) {
-        if (!await confirmRequiredUpdate(io, name, error)) throw error;
+        if (!hasCode(error, "update_required") || !await confirmRequiredUpdate(io, name, options)) throw error;
         await act(remote, io, { name, shown: name, action: "update", wait });
       }
-      io.stdout(wait ? `Space "${name}" is running\n` : "");
+      await printSpaceResult(io, options, { name, text: wait ? `Space "${name}" is running` : "" });
     });
 }
 
-/** Asks on a terminal whether to update a space, if `error` is the rejection of its start for that reason. */
-async function confirmRequiredUpdate(io: Io, name: string, error: unknown): Promise<boolean> {
-  if (!hasCode(error, "update_required") || !io.stdinIsTerminal) return false;
+/** Asks on a terminal whether to apply the update that a space needs before it can start. */
+async function confirmRequiredUpdate(io: Io, name: string, { yes }: YesOption): Promise<boolean> {
+  if (!yes && !io.stdinIsTerminal) return false;
   io.stderr("The template requires an update before the next start. Files outside volumes are discarded.\n");
-  return await confirm(io, `Update and start space "${name}"?`);
+  return yes || await confirm(io, `Update and start space "${name}"?`);
 }
 
 /** Creates `knot spaces stop` or `update`, which also act on many spaces. */
@@ -43,6 +46,7 @@ export function bulkCommand(io: Io, action: "stop" | "update", description: stri
   return addBulkOptions(command, action).action(async (names: string[], options: BulkOptions) => {
     if (isBulk(names, options)) return await runBulk(io, action, names, options);
     const [name] = names, { wait } = options;
+    await confirmSingle(io, action, name, options);
     await act(remoteOf(io), io, { name, shown: name, action, wait });
     io.stdout(wait ? `Space "${name}" ${action === "stop" ? "has stopped" : "is running"}\n` : "");
   });

@@ -5,6 +5,7 @@ import { remoteNear } from "../client/dial.ts";
 import { jsonLines, safeForTerminal } from "./output.ts";
 import { addressOf } from "./space.ts";
 import { checkServiceSupport } from "./services.ts";
+import { formerFlag } from "../former_flag.ts";
 
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 
@@ -13,7 +14,7 @@ interface LogsOptions {
   readonly tail?: string;
   readonly follow?: true;
   readonly timestamps?: true;
-  readonly times?: true;
+  readonly json?: true;
   readonly since?: string;
   readonly until?: string;
 }
@@ -27,12 +28,12 @@ export function logsCommand(io: Io): Command {
     .option("-n, --tail <LINES>", 'number of lines from the end, or "all" (default 1000, or all within a time range)')
     .option("-f, --follow", "keep printing new lines")
     .option("-t, --timestamps", "print the time of each line")
-    .option("--times", "same as --timestamps")
+    .addOption(formerFlag("--times", "timestamps"))
     .option("--since <TIME>", "omit lines before a timestamp, or older than a duration such as 1h30m")
     .option("--until <TIME>", "omit lines after a timestamp, or newer than a duration")
+    .option("--json", "print one JSON object per line, with its time and text")
     .action(async (name: string, options: LogsOptions) => {
-      const { service, since, until, follow, times, timestamps = times, tail = since || until ? "all" : "1000" } =
-        options;
+      const { service, since, until, follow, json, timestamps, tail = since || until ? "all" : "1000" } = options;
       if (!/^(?:-?\d+|all)$/.test(tail)) {
         throw new CommandFailure(`Cannot use --tail "${tail}": write a number of lines, or "all"`, "usage");
       }
@@ -53,7 +54,8 @@ export function logsCommand(io: Io): Command {
         if (timeMs < sinceMs) continue;
         if (timeMs > untilMs) return;
         const shown = timestamps && !isContinued ? `${time} ${text}` : String(text);
-        io.stdout((io.stdoutIsTerminal ? safeForTerminal(shown) : shown) + (partial ? "" : "\n"));
+        if (json) io.stdout(`${JSON.stringify({ time, text, partial: partial === true })}\n`);
+        else io.stdout((io.stdoutIsTerminal ? safeForTerminal(shown) : shown) + (partial ? "" : "\n"));
         isContinued = partial === true;
         if (io.hasNoReader()) return;
       }

@@ -3,13 +3,14 @@ import { Command } from "commander";
 import { collect } from "../collect.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { printJson } from "../io/print_json.ts";
+import { type JsonOption, jsonOption, printJson, printResult } from "../io/print_json.ts";
 import { Names } from "../records/names.ts";
 import { type Remote, remoteOf } from "../client/remote.ts";
 import { followSetup } from "./setup.ts";
-import { addressOf, startHint } from "./space.ts";
+import { addressOf, printSpaceResult, startHint } from "./space.ts";
 import { chooseZone } from "./zones.ts";
 import { act } from "./lifecycle.ts";
+import { confirmOnTerminal, type YesOption, yesOption } from "../io/confirm.ts";
 
 interface CreateOptions {
   readonly json?: true;
@@ -24,7 +25,7 @@ interface CreateOptions {
   readonly wait: boolean;
 }
 
-interface EditOptions {
+interface EditOptions extends JsonOption, YesOption {
   readonly name?: string;
   readonly description?: string;
   readonly template?: string;
@@ -94,26 +95,34 @@ export function editCommand(io: Io): Command {
     .option("--template <NAME>", "switch templates at the next start; only volumes are kept")
     .option("--description <TEXT>", "description of the space")
     .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
+    .addOption(yesOption()).addOption(jsonOption())
     .action(
-      async (name: string, { set = [], template, ...given }: EditOptions) => {
+      async (name: string, { set = [], template, yes, json, ...given }: EditOptions) => {
         const remote = remoteOf(io);
         const errorPrefix = `Cannot edit space "${name}"`;
         const space = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
         const before = new Map(space.custom_fields.map((field) => [field.name, field]));
         for (const field of set.map((text) => parseCustomField(text))) before.set(field.name, field);
-        const json = {
+        const changes = {
           ...given,
           ...(template !== undefined && { template_id: await templateIdOf(remote, { name: template, errorPrefix }) }),
           ...(set.length > 0 && { custom_fields: [...before.values()] }),
         };
-        if (Object.keys(json).length === 0) {
+        if (Object.keys(changes).length === 0) {
           throw new CommandFailure(
             `${errorPrefix}: specify --name, --description, --template, --repo, --branch or --set`,
             "usage",
           );
         }
-        await remote.call({ method: "PUT", path: addressOf(space.space_id), json, errorPrefix });
-        io.stdout(`Updated space "${given.name ?? name}"\n`);
+        if (changes.template_id !== undefined && changes.template_id !== space.template_id) {
+          await confirmOnTerminal(
+            io,
+            { yes },
+            "The next start discards the files outside volumes. Switch the template?",
+          );
+        }
+        await remote.call({ method: "PUT", path: addressOf(space.space_id), json: changes, errorPrefix });
+        await printSpaceResult(io, { json }, { name: space.space_id, text: `Updated space "${given.name ?? name}"` });
       },
     );
 }
@@ -131,14 +140,25 @@ export function deleteCommand(io: Io): Command {
   return new Command("delete")
     .description("delete a stopped space; its volumes are kept for 7 days")
     .argument("<NAME>", "name or ID")
-    .action(async (name: string) => {
+    .addOption(yesOption()).addOption(jsonOption())
+    .action(async (name: string, options: JsonOption & YesOption) => {
       const errorPrefix = `Cannot delete space "${name}"`;
       const remote = remoteOf(io);
-      const { has_ever_started, host_state } = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
+      const { space_id, has_ever_started, host_state } = await remote.request("GET /api/spaces/:id", {
+        id: name,
+        errorPrefix,
+      });
+      const canUndelete = has_ever_started && host_state !== "removed"; // Only its host can undelete a space.
+      const effect = canUndelete
+        ? "Its volumes are kept for 7 days, and its other files are lost"
+        : "It cannot be undeleted";
+      await confirmOnTerminal(io, options, `${effect}. Delete space "${name}"?`);
       await remote.call({ method: "DELETE", path: addressOf(name), errorPrefix });
-      const canUndelete = has_ever_started && host_state !== "removed"; // Only its host can restore a space.
-      const hint = canUndelete ? `. Restore it within 7 days with knot spaces undelete ${name}` : "";
-      io.stdout(`Deleted space "${name}"${hint}\n`);
+      const hint = canUndelete ? `. Bring it back within 7 days with knot spaces undelete ${name}` : "";
+      printResult(io, options, {
+        text: `Deleted space "${name}"${hint}`,
+        json: { space_id, can_undelete: canUndelete },
+      });
     });
 }
 

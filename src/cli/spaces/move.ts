@@ -6,15 +6,16 @@ import { printJson } from "../io/print_json.ts";
 import { remoteOf, type ResponseOf } from "../client/remote.ts";
 import { addressOf, settled } from "./space.ts";
 import { chooseMoveZone } from "./zones.ts";
-import { followProgress } from "./progress.ts";
-import { confirm } from "../io/confirm.ts";
+import { continuesNote, followProgress } from "./progress.ts";
+import { confirm, yesOption } from "../io/confirm.ts";
+import { formerFlag } from "../former_flag.ts";
 
 type MovePlan = ResponseOf<"GET /api/spaces/:id/move/plan">;
 type MoveReport = ResponseOf<"GET /api/spaces/:id/move">;
 
 interface MoveOptions {
   readonly zone?: string;
-  readonly node?: string;
+  readonly server?: string;
   readonly yes?: true;
   readonly wait: boolean;
   readonly status?: true;
@@ -28,11 +29,12 @@ export function moveCommand(io: Io): Command {
     .description("move a space and its volumes to another zone or server")
     .argument("<NAME>", "name or ID")
     .option("--zone <ZONE>", 'the target zone, or "nearest"')
-    .option("--node <SERVER>", "the target server, by hostname or ID")
-    .option("-y, --yes", "skip the confirmation")
+    .option("--server <SERVER>", "the target server, by hostname or ID")
+    .addOption(formerFlag("--node <SERVER>", "server"))
+    .addOption(yesOption({ isRequired: true }))
     .option("--no-wait", "return once the request is recorded")
-    .addOption(new Option("--status", "show the status of the latest move").conflicts(["zone", "node", "cancel"]))
-    .addOption(new Option("--cancel", "cancel the move in progress").conflicts(["zone", "node"]))
+    .addOption(new Option("--status", "show the status of the latest move").conflicts(["zone", "server", "cancel"]))
+    .addOption(new Option("--cancel", "cancel the move in progress").conflicts(["zone", "server"]))
     .option("--json", "print the move's status as JSON")
     .addHelpText(
       "after",
@@ -47,11 +49,11 @@ export function moveCommand(io: Io): Command {
     });
 }
 
-async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: MoveOptions): Promise<MoveReport> {
+async function move(io: Io, name: string, { zone = "", server = "", yes, wait }: MoveOptions): Promise<MoveReport> {
   const errorPrefix = `Cannot move space "${name}"`;
-  if (!zone && !node) throw new CommandFailure(`${errorPrefix}: specify the target with --zone or --node`, "usage");
+  if (!zone && !server) throw new CommandFailure(`${errorPrefix}: specify the target with --zone or --server`, "usage");
   const remote = remoteOf(io);
-  const call = { id: name, errorPrefix }, query = { zone: await chooseMoveZone(io, name, zone), node_id: node };
+  const call = { id: name, errorPrefix }, query = { zone: await chooseMoveZone(io, name, zone), node_id: server };
   const plan = await remote.request("GET /api/spaces/:id/move/plan", { ...call, query });
   io.stderr(`${describePlan(name, plan).map(printable).join("\n")}\n`);
   if (!yes) await confirmMove(io, errorPrefix);
@@ -60,7 +62,7 @@ async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: M
     json: { node_id: plan.to.node_id },
   });
   if (!wait) return await readReport(io, name);
-  const report = await follow(io, name);
+  const report = await followProgress(io, () => readReport(io, name), continuesNote("move", name));
   if (report.phase !== "done" || report.to.node_id !== plan.to.node_id) {
     const cause = report.move_id === move_id ? report.reason || report.message : "another request replaced the move";
     const { node_hostname } = await remote.request("GET /api/spaces/:id", call);
@@ -78,7 +80,8 @@ async function move(io: Io, name: string, { zone = "", node = "", yes, wait }: M
 async function cancel(io: Io, name: string, { wait }: MoveOptions): Promise<MoveReport> {
   const errorPrefix = `Cannot cancel the move of space "${name}"`;
   await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/move`, errorPrefix });
-  const report = await (wait ? follow : readReport)(io, name);
+  const read = () => readReport(io, name), note = `The cancellation continues. Follow it with knot spaces wait ${name}`;
+  const report = await (wait ? followProgress(io, read, note) : read());
   if (report.phase === "done") throw new CommandFailure(`${errorPrefix}: the move had already completed`);
   return report;
 }
@@ -108,10 +111,6 @@ function describePlan(name: string, plan: MovePlan): string[] {
 async function confirmMove(io: Io, errorPrefix: string): Promise<void> {
   if (!io.stdinIsTerminal) throw new CommandFailure(`${errorPrefix}: confirm with --yes`, "usage");
   if (!await confirm(io, "Move the space?")) throw new CommandFailure("The space was not moved");
-}
-
-function follow(io: Io, name: string): Promise<MoveReport> {
-  return followProgress(io, () => readReport(io, name));
 }
 
 function readReport(io: Io, name: string): Promise<MoveReport> {

@@ -1,6 +1,6 @@
 /** The commands that wait for and cancel any long-running work on a space. */
 
-import { Command, InvalidArgumentError, Option } from "commander";
+import { Command, Option } from "commander";
 import { printable } from "../../base/mod.ts";
 import type { OperationReport } from "../../model/spaces/mod.ts";
 import { CommandFailure } from "../failure.ts";
@@ -8,6 +8,7 @@ import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { OperationsClient, type SpaceActivity } from "./operations_client.ts";
 import { follow, hasEnded, type Progress } from "./progress.ts";
+import { parseSeconds } from "../duration.ts";
 
 /** The kinds of operation. */
 export const KINDS: readonly OperationReport["kind"][] = [
@@ -19,7 +20,6 @@ export const KINDS: readonly OperationReport["kind"][] = [
   "setup",
   "rebuild",
 ];
-const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { "": 1, s: 1, m: 60, h: 3_600 };
 
 const WAIT_HELP = `
 The exit code is 1 if that work fails or is cancelled, or after the timeout. If nothing is in progress, the command
@@ -40,7 +40,7 @@ export function waitCommand(io: Io): Command {
   return new Command("wait")
     .description("wait for a space's start, stop, setup, rebuild, move, snapshot, restore, fork or recovery")
     .argument("<NAME>", "name or ID")
-    .option("--timeout <DURATION>", "give up after this long, such as 90s or 10m", parseDurationMs)
+    .option("--timeout <DURATION>", "give up after this long, such as 90s or 10m", parseSeconds)
     .option("--json", "print the space's state and operations as JSON")
     .addHelpText("after", WAIT_HELP)
     .action(async (name: string, { timeout, json }: { timeout?: number; json?: true }) => {
@@ -49,7 +49,9 @@ export function waitCommand(io: Io): Command {
       let wasStarting = false;
       const activity = await follow(io, {
         read: () => client.read(),
-        timeoutMs: timeout,
+        timeoutMs: timeout === undefined ? undefined : timeout * 1_000,
+        interruptNote:
+          `The work continues. Cancel an operation with knot spaces cancel ${name}, or a start with knot spaces stop ${name}`,
         isEnded: isIdle,
         describe(activity) {
           for (const operation of activity.operations) if (!hasEnded(operation)) followed.add(operation.kind);
@@ -109,6 +111,7 @@ export function cancelCommand(io: Io): Command {
         // A host that is down finds the request when it returns, which may be never.
         isEnded: ({ space, operations }) => !wait || operations.every(hasEnded) || space.host_state !== "reachable",
         describe: describeActivity,
+        interruptNote: `The cancellation continues. Follow it with knot spaces wait ${name}`,
       });
       const late = operations.filter(({ phase }) => phase === "done" || phase === "failed");
       failures.push(
@@ -151,10 +154,4 @@ function describeCancelled(name: string, { kind, phase, message }: OperationRepo
 
 function printLines(io: Io, lines: readonly string[]): void {
   io.stdout(lines.map((line) => `${printable(line)}\n`).join(""));
-}
-
-function parseDurationMs(text: string): number {
-  const [, amount, unit] = /^(\d{1,9})([smh]?)$/.exec(text) ?? [];
-  if (amount === undefined) throw new InvalidArgumentError("Use a duration such as 90s, 10m or 1h.");
-  return Number(amount) * SECONDS_PER_UNIT[unit] * 1_000;
 }

@@ -15,12 +15,25 @@ export interface PollOptions {
   readonly timeoutMs?: number;
   /** Selects the errors that are retried for a minute. By default these are network errors. */
   readonly isTransient?: (error: Error) => boolean;
+  /** What to print on Ctrl-C, which ends only the command: that the work continues, and how to cancel it. */
+  readonly interruptNote?: string;
+}
+
+/** Returns the `interruptNote` for an operation on a space, such as "move". */
+export function continuesNote(operation: string, space: string): string {
+  return `The ${operation} continues. Follow it with knot spaces wait ${space}, or cancel it with knot spaces cancel ${space}`;
+}
+
+/** Prints `note` if the user presses Ctrl-C before the result is disposed. */
+export function noteOnInterrupt(io: Io, note: string): Disposable {
+  return { [Symbol.dispose]: io.onInterrupt(() => io.stderr(`\n${printable(note)}\n`)) };
 }
 
 /** Yields the result of `read` immediately, and then twice a second. Survives a restart of the connected server. */
 export async function* poll<T>(io: Io, read: () => Promise<T>, options: PollOptions = {}): AsyncGenerator<T> {
   const { intervalMs = POLL_INTERVAL_MS, timeoutMs = Infinity, isTransient = (error) => error.cause !== undefined } =
     options;
+  using _note = options.interruptNote ? noteOnInterrupt(io, options.interruptNote) : undefined;
   const endMs = io.nowMs() + timeoutMs;
   for (let respondedMs = io.nowMs();; await io.pause(intervalMs)) {
     const result = await read().then((value) => ({ value }), (error: Error) => {
@@ -89,9 +102,14 @@ export function hasEnded({ phase }: { readonly phase: string }): boolean {
 }
 
 /** Follows a move, snapshot or restore. */
-export function followProgress<Report extends TaskReport>(io: Io, read: () => Promise<Report>): Promise<Report> {
+export function followProgress<Report extends TaskReport>(
+  io: Io,
+  read: () => Promise<Report>,
+  interruptNote: string,
+): Promise<Report> {
   return follow(io, {
     read,
+    interruptNote,
     isEnded: hasEnded,
     describe: ({ message, progress }) => ({ message, step: progress?.step }),
   });

@@ -2,12 +2,13 @@ import { Command } from "commander";
 import { formatBytes, printable } from "../../base/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { printJson } from "../io/print_json.ts";
+import { type JsonOption, jsonOption, printJson, printResult } from "../io/print_json.ts";
 import { failoverOf } from "../client/failover.ts";
 import { type Remote, remoteAt, type ResponseOf } from "../client/remote.ts";
 import { tableOf } from "../io/table.ts";
 import { saveDownload } from "./volume_files.ts";
 import { startHint } from "./space.ts";
+import { confirm, yesOption } from "../io/confirm.ts";
 
 /** A result from one server. */
 interface Found<Row> {
@@ -15,18 +16,18 @@ interface Found<Row> {
   readonly remote: Remote;
 }
 
-const SERVER = ["--server <HOSTNAME>", "server to use if the name exists on more than one"] as const;
+const SERVER = ["--server <SERVER>", "hostname of the server to use if the name exists on more than one"] as const;
 
-/** `knot spaces undelete`: restores a deleted space while its volumes are retained. */
+/** `knot spaces undelete`: brings back a deleted space while its volumes are retained. */
 export function undeleteCommand(io: Io): Command {
   return new Command("undelete")
-    .description("restore a deleted space with its volumes, or list restorable spaces if no name is given")
+    .description("bring back a deleted space with its volumes, or list the deleted spaces if no name is given")
     .argument("[NAME]", "name or ID")
     .option(...SERVER)
-    .option("--json", "print the list as a JSON array")
+    .option("--json", "print the list or the result as JSON")
     .addHelpText("after", "\nExamples:\n  knot spaces undelete\n  knot spaces undelete web-shop")
     .action(async (name: string | undefined, { json, server }: { json?: true; server?: string }) => {
-      const errorPrefix = name === undefined ? "Cannot list deleted spaces" : `Cannot restore space "${name}"`;
+      const errorPrefix = name === undefined ? "Cannot list deleted spaces" : `Cannot undelete space "${name}"`;
       const found = await onAllServers(io, async (remote) => {
         const { spaces, other_servers } = await remote.request("GET /api/spaces/deleted", { errorPrefix });
         return { rows: spaces, other_servers };
@@ -37,14 +38,22 @@ export function undeleteCommand(io: Io): Command {
           ["NAME", "OWNER", "SERVER", "EXPIRES", "ID"],
           ...rows.map((
             row,
-          ) => [row.name, row.username, row.node_hostname, formatExpiry(row.seconds_left), row.space_id]),
+          ) => [
+            row.name,
+            row.username || "deleted user",
+            row.node_hostname,
+            formatExpiry(row.seconds_left),
+            row.space_id,
+          ]),
         ]));
       }
       const keys = ["space_id", "name"] as const;
       const { row, remote } = only(found, { name, server, keys, errorPrefix, list: "knot spaces undelete" });
-      const id = encodeURIComponent(row.space_id);
-      await remote.call({ method: "POST", path: `/api/spaces/${id}/undelete`, errorPrefix });
-      io.stdout(`Restored space "${row.name}". ${startHint(row.name)}\n`);
+      const { space_id } = await remote.request("POST /api/spaces/:id/undelete", { id: row.space_id, errorPrefix });
+      printResult(io, { json }, {
+        text: `Undeleted space "${row.name}". ${startHint(row.name)}`,
+        json: { space_id, name: row.name },
+      });
     });
 }
 
@@ -62,6 +71,7 @@ export function volumesCommand(io: Io): Command {
     .addCommand(deleteCommand(io));
 }
 
+const RESTRICTED = "restricted: has a former owner's files, so only an administrator can download or delete it";
 const UNUSED = "/api/volumes/unused";
 
 function listCommand(io: Io): Command {
@@ -76,10 +86,10 @@ function listCommand(io: Io): Command {
         row.name,
         typeof row.size_bytes === "number" ? formatBytes(row.size_bytes) : "-",
         row.space_name,
-        row.username,
+        row.username || "deleted user",
         row.node_hostname,
         formatExpiry(row.seconds_left),
-        row.message ?? "",
+        [row.message, row.is_restricted && RESTRICTED].filter(Boolean).join("; "),
       ]);
       io.stdout(tableOf([["NAME", "SIZE", "SPACE", "OWNER", "SERVER", "EXPIRES", "REASON"], ...cells]));
     });
@@ -91,7 +101,8 @@ function downloadCommand(io: Io): Command {
     .argument("<NAME>", "volume name")
     .argument("<FILE>", "output file (overwritten), or - for standard output")
     .option(...SERVER)
-    .action(async (name: string, file: string, { server }: { server?: string }) => {
+    .addOption(jsonOption())
+    .action(async (name: string, file: string, { server, json }: JsonOption & { server?: string }) => {
       const errorPrefix = `Cannot download volume "${name}"`;
       const found = await findUnused(io, errorPrefix);
       const { row, remote } = only(found, { name, server, keys: ["name"], errorPrefix, list: "knot spaces volumes" });
@@ -99,7 +110,7 @@ function downloadCommand(io: Io): Command {
         throw new CommandFailure(printable(`${errorPrefix}: upgrade ${row.node_hostname} to knot 0.4`));
       }
       const path = `${UNUSED}/${encodeURIComponent(name)}/download`;
-      await saveDownload(io, { path, file, errorPrefix, done: `Downloaded volume "${name}"` }, remote);
+      await saveDownload(io, { path, file, errorPrefix, json, done: `Downloaded volume "${name}"` }, remote);
     });
 }
 
@@ -108,8 +119,8 @@ function deleteCommand(io: Io): Command {
     .description("permanently delete an unused volume")
     .argument("<NAME>", "volume name")
     .option(...SERVER)
-    .option("--yes", "skip the confirmation prompt")
-    .action(async (name: string, { yes, server }: { yes?: true; server?: string }) => {
+    .addOption(yesOption({ isRequired: true })).addOption(jsonOption())
+    .action(async (name: string, { yes, server, json }: JsonOption & { yes?: true; server?: string }) => {
       const errorPrefix = `Cannot delete volume "${name}"`;
       const found = await findUnused(io, errorPrefix);
       const { row, remote } = only(found, { name, server, keys: ["name"], errorPrefix, list: "knot spaces volumes" });
@@ -118,11 +129,12 @@ function deleteCommand(io: Io): Command {
           throw new CommandFailure(`${errorPrefix}: confirmation requires a terminal. Add --yes`, "usage");
         }
         const from = `of space "${row.space_name}" on ${row.node_hostname}`;
-        io.stderr(printable(`Permanently delete volume "${name}" ${from}? [y/N] `));
-        if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Nothing was deleted");
+        if (!await confirm(io, `Permanently delete volume "${name}" ${from}?`)) {
+          throw new CommandFailure("Nothing was deleted");
+        }
       }
       await remote.call({ method: "DELETE", path: `${UNUSED}/${encodeURIComponent(name)}`, errorPrefix });
-      io.stdout(`Deleted volume "${name}"\n`);
+      printResult(io, { json }, { text: `Deleted volume "${name}"`, json: { name, node_hostname: row.node_hostname } });
     });
 }
 

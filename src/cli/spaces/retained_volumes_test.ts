@@ -25,7 +25,7 @@ Deno.test("undelete restores a space by name", async () => {
   assert.match((await ann.run(["spaces", "undelete"])).stdout, /^NAME .*\nweb +ann .*in 7 days +old\n$/);
   assert.match((await ann.run(["spaces", "undelete", "shop"])).stderr, /not found\. See knot spaces undelete/);
   const back = await ann.run(["spaces", "undelete", "web"]);
-  assert.match(back.stdout, /^Restored space "web"/, back.stderr);
+  assert.match(back.stdout, /^Undeleted space "web"/, back.stderr);
   assert.equal(ann.server.node.findByName("space", "name", "web", user_id)?.fields.name, "web");
 });
 
@@ -69,6 +69,6 @@ Deno.test("undelete requires --server if several servers have the space's volume
     assert.match((await undelete(name)).stderr, /2 matches found\. Select one by its ID or with --server/);
   }
   assert.match((await undelete("web", "--server", "knot-fr")).stderr, /not found/);
-  assert.match((await undelete("web", "--server", "knot-gb")).stdout, /^Restored space "web"/);
+  assert.match((await undelete("web", "--server", "knot-gb")).stdout, /^Undeleted space "web"/);
   assert.equal(requests.at(-1), `POST ${FAR}/api/spaces/s1/undelete`);
 });

@@ -4,8 +4,10 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { type Remote, remoteOf } from "../client/remote.ts";
 import { jsonLines, safeForTerminal } from "./output.ts";
-import { addressOf } from "./space.ts";
-import { follow } from "./progress.ts";
+import { addressOf, confirmForSpace, printSpaceResult } from "./space.ts";
+import { continuesNote, follow, noteOnInterrupt } from "./progress.ts";
+import { type JsonOption, jsonOption, printResult } from "../io/print_json.ts";
+import { confirmOnTerminal, type YesOption, yesOption } from "../io/confirm.ts";
 
 /** `knot spaces setup`. */
 export function setupCommand(io: Io): Command {
@@ -13,7 +15,8 @@ export function setupCommand(io: Io): Command {
     .description("print the output of a space's clone, build, dotfiles and setup scripts, and wait for them")
     .argument("<NAME>", "name or ID")
     .option("--retry", "run the steps that have not completed again")
-    .action(async (name: string, { retry }: { retry?: true }) => {
+    .option("--json", "print the space as JSON, and the output on standard error")
+    .action(async (name: string, { retry, json }: JsonOption & { retry?: true }) => {
       const remote = remoteOf(io);
       const after = retry && await lastOutputTime(remote, name);
       if (retry) {
@@ -23,7 +26,8 @@ export function setupCommand(io: Io): Command {
           errorPrefix: `Cannot retry the setup of space "${name}"`,
         });
       }
-      const status = await followSetup(remote, io, { name, after, print: io.stdout });
+      const status = await followSetup(remote, io, { name, after, print: json ? io.stderr : io.stdout });
+      if (json) return await printSpaceResult(io, { json }, { name, text: "" });
       if (status === "none") io.stdout(`Space "${name}" has no repository, dotfiles or setup scripts\n`);
       if (status === "pending") io.stdout(`Setup runs when space "${name}" starts\n`);
     });
@@ -37,24 +41,29 @@ export function rebuildCommand(io: Io): Command {
     .option("--no-cache", "build without Docker's cache")
     .option("--no-wait", "return without waiting for completion")
     .addHelpText("after", "\nIf the build fails, the current container keeps running.")
-    .action(async (name: string, { cache, wait }: { cache: boolean; wait: boolean }) => {
-      const remote = remoteOf(io), after = await lastOutputTime(remote, name);
-      const errorPrefix = `Cannot rebuild space "${name}"`;
-      await remote.call({
-        method: "POST",
-        path: `${addressOf(name)}/rebuild`,
-        json: { no_cache: !cache },
-        errorPrefix,
-      });
-      const space = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
-      if (space.update_available) {
-        io.stderr(`knot: warning: changes to the space's fields or template need knot spaces update ${name} first\n`);
-      }
-      if (!wait) return;
-      const status = await followSetup(remote, io, { name, after, print: io.stderr });
-      if (status !== "succeeded") throw new CommandFailure(`Space "${name}" stopped before its rebuild finished`);
-      io.stdout(`Rebuilt the dev container of space "${name}"\n`);
-    });
+    .addOption(yesOption()).addOption(jsonOption())
+    .action(
+      async (name: string, { cache, wait, ...options }: JsonOption & YesOption & { cache: boolean; wait: boolean }) => {
+        const errorPrefix = `Cannot rebuild space "${name}"`;
+        const question = `Files outside the repository and Docker volumes are discarded. Rebuild space "${name}"?`;
+        await confirmForSpace(io, options, { name, errorPrefix, question });
+        const remote = remoteOf(io), after = await lastOutputTime(remote, name);
+        await remote.call({
+          method: "POST",
+          path: `${addressOf(name)}/rebuild`,
+          json: { no_cache: !cache },
+          errorPrefix,
+        });
+        const space = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
+        if (space.update_available) {
+          io.stderr(`knot: warning: changes to the space's fields or template need knot spaces update ${name} first\n`);
+        }
+        if (!wait) return printResult(io, options, { text: "", json: space });
+        const status = await followSetup(remote, io, { name, after, print: io.stderr });
+        if (status !== "succeeded") throw new CommandFailure(`Space "${name}" stopped before its rebuild finished`);
+        await printSpaceResult(io, options, { name, text: `Rebuilt the dev container of space "${name}"` });
+      },
+    );
 }
 
 /** `knot spaces git-key`. */
@@ -62,11 +71,19 @@ export function gitKeyCommand(io: Io): Command {
   return new Command("git-key")
     .description("print the public SSH key with which your spaces reach private repositories")
     .option("--rotate", "replace the key with a new one first")
-    .action(async ({ rotate }: { rotate?: true }) => {
+    .addOption(yesOption()).addOption(jsonOption())
+    .action(async ({ rotate, ...options }: JsonOption & YesOption & { rotate?: true }) => {
+      if (rotate) {
+        await confirmOnTerminal(
+          io,
+          options,
+          "Your spaces lose access to repositories until you add the new key there. Replace the key?",
+        );
+      }
       const { public_key } = await remoteOf(io).request(`${rotate ? "POST" : "GET"} /api/users/whoami/git-key`, {
         errorPrefix: "Cannot get your Git key",
       });
-      io.stdout(`${printable(public_key)}\n`);
+      printResult(io, options, { text: printable(public_key), json: { public_key } });
     });
 }
 
@@ -82,6 +99,7 @@ export async function followSetup(
   { name, after = "", print }: { name: string; after?: string; print: (text: string) => void },
 ): Promise<string> {
   const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
+  using _note = noteOnInterrupt(io, continuesNote("setup", name));
   const waitWhile = async (status: string) => {
     const { state, setup } = await follow(io, {
       read: () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix }),

@@ -3,10 +3,11 @@ import { printable } from "../../base/mod.ts";
 import { collect } from "../collect.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
-import { printJson } from "../io/print_json.ts";
+import { type JsonOption, jsonOption, printJson, printResult } from "../io/print_json.ts";
 import { remoteOf } from "../client/remote.ts";
 import { tableOf } from "../io/table.ts";
-import { addressOf } from "./space.ts";
+import { addressOf, confirmForSpace } from "./space.ts";
+import { confirm, type YesOption, yesOption } from "../io/confirm.ts";
 
 const SHARE_WARNING = "Warning: everyone this space is shared with can read all of its files and credentials, " +
   "including your generated Git SSH key, and can reach the ports of your other spaces.\n";
@@ -48,15 +49,30 @@ export function unshareCommand(io: Io): Command {
     .argument("<NAME>", "name or ID")
     .argument("[USER...]", "username, email or ID; without a user or group, all shares are removed")
     .option("--group <GROUP>", "remove a group's share (repeatable)", collect)
-    .action(async (name: string, users: string[], { group: groups = [] }: { group?: string[] }) => {
-      const query = new URLSearchParams([
-        ...users.map((user) => ["user_id", user]),
-        ...groups.map((group) => ["group_id", group]),
-      ]);
-      const errorPrefix = `Cannot unshare space "${name}"`;
-      await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/share?${query}`, errorPrefix });
-      io.stdout(`Stopped sharing space "${name}"${query.size > 0 ? ` with ${[...query.values()].join(", ")}` : ""}\n`);
-    });
+    .addOption(yesOption()).addOption(jsonOption())
+    .action(
+      async (
+        name: string,
+        users: string[],
+        { group: groups = [], ...options }: JsonOption & YesOption & { group?: string[] },
+      ) => {
+        const query = new URLSearchParams([
+          ...users.map((user) => ["user_id", user]),
+          ...groups.map((group) => ["group_id", group]),
+        ]);
+        const errorPrefix = `Cannot unshare space "${name}"`;
+        const names = [...query.values()].join(", ");
+        const question = `This ends the access of ${
+          names || "all its recipients (only yours, if you are one)"
+        }. Unshare space "${name}"?`;
+        await confirmForSpace(io, options, { name, errorPrefix, question });
+        await remoteOf(io).call({ method: "DELETE", path: `${addressOf(name)}/share?${query}`, errorPrefix });
+        printResult(io, options, {
+          text: `Stopped sharing space "${name}"${names && ` with ${names}`}`,
+          json: { name, users, groups },
+        });
+      },
+    );
 }
 
 /** Builds `knot spaces transfer`. */
@@ -65,16 +81,15 @@ export function transferCommand(io: Io): Command {
     .description("transfer a stopped space to another user")
     .argument("<NAME>", "name or ID")
     .argument("<USER>", "username, email or ID of the new owner")
-    .option("--yes", "skip the confirmation")
-    .action(async (name: string, user: string, { yes }: { yes?: true }) => {
+    .addOption(yesOption({ isRequired: true })).addOption(jsonOption())
+    .action(async (name: string, user: string, { yes, json }: JsonOption & YesOption) => {
       const errorPrefix = `Cannot transfer space "${name}"`;
       io.stderr(TRANSFER_WARNING);
       if (!yes) {
         if (!io.stdinIsTerminal) {
           throw new CommandFailure(`${errorPrefix}: confirmation is required. Add --yes`, "usage");
         }
-        io.stderr(printable(`Transfer space "${name}" to ${user}? [y/N] `));
-        if (!/^y(es)?$/i.test((await io.readLine())?.trim() ?? "")) throw new CommandFailure("Transfer cancelled");
+        if (!await confirm(io, `Transfer space "${name}" to ${user}?`)) throw new CommandFailure("Transfer cancelled");
       }
       const remote = remoteOf(io), before = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
       const id = before.space_id;
@@ -82,6 +97,9 @@ export function transferCommand(io: Io): Command {
       // A former owner without Manage Spaces can no longer read the space.
       const after = await remote.request("GET /api/spaces/:id", { id, errorPrefix }).catch(() => before);
       const renamed = after.name === before.name ? "" : ` as "${after.name}", because "${before.name}" is taken`;
-      io.stdout(`${printable(`Transferred space "${name}" to ${user}${renamed}`)}\n`);
+      printResult(io, { json }, {
+        text: printable(`Transferred space "${name}" to ${user}${renamed}`),
+        json: { space_id: id, name: after.name, user },
+      });
     });
 }

@@ -3,6 +3,8 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { type Remote, remoteOf, type ResponseOf } from "../client/remote.ts";
 import { poll } from "./progress.ts";
+import { confirmOnTerminal, willAsk, type YesOption } from "../io/confirm.ts";
+import { type JsonOption, printResult } from "../io/print_json.ts";
 
 /** Allows pulling a multi-gigabyte image over a slow connection. */
 export const WAIT_MS_MAX = 60 * 60_000;
@@ -32,6 +34,26 @@ export function startHint(name: string): string {
   return `Start it with knot spaces start ${name}`;
 }
 
+/** Like `confirmOnTerminal`, but first reports a space that does not exist, instead of asking about it. */
+export async function confirmForSpace(
+  io: Io,
+  options: YesOption,
+  { name, errorPrefix, question }: { name: string; errorPrefix: string; question: string },
+): Promise<void> {
+  if (willAsk(io, options)) await remoteOf(io).request("GET /api/spaces/:id", { id: name, errorPrefix });
+  await confirmOnTerminal(io, options, question);
+}
+
+/** Prints the message of a command that changed a space or, with `--json`, the space as `knot spaces show` does. */
+export async function printSpaceResult(
+  io: Io,
+  options: JsonOption,
+  { name, text }: { name: string; text: string },
+): Promise<void> {
+  const call = { id: name, errorPrefix: `The request succeeded, but space "${name}" cannot be read` };
+  printResult(io, options, { text, json: options.json && await remoteOf(io).request("GET /api/spaces/:id", call) });
+}
+
 /** Polls until the space reaches `state` and returns it. Throws a `CommandFailure` if it fails. */
 export async function settled(
   remote: Remote,
@@ -41,7 +63,10 @@ export async function settled(
   const quietUntilMs = io.nowMs() + QUIET_MS,
     read = () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
   let printed = "";
-  for await (const space of poll(io, read, { timeoutMs: WAIT_MS_MAX })) {
+  const interruptNote = state === "stopped"
+    ? `The space continues to stop. To reverse that, run knot spaces start ${name}`
+    : `The space continues to start. Follow it with knot spaces wait ${name}, or cancel it with knot spaces stop ${name}`;
+  for await (const space of poll(io, read, { timeoutMs: WAIT_MS_MAX, interruptNote })) {
     if (space.state === state) return space;
     const { reason = "" } = space;
     if (space.state === "failed" || space.state === "stopped") { // A schedule, for example, can stop a starting space.

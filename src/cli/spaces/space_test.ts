@@ -8,6 +8,7 @@ async function outputOfStart(pending: Fields, delayMs: number): Promise<string> 
   let nowMs = 0, output = "";
   const io: Partial<Io> = {
     nowMs: () => nowMs,
+    onInterrupt: () => () => {},
     pause: (ms) => Promise.resolve(void (nowMs += ms)),
     stderr: (text) => void (output += text),
   };

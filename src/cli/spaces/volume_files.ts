@@ -5,7 +5,9 @@ import type { Io } from "../io/io.ts";
 import { type Remote, remoteOf } from "../client/remote.ts";
 import { extractRequest } from "./copy.ts";
 import { printBytes } from "./output.ts";
-import { addressOf } from "./space.ts";
+import { addressOf, confirmForSpace } from "./space.ts";
+import { type JsonOption, jsonOption, printResult } from "../io/print_json.ts";
+import { type YesOption, yesOption } from "../io/confirm.ts";
 
 /** Bytes between two progress updates. */
 const SHOWN_BYTES = 8 * 1024 * 1024;
@@ -16,12 +18,14 @@ export function exportCommand(io: Io): Command {
     .description("export a space's volumes to a tar archive")
     .argument("<NAME>", "name or ID")
     .argument("<FILE>", "output file (overwritten), or - for standard output")
-    .action(async (name: string, file: string) => {
+    .addOption(jsonOption())
+    .action(async (name: string, file: string, { json }: JsonOption) => {
       const errorPrefix = `Cannot export space "${name}"`;
       await saveDownload(io, {
         path: `${addressOf(name)}/volumes`,
         file,
         errorPrefix,
+        json,
         done: `Exported the volumes of space "${name}"`,
       });
     });
@@ -30,7 +34,7 @@ export function exportCommand(io: Io): Command {
 /** Saves a response to `file`, or to standard output for "-", and then prints `done` with the size. */
 export async function saveDownload(
   io: Io,
-  { path, file, errorPrefix, done }: Record<"path" | "file" | "errorPrefix" | "done", string>,
+  { path, file, errorPrefix, done, json }: Record<"path" | "file" | "errorPrefix" | "done", string> & JsonOption,
   remote: Remote = remoteOf(io),
 ): Promise<void> {
   const response = await remote.call({ path, errorPrefix, isStream: true });
@@ -44,8 +48,8 @@ export async function saveDownload(
   }
   const omitted = response.headers.get("Knot-Omitted-Services");
   if (omitted) io.stderr(`The archive lacks the volumes of these services: ${omitted}. Use a snapshot or a dump\n`);
-  const print = file === "-" ? io.stderr : io.stdout;
-  print(`${done}: ${megabytes(total())}\n`);
+  const result = { text: `${done}: ${megabytes(total())}`, json: { file, size_bytes: total() } };
+  printResult(file === "-" ? { ...io, stdout: io.stderr } : io, { json }, result);
 }
 
 /** `knot spaces import`: fills the volumes of a space from such a file. */
@@ -54,8 +58,11 @@ export function importCommand(io: Io): Command {
     .description("import volumes from a knot spaces export archive; the space must have been started once")
     .argument("<NAME>", "name or ID")
     .argument("<FILE>", "archive, or - for standard input; existing files are overwritten")
-    .action(async (name: string, file: string) => {
+    .addOption(yesOption()).addOption(jsonOption())
+    .action(async (name: string, file: string, options: JsonOption & YesOption) => {
       const errorPrefix = `Cannot import "${file}" into space "${name}"`;
+      const question = `The archive overwrites files of the same name. Import it into space "${name}"?`;
+      await confirmForSpace(io, options, { name, errorPrefix, question });
       let total = () => 0;
       const archive = () => {
         try {
@@ -69,7 +76,10 @@ export function importCommand(io: Io): Command {
       const remote = remoteOf(io);
       await remote.call({ ...extractRequest(`${addressOf(name)}/files?path=/`, archive), errorPrefix });
       if (total() === 0) throw new CommandFailure(`${errorPrefix}: the file is empty`);
-      io.stdout(`Imported the volumes of space "${name}"\n`);
+      printResult(io, options, {
+        text: `Imported the volumes of space "${name}"`,
+        json: { file, size_bytes: total() },
+      });
     });
 }
 

@@ -4,20 +4,30 @@ import { remoteOf } from "../client/remote.ts";
 import type { Io } from "../io/io.ts";
 import { timeCell } from "../io/table.ts";
 import { addressOf, type AnySpace } from "./space.ts";
+import { type JsonOption, jsonOption, printResult } from "../io/print_json.ts";
+import { confirmOnTerminal, type YesOption, yesOption } from "../io/confirm.ts";
 
 /** Creates `knot spaces dismiss-loss`. */
 export function dismissLossCommand(io: Io): Command {
   return new Command("dismiss-loss")
     .description("dismiss a space's report of lost volumes, which lets its snapshots be pruned again")
     .argument("<NAME>", "name or ID")
-    .action(async (name: string) => {
+    .addOption(yesOption()).addOption(jsonOption())
+    .action(async (name: string, options: JsonOption & YesOption) => {
       const remote = remoteOf(io), errorPrefix = `Cannot dismiss the lost volumes of space "${name}"`;
       const { volume_loss } = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
-      if (!volume_loss) return io.stdout(`Space "${name}" reports no lost volumes\n`);
+      if (!volume_loss) {
+        return printResult(io, options, { text: `Space "${name}" reports no lost volumes`, json: { volumes: [] } });
+      }
       const { loss_id, volumes } = volume_loss;
+      await confirmOnTerminal(
+        io,
+        options,
+        "The snapshots that have the lost files can then be pruned. Dismiss the loss?",
+      );
       const path = `${addressOf(name)}/volume-loss?${new URLSearchParams({ loss_id })}`;
       await remote.call({ method: "DELETE", path, errorPrefix });
-      io.stdout(`${printable(`Dismissed the loss of ${volumes.join(", ")}`)}\n`);
+      printResult(io, options, { text: printable(`Dismissed the loss of ${volumes.join(", ")}`), json: { volumes } });
     });
 }
 

@@ -12,6 +12,7 @@ import { HOST_KEY_ALIAS, renderBlock, replaceBlock } from "./config_block.ts";
 import { failoverOf } from "../client/failover.ts";
 import { localHostKey } from "./local_host_key.ts";
 import { type KeyOptions, offerPublicKey } from "./public_key.ts";
+import { type JsonOption, jsonOption, printResult } from "../io/print_json.ts";
 
 /** The response of `GET /api/ssh`. It is validated strictly, because an SSH configuration can run commands. */
 const SshInfo = z.object({
@@ -20,7 +21,7 @@ const SshInfo = z.object({
   keys: z.array(z.object({ fingerprint: z.string(), problem: z.string().optional() })),
 });
 
-interface FileOption {
+interface FileOption extends JsonOption {
   readonly file?: string;
 }
 
@@ -33,7 +34,7 @@ export function sshConfigCommand(io: Io): Command {
   const file = () => new Option("--file <FILE>", "configuration file to edit (default ~/.ssh/config)");
   const update = new Command("update")
     .description("make your present and future spaces reachable as knot.NAME, and pin the host keys")
-    .addOption(file())
+    .addOption(file()).addOption(jsonOption())
     .option("--key <FILE>", "add this public key to your account")
     .option("-y, --yes", "add your default public key to your account without asking")
     .option("--resumable", "let connections resume even over plain HTTP, which a VPN must then encrypt")
@@ -42,7 +43,7 @@ export function sshConfigCommand(io: Io): Command {
     .action((options: UpdateOptions) => updateConfig(io, options));
   const remove = new Command("remove")
     .description("remove knot's hosts and the pinned host key")
-    .addOption(file())
+    .addOption(file()).addOption(jsonOption())
     .action((options: FileOption) => removeConfig(io, options));
   return new Command("ssh-config").description("set up OpenSSH for your spaces").addCommand(update).addCommand(remove);
 }
@@ -69,11 +70,13 @@ async function updateConfig(io: Io, options: UpdateOptions): Promise<void> {
     renderBlock({ spaces, command: ownCommand(), knownHostsFile, servers, isResumable }),
   );
   io.writePrivateFile(knownHostsFile, hostKeys.map((key) => `${HOST_KEY_ALIAS} ${key}\n`).join(""));
-  io.stdout(
-    spaces.length === 0
-      ? `Updated ${configFile}, but none of your spaces allows SSH. It requires a template with SSH enabled.\n`
-      : `Updated ${configFile}. Connect with:\n${spaces.map((name) => `  ssh knot.${name}\n`).join("")}`,
-  );
+  const hosts = spaces.map((name) => `knot.${name}`);
+  printResult(io, options, {
+    text: hosts.length === 0
+      ? `Updated ${configFile}, but none of your spaces allows SSH. It requires a template with SSH enabled.`
+      : `Updated ${configFile}. Connect with:${hosts.map((host) => `\n  ssh ${host}`).join("")}`,
+    json: { file: configFile, hosts },
+  });
   const warnings = keys.flatMap(({ fingerprint, problem }) =>
     problem ? `Cannot use key ${fingerprint}. ${problem}` : []
   );
@@ -90,7 +93,10 @@ async function removeConfig(io: Io, options: FileOption): Promise<void> {
   const { configFile, knownHostsFile } = pathsOf(io, options);
   const hasChanged = await writeBlock(io, configFile, "");
   if (existsSync(knownHostsFile)) io.removeFile(knownHostsFile);
-  io.stdout(hasChanged ? `Removed knot's hosts from ${configFile}\n` : `${configFile} has no knot hosts\n`);
+  printResult(io, options, {
+    text: hasChanged ? `Removed knot's hosts from ${configFile}` : `${configFile} has no knot hosts`,
+    json: { file: configFile, changed: hasChanged },
+  });
 }
 
 function pathsOf({ home, cwd }: Io, { file }: FileOption): { configFile: string; knownHostsFile: string } {

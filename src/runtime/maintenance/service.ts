@@ -211,7 +211,7 @@ function rejectIfGone(member: MemberStatus): Rejection | undefined {
     kind: "wrong_state",
     code: "server_unreachable",
     reason: `${hostname} is unreachable, so it cannot move its spaces. Start it, or bring them back from their ` +
-      `snapshots with "knot spaces recover --node ${hostname}"`,
+      `snapshots with "knot spaces recover --server ${hostname}"`,
   };
 }
 

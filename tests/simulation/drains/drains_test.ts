@@ -60,7 +60,7 @@ Deno.test("a cordon is rejected while a member runs 0.3, and a drain while its s
     assert.match(JSON.stringify(outcome), /requires knot 0.4 .*knot2, knot 0.3.0/);
   }
   cluster.setMembers({ knot1: { state: "dead" } });
-  assert.match(JSON.stringify(await drain()), /knot spaces recover --node knot1/);
+  assert.match(JSON.stringify(await drain()), /knot spaces recover --server knot1/);
   cluster.setMembers();
   assert.match(JSON.stringify(await drain({ zone: "mars" })), /mars.* matches no other live server/);
   assert.match(JSON.stringify(await cordon(cluster, "au")), /ambiguous/);

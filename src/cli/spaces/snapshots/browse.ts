@@ -56,7 +56,7 @@ export function snapshotsCommand(io: Io): Command {
     )
     .addOption(new Option("--include <PATH...>", "save these excluded paths again").conflicts(NOT_EXCLUDING))
     .addOption(new Option("--exclusions", "list the excluded paths").conflicts(NOT_EXCLUDING))
-    .option("-y, --yes", "skip the confirmation of --delete")
+    .option("-y, --yes", "skip the confirmation of --delete; required without a terminal")
     .option("--json", "print as JSON")
     .addHelpText("after", HELP)
     .action((name: string, options: BrowseOptions) => {

@@ -51,7 +51,7 @@ export async function deleteSnapshots(io: Io, name: string, options: DeleteOptio
       isStream: true, // Erasing the data of a large repository takes minutes.
     }).catch(explainOldServer(errorPrefix));
   if (!yes) {
-    if (json || !io.stdinIsTerminal) throw new CommandFailure(`${errorPrefix}: confirm with --yes`, "usage");
+    if (!io.stdinIsTerminal) throw new CommandFailure(`${errorPrefix}: confirm with --yes`, "usage");
     const { snapshots, warnings, not_purged } = await request(true);
     if (snapshots.length > 0) io.stderr(snapshotTable(io, snapshots));
     printWarnings(io, [...warnings, ...not_purged]);

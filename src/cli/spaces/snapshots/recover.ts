@@ -4,26 +4,27 @@ import { printable } from "../../../base/mod.ts";
 import type { RecoveryPlan, SnapshotInfo } from "../../../runtime/snapshots/mod.ts";
 import { remoteOf } from "../../client/remote.ts";
 import { CommandFailure } from "../../failure.ts";
-import { confirm } from "../../io/confirm.ts";
+import { confirm, yesOption } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
 import { timeCell } from "../../io/table.ts";
 import { qualifiedNameOf } from "../space.ts";
 import { describeConsistency } from "./browse.ts";
 import { awaitSeed } from "./restore.ts";
+import { formerFlag } from "../../former_flag.ts";
 
 const HELP = `
 The recovered space takes over the name and shares. The original is renamed to NAME-lost, and keeps its newer files if
-its host returns. With Manage Spaces, --node and --all include the spaces of all users.
+its host returns. With Manage Spaces, --server and --all include the spaces of all users.
 
 Examples:
   knot spaces recover web-shop --zone gb
-  knot spaces recover --node knot2 --yes`;
+  knot spaces recover --server knot2 --yes`;
 
 interface RecoverOptions {
   readonly zone?: string;
   readonly snapshot?: string;
-  readonly node?: string;
+  readonly server?: string;
   readonly all?: true;
   readonly yes?: true;
   readonly wait: boolean;
@@ -44,28 +45,29 @@ export function recoverCommand(io: Io): Command {
     .option("--zone <ZONE>", "zone to recover in (default: the space's own, or else the nearest)")
     .option("--snapshot <ID>", "recover this snapshot instead of the newest")
     .addOption(
-      new Option("--node <SERVER>", "recover all spaces of a lost server, by hostname or ID").conflicts("snapshot"),
+      new Option("--server <SERVER>", "recover all spaces of a lost server, by hostname or ID").conflicts("snapshot"),
     )
-    .addOption(new Option("--all", "recover the spaces of all lost servers").conflicts(["snapshot", "node"]))
-    .option("-y, --yes", "skip the confirmation")
+    .addOption(formerFlag("--node <SERVER>", "server").conflicts("snapshot"))
+    .addOption(new Option("--all", "recover the spaces of all lost servers").conflicts(["snapshot", "server"]))
+    .addOption(yesOption({ isRequired: true }))
     .option("--no-wait", "return once the spaces are created, before they have their files")
     .option("--json", "print the recovered spaces as a JSON array")
     .addHelpText("after", HELP)
     .action(async (name: string | undefined, options: RecoverOptions) => {
-      if (Boolean(name) === Boolean(options.node || options.all)) {
-        throw new CommandFailure("Cannot recover: specify one of NAME, --node and --all", "usage");
+      if (Boolean(name) === Boolean(options.server || options.all)) {
+        throw new CommandFailure("Cannot recover: specify one of NAME, --server and --all", "usage");
       }
       await recover(io, name ? [{ id: name, name }] : await lostSpaces(io, options), options);
     });
 }
 
-async function lostSpaces(io: Io, { node = "" }: RecoverOptions): Promise<Target[]> {
+async function lostSpaces(io: Io, { server = "" }: RecoverOptions): Promise<Target[]> {
   const { spaces } = await remoteOf(io).request("GET /api/recoverable-spaces", {
-    query: { node_id: node },
+    query: { node_id: server },
     errorPrefix: "Cannot list the spaces of lost servers",
   });
   if (spaces.length === 0) io.stderr("No space is waiting to be recovered\n");
-  return spaces.map((space) => ({ id: space.space_id, name: qualifiedNameOf(space) }));
+  return spaces.map((space) => ({ id: space.space_id, name: space.username ? qualifiedNameOf(space) : space.name }));
 }
 
 /** Plans, confirms, requests and awaits the recoveries. A space that fails does not hold up the others. */

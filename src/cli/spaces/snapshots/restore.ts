@@ -3,11 +3,11 @@ import { printable } from "../../../base/mod.ts";
 import type { RestoreReport } from "../../../runtime/snapshots/mod.ts";
 import { isUnknownRoute, remoteOf } from "../../client/remote.ts";
 import { CommandFailure } from "../../failure.ts";
-import { confirm } from "../../io/confirm.ts";
+import { confirm, yesOption } from "../../io/confirm.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
-import { followProgress } from "../progress.ts";
-import { settled } from "../space.ts";
+import { continuesNote, followProgress } from "../progress.ts";
+import { confirmForSpace, settled } from "../space.ts";
 
 const CONSEQUENCES = "The space's own volumes are replaced, and the current ones are kept for --undo.\n" +
   "Its container is recreated, so files outside volumes are lost.\n";
@@ -43,7 +43,7 @@ export function restoreCommand(io: Io): Command {
       new Option("--undo", "revert the last restore; repeating it reverts the undo").conflicts(["snapshot", "path"]),
     )
     .addOption(new Option("--status", "show the status of the latest restore").conflicts(["snapshot", "path", "undo"]))
-    .option("-y, --yes", "skip the confirmation on a terminal")
+    .addOption(yesOption())
     .option("--no-wait", "return once the request is recorded")
     .option("--json", "print the restore's status as JSON")
     .addHelpText("after", HELP)
@@ -72,6 +72,11 @@ async function restore(
     if (!yes && io.stdinIsTerminal && !await confirm(io, `Restore space "${name}"?`)) {
       throw new CommandFailure("The space was not restored");
     }
+  }
+  if (undo) {
+    const question =
+      `Undo the last restore of space "${name}"? If that recreates its container, files outside volumes are lost.`;
+    await confirmForSpace(io, { yes }, { name, errorPrefix, question });
   }
   const { restore_id } = await remoteOf(io).request(
     undo ? "POST /api/spaces/:id/restore/undo" : "POST /api/spaces/:id/restore",
@@ -114,7 +119,8 @@ async function lacksFiles(io: Io, id: string, errorPrefix: string): Promise<bool
 
 /** Shows progress until a space has its files and, if it is meant to run, until it runs. Throws if either fails. */
 async function awaitRestore(io: Io, name: string, errorPrefix: string): Promise<RestoreReport> {
-  const remote = remoteOf(io), report = await followProgress(io, () => readReport(io, name));
+  const remote = remoteOf(io);
+  const report = await followProgress(io, () => readReport(io, name), continuesNote("restore of the files", name));
   if (report.phase === "failed") throw new CommandFailure(printable(`${errorPrefix}: ${report.reason}`));
   const space = await remote.request("GET /api/spaces/:id", { id: name, errorPrefix });
   if (space.state === "starting") {

@@ -4,7 +4,7 @@ import { remoteOf } from "../../client/remote.ts";
 import { CommandFailure } from "../../failure.ts";
 import type { Io } from "../../io/io.ts";
 import { printJson } from "../../io/print_json.ts";
-import { followProgress } from "../progress.ts";
+import { continuesNote, followProgress } from "../progress.ts";
 
 /** Creates `knot spaces snapshot`. */
 export function snapshotCommand(io: Io): Command {
@@ -18,7 +18,11 @@ export function snapshotCommand(io: Io): Command {
       const request = { id: name, errorPrefix };
       const requested = await remote.request("POST /api/spaces/:id/snapshot", request);
       const report = wait
-        ? await followProgress(io, () => remote.request("GET /api/spaces/:id/snapshot", request))
+        ? await followProgress(
+          io,
+          () => remote.request("GET /api/spaces/:id/snapshot", request),
+          continuesNote("snapshot", name),
+        )
         : requested;
       if (report.phase === "failed") throw new CommandFailure(printable(`${errorPrefix}: ${report.reason}`));
       if (json) printJson(io, report);

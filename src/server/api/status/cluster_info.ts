@@ -75,6 +75,9 @@ function memberBody(
 ) {
   const { metadata: advertised } = member;
   const known: Record<string, string | undefined> = {
+    short_id: member.shortId,
+    label: member.label,
+    state: member.state,
     zone: advertised?.zone ?? "",
     hostname: advertised?.hostname ?? "",
     api_endpoint: advertised?.apiEndpoint ?? "",
