@@ -5,6 +5,7 @@ import { FileWalk } from "./file_walk.ts";
 import type { SourceResult } from "./raw_value.ts";
 import { definitionOf } from "./keys.ts";
 import { tomlLines } from "./toml_lines.ts";
+import { lookalikeHint } from "../base/mod.ts";
 
 /** Inputs to the configuration file search. */
 export interface FileLookup {
@@ -104,7 +105,8 @@ function takenIn(file: string, content: Exclude<Content, { kind: "missing" }>): 
     return { file, given: walk.given, problems: walk.problems, warnings, unreadable: false };
   } catch (error) {
     const location = error instanceof TomlError ? `${file}:${error.line}:${error.column}` : file;
-    return failed(file, `${location}: ${syntaxReason(error)}`);
+    const hint = error instanceof TomlError ? lookalikeHint(text, error.line) : "";
+    return failed(file, `${location}: ${syntaxReason(error)}${hint}`);
   }
 }
 

@@ -79,8 +79,21 @@ export class StorageMonitor {
     else if (this.error) log.info("The snapshot storage is usable again");
     const isChanged = !error || storageId !== this.storageId;
     [this.storageId, this.error, this.#announcedId] = [storageId, error, storageId ?? UNIDENTIFIED];
-    const { read } = new TextEncoder().encodeInto(error, new Uint8Array(ANNOUNCED_BYTES_MAX));
-    announceStorage(this.#announcedId, read < error.length ? `${error.slice(0, read)}…` : error);
+    announceStorage(this.#announcedId, shortenError(error));
     if (isChanged) onChange();
   }
+}
+
+/**
+ * Fits an error of the form "operation: cause. remedy" into {@link ANNOUNCED_BYTES_MAX}. The operation goes first,
+ * because it only repeats the configured path or URL. If that is not enough, the middle of the rest goes too.
+ */
+export function shortenError(error: string): string {
+  const fits = (text: string) => new TextEncoder().encode(text).length <= ANNOUNCED_BYTES_MAX;
+  const cause = fits(error) ? error : error.replace(/^.*?: /, ""), characters = [...cause];
+  let shortened = cause;
+  for (let kept = ANNOUNCED_BYTES_MAX / 2; !fits(shortened); kept--) {
+    shortened = `${characters.slice(0, kept).join("")} … ${characters.slice(-kept).join("")}`;
+  }
+  return shortened;
 }
