@@ -65,12 +65,15 @@ export function clusterRevokeCommand(atServer: WithServer): Command {
   const command = new Command("revoke")
     .description("revoke an invitation that this server has issued")
     .argument("<ID>", "ID of the invitation, from knot cluster invitations")
+    .option("--json", "print JSON")
     .addHelpText("after", "\nExample:\n  knot cluster revoke 3f9c1a7be204");
-  return command.action((id: string) =>
+  return command.action((id: string, { json }: { json?: true }) =>
     atServer(command, async (admin) => {
       const outcome = await admin.revokeInvitation(id);
       if (outcome.kind === "failed") throw new CommandFailure(`Cannot revoke invitation "${id}": ${outcome.reason}`);
-      if (outcome.invitation.state !== "used") return `Revoked invitation ${id}`;
+      if (outcome.invitation.state !== "used") {
+        return json ? JSON.stringify(invitationJson(outcome.invitation), null, 2) : `Revoked invitation ${id}`;
+      }
       throw new CommandFailure(
         `Invitation ${id} cannot be redeemed again, but a server has already used it and has the cluster's keys. ` +
           'To remove that server, run "knot cluster forget NODE --stolen", or "knot cluster rotate-key" if it is not ' +
