@@ -11,6 +11,9 @@ import { follow } from "../spaces/progress.ts";
 /** How long a host that reports an obstacle has to react to the request, because that report may predate it. */
 const BLOCKED_GRACE_MS = 10_000;
 
+/** How long a host may be missing from the list. A restarted server is, until it has found its engine. */
+const MISSING_GRACE_MS = 10_000;
+
 const HELP = `
 Every host builds the template's prebuilds again, and the command waits for them. The exit code is 1 if a build fails,
 or if no host can build one of the repositories. New spaces get the last successful build meanwhile.
@@ -37,7 +40,7 @@ export function prebuildCommand(io: Io): Command {
       const read = async () => (await remote.request("GET /api/templates/:id/prebuilds", call)).prebuilds;
       if (!status) await remote.request("POST /api/templates/:id/prebuilds", call);
       const first = await read(), isWaiting = wait && !status;
-      const reports = isWaiting && first.length > 0 ? await followBuilds(io, read) : first;
+      const reports = isWaiting && first.length > 0 ? await followBuilds(io, read, first.length) : first;
       if (json) printJson(io, reports);
       else if (reports.length > 0) io.stdout(formatReports(reports));
       else if (status) io.stdout(`No live Docker or Podman host keeps a prebuild of template "${name}"\n`);
@@ -50,7 +53,8 @@ export function prebuildCommand(io: Io): Command {
     });
 }
 
-function followBuilds(io: Io, read: () => Promise<Reports>): Promise<Reports> {
+function followBuilds(io: Io, read: () => Promise<Reports>, requestedCount: number): Promise<Reports> {
+  let missingSinceMs: number | undefined;
   const graceEndMs = io.nowMs() + BLOCKED_GRACE_MS;
   const pendingOf = (reports: Reports) =>
     reports.filter(({ status }) =>
@@ -60,7 +64,11 @@ function followBuilds(io: Io, read: () => Promise<Reports>): Promise<Reports> {
     read,
     interruptNote:
       "The builds continue. Check them with --status. To cancel them, remove the prebuilds from the template",
-    isEnded: (reports) => pendingOf(reports).length === 0,
+    isEnded: (reports) => {
+      missingSinceMs = reports.length < requestedCount ? missingSinceMs ?? io.nowMs() : undefined;
+      const mayReturn = missingSinceMs !== undefined && io.nowMs() - missingSinceMs < MISSING_GRACE_MS;
+      return !mayReturn && pendingOf(reports).length === 0;
+    },
     describe: (reports) => ({
       message: `Building: ${reports.length - pendingOf(reports).length} of ${reports.length} ended`,
     }),

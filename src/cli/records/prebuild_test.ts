@@ -76,3 +76,30 @@ Deno.test("--no-prebuild is stored with the new space, and --set edits the templ
   await cli.run(["templates", "edit", "shop", "--set", `prebuilds=[{"repo":"${PREBUILT_REPO}","user":"ann"}]`]);
   assert.equal(cli.server.resources.templates.get(OPERATOR, "shop")!.prebuilds[0].user, "ann");
 });
+
+Deno.test("a request keeps waiting while a restarted host has not found its engine", async () => {
+  await using cli = await cliFixture();
+  const { node } = cli.server, { templateId, build } = await addPrebuilds(cli.server);
+  const [self] = node.status().members;
+  node.setStatus({ members: [self] });
+  let nowMs = 0;
+  const pause = async (delayMs: number) => {
+    nowMs += delayMs;
+    node.setStatus({ members: [nowMs < 2_000 ? { ...self, metadata: { ...self.metadata!, runtimes: [] } } : self] });
+    if (nowMs === 2_000) {
+      await build("syd1", { request: String(node.get("cluster", `prebuilds-${templateId}`)!.fields.prebuild_request) });
+    }
+  };
+  const { code, stderr } = await cli.run(["templates", "prebuild", "shop"], "", { nowMs: () => nowMs, pause });
+  assert.equal(code, 0, stderr);
+});
+
+Deno.test("deleting a prebuild does not promise that it can be undeleted", async () => {
+  await using cli = await cliFixture();
+  const { failedId } = await addPrebuilds(cli.server);
+  const state = { server: cli.server.node.status().nodeId, request: "", phase: "stopped", has_started: true };
+  await cli.server.node.write([{ op: "update", kind: "space", id: failedId, fields: { state } }]);
+  const { code, stdout, stderr } = await cli.run(["spaces", "delete", failedId, "--yes"]);
+  assert.equal(code, 0, stderr);
+  assert.doesNotMatch(stdout, /undelete/i);
+});

@@ -144,11 +144,12 @@ export function deleteCommand(io: Io): Command {
     .action(async (name: string, options: JsonOption & YesOption) => {
       const errorPrefix = `Cannot delete space "${name}"`;
       const remote = remoteOf(io);
-      const { space_id, has_ever_started, host_state } = await remote.request("GET /api/spaces/:id", {
+      const { space_id, has_ever_started, host_state, is_prebuild } = await remote.request("GET /api/spaces/:id", {
         id: name,
         errorPrefix,
       });
-      const canUndelete = has_ever_started && host_state !== "removed"; // Only its host can undelete a space.
+      // Only its host can undelete a space, and it keeps no volumes of a prebuild.
+      const canUndelete = has_ever_started && host_state !== "removed" && !is_prebuild;
       const effect = canUndelete
         ? "Its volumes are kept for 7 days, and its other files are lost"
         : "It cannot be undeleted";

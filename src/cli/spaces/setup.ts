@@ -101,11 +101,11 @@ export async function followSetup(
   const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
   using _note = noteOnInterrupt(io, continuesNote("setup", name));
   const waitWhile = async (status: string) => {
-    const { state, setup } = await follow(io, {
+    const { state, setup, is_prebuild } = await follow(io, {
       read: () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix }),
       isEnded: ({ state, setup }) => setup?.status !== status || !["starting", "running"].includes(state),
     });
-    return { state, ...setup ?? { status: "none" } }; // Servers that run 0.2 report no setup.
+    return { state, is_prebuild, ...setup ?? { status: "none" } }; // Servers that run 0.2 report no setup.
   };
   const { status: first } = await waitWhile("pending");
   if (first === "none" || first === "pending") return first;
@@ -123,12 +123,14 @@ export async function followSetup(
     if (!(error instanceof CommandFailure)) throw error;
     io.stderr(`knot: warning: ${error.message}\n`);
   }
-  const { state, status, error, first_error, step, devcontainer_step } = await waitWhile("running");
+  const { state, is_prebuild, status, error, first_error, step, devcontainer_step } = await waitWhile("running");
   if (status !== "failed") return status;
   throw new CommandFailure([
     printable(`Setup of space "${name}" failed: ${error}`),
     ...first_error ? [printable(`The first attempt: ${first_error}`)] : [],
-    ...state === "running"
+    ...is_prebuild
+      ? ["Its host retries in a new space. To build now, run knot templates prebuild TEMPLATE"]
+      : state === "running"
       ? remediesFor(name, devcontainer_step ?? step)
       : [`The space is ${state}. The steps that have not completed run at its next start`],
   ]);
