@@ -1,6 +1,5 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
-import { idTimeMs } from "../../../cluster/records/mod.ts";
 import { Permission, type Principal, updated } from "../../../model/accounts/mod.ts";
 import { setFlash } from "../flash.ts";
 import { rejectionText } from "../form_errors.ts";
@@ -64,8 +63,9 @@ function stepsOf({ node, spaces, resources, accounts }: Site, principal: Princip
 
 /** The checklist of a new account. Renders nothing once every step is done, or the user has dismissed it. */
 export const GettingStarted: FC<{ site: Site; principal: Principal }> = ({ site, principal }) => {
-  const isNew = site.clock.wallMs() - (idTimeMs(principal.userId) ?? 0) < NEW_ACCOUNT_MS;
-  if (!isNew || site.node.get("user", principal.userId)?.fields.checklist_dismissed === true) return null;
+  const user = site.node.get("user", principal.userId);
+  if (user === undefined || user.fields.checklist_dismissed === true) return null;
+  if (site.clock.wallMs() - user.createdAtMs > NEW_ACCOUNT_MS) return null;
   const steps = stepsOf(site, principal), next = steps.find(({ isDone }) => !isDone);
   if (next === undefined) return null;
   const progress = (
