@@ -67,7 +67,7 @@ export function serveRoutes(
     clock,
   });
   const forgetMember = (id: string) => core.node.forget(id);
-  const cli = { executable: buildInfo().executable };
+  const cli = { executable: buildInfo().executable, directory: server.cliDir };
   const ui = uiRoutes({ ...common, webProxy, sso, cli, serverFacts, forgetMember, log: logger("ui") });
   stack.defer(() => ui.close());
   web.serve(clusterRoute(transport).route("/", api.app).route("/", ui.app), webProxy);

@@ -15,6 +15,8 @@ export interface KnotConfig {
     readonly url: string;
     /** Without the asterisk and with an optional port, such as `.spaces.example.net`; '' if not configured. */
     readonly wildcardDomain: string;
+    /** Directory with the CLI for other platforms, or ''. */
+    readonly cliDir: string;
     /** Sources of code-server for images without it; '' disables a source. */
     readonly codeServer: { readonly dir: string; readonly mirror: string };
     /** Sources of the agent's runtime for spaces on another OS or CPU; '' disables a source. */

@@ -25,6 +25,7 @@ export const DEFAULTS: Values = {
   "server.listen": ":3000",
   "server.url": "",
   "server.wildcard_domain": "",
+  "server.cli_dir": "",
   "server.code_server_dir": "",
   "server.code_server_mirror": "https://github.com/coder/code-server/releases/download",
   "server.agent_runtime_dir": "",

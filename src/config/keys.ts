@@ -91,6 +91,14 @@ export const KEYS = {
     placeholder: "*.DOMAIN",
     help: "wildcard DNS name for web ports and the browser editor",
   },
+  "server.cli_dir": {
+    schema: path(),
+    form: "path",
+    flag: "cli-dir",
+    environment: "KNOT_CLI_DIR",
+    placeholder: "DIR",
+    help: "release executables for other platforms, which the web UI offers for download",
+  },
   "server.code_server_dir": {
     schema: path(),
     form: "path",

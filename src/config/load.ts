@@ -167,6 +167,7 @@ function toConfig(values: Values): KnotConfig {
       listen: values["server.listen"],
       url: values["server.url"],
       wildcardDomain: values["server.wildcard_domain"].slice(1),
+      cliDir: values["server.cli_dir"],
       codeServer: { dir: values["server.code_server_dir"], mirror: values["server.code_server_mirror"] },
       agent: { runtimeDir: values["server.agent_runtime_dir"], runtimeMirror: values["server.agent_runtime_mirror"] },
       ssh: { listen: values["server.ssh.listen"], resumable: values["server.ssh.resumable"] },

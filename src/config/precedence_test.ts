@@ -17,6 +17,7 @@ Deno.test("loadConfig() defaults to a standalone server on port 3000 with data i
       listen: ":3000",
       url: "http://127.0.0.1:3000",
       wildcardDomain: "",
+      cliDir: "",
       codeServer: { dir: "", mirror: "https://github.com/coder/code-server/releases/download" },
       agent: { runtimeDir: "", runtimeMirror: "https://github.com/denoland/deno/releases/download" },
       ssh: { listen: "", resumable: true },
