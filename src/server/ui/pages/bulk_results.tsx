@@ -119,7 +119,8 @@ function pullText({ progress }: SpaceView): string | undefined {
 
 function isWorking(action: BulkRun["action"], { space, derived }: SpaceView): boolean {
   if (action === "stop") return statusOf(space) === "stopping";
-  return statusOf(space) === "starting" || (action === "update" ? isUpdating(space) : derived.code === "recovering");
+  return statusOf(space) === "starting" ||
+    (action === "update" ? isUpdating(space) : ["recovering", "waiting"].includes(derived.code));
 }
 
 function whyNotUpdated({ state: before }: BulkResult, { space, derived, isOutdated }: SpaceView): string | false {
