@@ -99,6 +99,7 @@ async function serverPage(c: Context<SignedIn>, site: Site, server: ServerReport
             <Controls
               server={server}
               isDraining={isDraining}
+              hasEngine={facts.kind === "unknown" || facts.facts.drivers.length > 0}
               problems={problems.filter(({ nodeId }) => nodeId === member.id)}
             />
           )
@@ -126,13 +127,15 @@ async function serverPage(c: Context<SignedIn>, site: Site, server: ServerReport
   );
 }
 
-const Controls: FC<{ server: ServerReport; isDraining: boolean; problems: readonly ClusterProblem[] }> = (
-  { server: { node_id, is_cordoned, full_disk }, isDraining, problems },
+const Controls: FC<
+  { server: ServerReport; isDraining: boolean; hasEngine: boolean; problems: readonly ClusterProblem[] }
+> = (
+  { server: { node_id, is_cordoned, full_disk }, isDraining, hasEngine, problems },
 ) => {
   const path = serverPath(node_id);
   const state = is_cordoned
     ? <State kind="off" label="Cordoned" />
-    : full_disk === ""
+    : full_disk === "" && hasEngine
     ? <State kind="good" label="Takes new spaces" />
     : <State kind="warn" label="Takes no new spaces" />;
   return (

@@ -18,7 +18,7 @@ import { webAddress } from "../space_view.ts";
 import { forbiddenPage } from "./forbidden.tsx";
 
 const PATH = "/volumes";
-const RESTRICTED = "It has a former owner's files, so only an administrator can download or delete it.";
+const RESTRICTED = "A former owner's files: only an admin can download or delete them.";
 
 /** A volume with its server, whose ID is "" for this one. */
 type Located = UnusedVolume & { readonly serverId: string; readonly hostname: string };
@@ -150,7 +150,6 @@ function columnsFor({ resources, clock }: Site, principal: Principal): Parameter
         <>
           <span title={name}>{shortName(name)}</span> {is_restricted && <span class="tag warn">Restricted</span>}
           <small>{`${space_name} · ${UNUSED_REASONS[reason] ?? reason}`}</small>
-          {is_restricted && <small>{RESTRICTED}</small>}
         </>
       ),
     },
@@ -164,7 +163,10 @@ function columnsFor({ resources, clock }: Site, principal: Principal): Parameter
         </>
       ),
     },
-    { label: "Size", value: ({ size_bytes }) => size_bytes === undefined ? "Unknown" : formatBytes(size_bytes) },
+    {
+      label: "Size",
+      cell: ({ size_bytes: size }) => <span class="number">{size === undefined ? "Unknown" : formatBytes(size)}</span>,
+    },
     {
       label: "Expires",
       cell: ({ seconds_left: left }) =>
@@ -190,6 +192,7 @@ const Actions: FC<{ volume: Located; canDownload: boolean }> = ({ volume, canDow
   );
   return (
     <div class="row">
+      {is_restricted && <small>{RESTRICTED}</small>}
       {canDownload && !is_restricted && link("download", "Download")}
       {!is_restricted && link("delete", "Delete…")}
       {is_deleted && (
