@@ -115,7 +115,8 @@ export class SetupLogs {
 
   /**
    * Runs a step whose output is readable while it runs, and stores the output afterwards. It replaces the previous
-   * attempt's, except that the output of the first failure stays until the step succeeds.
+   * attempt's, except that the output of the first failure stays until the step succeeds. Rebuilds are independent of
+   * each other, so only the latest one's output is kept.
    */
   async record<T>(space: Space, step: SetupStep, run: (output: StepOutput) => Promise<T>): Promise<T> {
     const { space_id: id, user_id } = space;
@@ -126,7 +127,7 @@ export class SetupLogs {
     } finally {
       const stored = this.#ownersOutput(space);
       const kept = output.outcome === "succeeded" ? [] : StoredLines.parse(stored?.[step]).filter(({ first }) => first);
-      const isFirstFailure = output.outcome === "failed" && kept.length === 0;
+      const isFirstFailure = output.outcome === "failed" && kept.length === 0 && step !== "rebuild";
       const lines = [...kept, ...output.lines.map((line) => isFirstFailure ? { ...line, first: true } : line)];
       const op = this.#node.get("setup_log", id) === undefined ? "create" : "update";
       await this.#node.write([{

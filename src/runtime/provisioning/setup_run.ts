@@ -100,6 +100,8 @@ export class SetupRun {
       cancelled: false,
       rebuild: this.#inputs.rebuild === "" ? "" : "building",
       was_ready: setup.start === start && isSetUp(setup),
+      // A rebuild starts afresh from an edited configuration, so an earlier failure cannot be the cause of its own.
+      first_failure: this.#inputs.rebuild === "" ? setup.first_failure : null,
     };
   }
 
