@@ -77,8 +77,8 @@ async function updateWith(lab: Lab, ...variables: string[]): Promise<void> {
   await expectSetup(lab.api, "life", "succeeded");
 }
 
-async function rebuildWith(lab: Lab, config: object, expected: string): Promise<string> {
-  await run(lab, `printf %s "$1" >${CONFIG_PATH}`, JSON.stringify(config));
+async function rebuildWith(lab: Lab, config: object, expected: string, path = CONFIG_PATH): Promise<string> {
+  await run(lab, `printf %s "$1" >${path}`, JSON.stringify(config));
   assert.equal((await lab.api.request("POST", "/api/spaces/life/rebuild")).status, 200);
   return await expectSetup(lab.api, "life", expected);
 }
@@ -154,6 +154,7 @@ async function failedRebuilds(lab: Lab): Promise<void> {
     [{ initializeCommand: "exit 4" }, /failed: initializeCommand failed with exit code 4\. .* unchanged/],
     [{ mounts: ["type=bind,source=/missing,target=/m"] }, /failed: The source .* not exist: \/missing\..* unchanged/],
     [{ runArgs: ["--name=fixed", "--device=/dev/missing"] }, /failed: .*\/dev\/missing.* has been restarted/],
+    [{ runArgs: ["--name=fixed", "--typo"] }, /failed: unknown flag: --typo\./],
   ] as const;
   for (const [properties, error] of cases) {
     assert.match(await rebuildWith(lab, { ...CONFIG, ...properties }, "failed"), error);
@@ -197,6 +198,21 @@ async function otherVariables(lab: Lab): Promise<void> {
   );
 }
 
+async function failedComposeRebuilds(lab: Lab): Promise<void> {
+  const config = { dockerComposeFile: "compose.yaml", service: "app", workspaceFolder: "/app" };
+  const rebuildWithMount = (source: string, target: string, expected: string) => {
+    const mounts = [`type=bind,source=${source},target=${target}`];
+    return rebuildWith(lab, { ...config, mounts }, expected, ".devcontainer/devcontainer.json");
+  };
+  await run(lab, "touch ~/kept");
+  assert.match(await rebuildWithMount("/missing", "/m", "failed"), /failed: The source .*: \/missing\..* unchanged/);
+  await run(lab, "test -e ~/kept");
+  await rebuildWithMount("${localEnv:HOME}/.npmrc", "/m", "succeeded");
+  await run(lab, "test -f /m -a ! -e ~/kept");
+  // Only starting the container shows that a file cannot be mounted on a directory.
+  assert.match(await rebuildWithMount("${localEnv:HOME}/.npmrc", "/tmp", "failed"), /failed: .*error mounting/);
+}
+
 const STEPS = {
   "a prebuild stops after updateContentCommand": prebuild,
   "a user with ID 1001 works in a subdirectory, with Git LFS and created bind sources": checkout,
@@ -207,6 +223,7 @@ const STEPS = {
   "a rebuild runs initializeCommand once, before the build": rebuild,
   "setup warns if the user cannot work in the clone": unusableCheckout,
   "a prebuild's containers are replaced if a variable that they got differs": otherVariables,
+  "a Compose rebuild checks the mounts of devcontainer.json first, and shows Compose's errors": failedComposeRebuilds,
 };
 
 Deno.test("the lifecycle of a dev container", async (test) => {

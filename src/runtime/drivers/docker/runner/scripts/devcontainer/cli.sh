@@ -6,7 +6,7 @@ CLI_LOG=$SHARED/run/cli.log
 # The server sets $CLI_HOOK to the text of cli_hook.cjs.
 cli() (
   echo "$CLI_HOOK" >$SHARED/run/cli_hook.cjs
-  export -f before_docker_run create_bind_sources fail
+  export -f before_docker_run before_compose_up create_bind_sources fail
   exec node --require $SHARED/run/cli_hook.cjs "$(command -v devcontainer)" \
     "$1" --workspace-folder "$project" --config "$config" "${@:2}"
 )
@@ -33,6 +33,7 @@ cli_with_result() {
 logged_cause() {
   local cause
   cause=$(grep -aE '^(docker: |ERROR: |Error:? |error |invalid |failed to |target .*failed|dependency failed)' $CLI_LOG | tail -n 1)
-  [ -n "$cause" ] || cause=$(grep -av '^\s*$\|^Exit code' $CLI_LOG | tail -n 1)
-  sed -E 's/\r//g; s/^(docker: |ERROR: |Error: |Error response from daemon: )+//; s/\.?$/./' <<<"$cause"
+  [ -n "$cause" ] || cause=$(grep -avE "^\s*$|^Exit code|^(See|Run) 'docker .*--help'|^Usage: " $CLI_LOG | tail -n 1)
+  sed -E 's/\r//g; s/^(docker: |ERROR: |Error: |Error response from daemon: )+//
+    s/^failed to create .*error during container init: //; s/\.?$/./' <<<"$cause"
 }

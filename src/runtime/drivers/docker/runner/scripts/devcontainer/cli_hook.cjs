@@ -3,6 +3,8 @@
 const childProcess = require("node:child_process"), fs = require("node:fs"), process = require("node:process");
 const { spawn } = childProcess;
 let previous = process.env.KNOT_PREVIOUS_CONTAINER;
+/** The previous container of a Compose configuration, once the CLI has tried to remove it. */
+let replacedService = "";
 
 /** Variables that would configure the Docker CLI itself. They hold paths and switches, and stay in the arguments. */
 const DOCKER_SETTING =
@@ -38,6 +40,22 @@ function beforeRun(args) {
   childProcess.execFileSync("bash", ["-c", 'before_docker_run "$@"', "bash", ...sources], { stdio: ["ignore", 2, 2] });
 }
 
+/** Calls `before_compose_up` in container.sh, and then starts `docker compose … up -d`. Throws if the former fails. */
+function composeUp(args, options) {
+  const index = args.lastIndexOf("-d") - 1, services = args.slice(index + 2).filter((arg) => !arg.startsWith("-"));
+  const printModel = [...args.slice(0, index), "config", "--format=json", ...services];
+  // The timestamp tells tidy_log in cli.sh that the CLI has finished quoting its command line.
+  process.stderr.write(`[${new Date().toISOString()}] Starting the Compose services.\n`);
+  childProcess.execFileSync("bash", ["-c", 'before_compose_up "$@"', "bash", replacedService, ...printModel], {
+    ...options,
+    stdio: ["ignore", 2, 2],
+  });
+  // The CLI discards the output of Compose, even if it fails.
+  const up = spawn("docker", args, options);
+  up.stderr.on("data", (text) => process.stderr.write(text));
+  return up;
+}
+
 /** Starts the build with which the CLI changes the remote user's IDs, unless they are right already. */
 function updateUserIds(args, options) {
   const { BASE_IMAGE, REMOTE_USER, NEW_UID, NEW_GID } = Object.fromEntries(args.map((arg) => arg.split("=")));
@@ -63,6 +81,11 @@ function updateUserIds(args, options) {
 childProcess.spawn = (program, args, options) => {
   if (program !== "docker") return spawn(program, args, options);
   if (args[0] === "build" && args[2].includes("/updateUID.Dockerfile")) return updateUserIds(args, options);
+  if (args[0] === "compose" && args[args.lastIndexOf("-d") - 1] === "up") return composeUp(args, options);
+  if (args[0] === "rm" && args.at(-1) === process.env.KNOT_PREVIOUS_SERVICE) {
+    replacedService = args.at(-1); // composeUp removes it, after its checks.
+    return spawn("true", [], options);
+  }
   const env = { ...options.env };
   // The CLI would remove the previous container before it builds. This keeps it from finding that one.
   if (args[0] === "ps" && previous) args = [...args, `--filter=since=${previous}`];

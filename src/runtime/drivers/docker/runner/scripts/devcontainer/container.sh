@@ -23,21 +23,17 @@ keep_project_name() {
     export COMPOSE_PROJECT_NAME=devcontainer
 }
 
-# Prepares what "devcontainer build" leaves out: the images of the other Compose services, and the bind mounts of all.
+# Prepares what "devcontainer build" leaves out: the images of the other Compose services.
 prepare_services() (
   set -o pipefail
   mapfile -t services < <(run_services)
   model=$(compose config --format json "${services[@]}") || exit
-  mapfile -t sources < <(jq -r '.services[].volumes[]? | select(.type == "bind")
-    | select((.bind.create_host_path | not) or (.source | startswith(env.HOME + "/"))).source' <<<"$model")
-  create_bind_sources "${sources[@]}"
-  [ "$1" != --mounts-only ] || exit 0
   mapfile -t built < <(jq -r --arg own "$(query_config .service)" '.services | del(.[$own]) | map_values(.build // empty) | keys[]' <<<"$model")
   compose pull --ignore-buildable --policy missing "${services[@]}" || exit
   [ ${#built[@]} = 0 ] || compose build "$@" "${built[@]}"
 )
 
-# Usage: with_services [--mounts-only | --no-cache]
+# Usage: with_services [--no-cache]
 # Runs prepare_services for a Compose configuration, and logs it like the CLI.
 with_services() {
   is_compose || return 0
@@ -77,6 +73,27 @@ before_docker_run() {
   docker rename "$KNOT_PREVIOUS_CONTAINER" "previous-$KNOT_PREVIOUS_CONTAINER" 2>/dev/null || true
 }
 
+# Usage: before_compose_up PREVIOUS_CONTAINER DOCKER_ARGUMENT...
+# The CLI calls this once the images are ready. The arguments print the final Compose model, which includes the mounts of
+# devcontainer.json and of features. Compose cannot keep the previous container, so this checks them before removing it.
+before_compose_up() {
+  local previous=$1 model sources path error
+  model=$(docker "${@:2}") || fail "Compose rejects the mounts or options that devcontainer.json adds to the service."
+  mapfile -t sources < <(jq -r '.services[].volumes[]? | select(.type == "bind")
+    | select((.bind.create_host_path | not) or (.source | startswith(env.HOME + "/"))).source' <<<"$model")
+  create_bind_sources "${sources[@]}"
+  [ -n "$previous" ] || return 0
+  # The engine creates the other missing sources, such as ./data, if it may. A trial run finds those where it may not.
+  mapfile -t sources < <(jq -r '[.services[].volumes[]? | select(.type == "bind").source] | unique[]' <<<"$model")
+  for path in "${sources[@]}"; do
+    [ ! -e "$path" ] || continue
+    error=$(docker run --rm --network=none --volume "$path:/.knot-probe" --entrypoint=true \
+      "$(docker inspect --format '{{.Image}}' "$previous")" 2>&1)
+    [[ $error != *"mount source path"* ]] || create_bind_sources "$path"
+  done
+  docker rm --force "$previous" &>/dev/null || true # If it is still there, Compose recreates it or reports why it cannot.
+}
+
 # Undoes a failed replacement as far as possible, and describes the outcome in $unchanged.
 restore_previous() {
   local name=$1
@@ -101,13 +118,15 @@ replace() {
       remove_container "$previous" "$previous_project"
       rm -f $RESULT $STATE/environment
       previous_name=
-    elif ! is_compose; then
+    elif is_compose; then
+      export KNOT_PREVIOUS_SERVICE=$previous
+    else
       export KNOT_PREVIOUS_CONTAINER=$previous
     fi
   fi
   query_config 'del(.initializeCommand)' >$SHARED/run/devcontainer.json
-  if ! { with_services --mounts-only && cli_with_result up --override-config $SHARED/run/devcontainer.json \
-    --remove-existing-container --skip-post-create --include-merged-configuration "${up_options[@]}"; }; then
+  if ! cli_with_result up --override-config $SHARED/run/devcontainer.json \
+    --remove-existing-container --skip-post-create --include-merged-configuration "${up_options[@]}"; then
     [ -z "$previous_name" ] || restore_previous "$previous_name"
     fail "$(logged_cause)$unchanged"
   fi
