@@ -101,11 +101,12 @@ export async function followSetup(
   const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
   using _note = noteOnInterrupt(io, continuesNote("setup", name));
   const waitWhile = async (status: string) => {
-    const { state, setup, is_prebuild } = await follow(io, {
+    const { state, setup, is_prebuild, status: overall } = await follow(io, {
       read: () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix }),
       isEnded: ({ state, setup }) => setup?.status !== status || !["starting", "running"].includes(state),
     });
-    return { state, is_prebuild, ...setup ?? { status: "none" } }; // Servers that run 0.2 report no setup.
+    // Servers that run 0.2 report no setup, and those before 0.5 no overall status.
+    return { state, is_prebuild, code: overall?.code, ...setup ?? { status: "none" } };
   };
   const { status: first } = await waitWhile("pending");
   if (first === "none" || first === "pending") return first;
@@ -123,8 +124,12 @@ export async function followSetup(
     if (!(error instanceof CommandFailure)) throw error;
     io.stderr(`knot: warning: ${error.message}\n`);
   }
-  const { state, is_prebuild, status, error, first_error, step, devcontainer_step } = await waitWhile("running");
+  const { state, is_prebuild, code, status, error, first_error, step, devcontainer_step } = await waitWhile("running");
   if (status !== "failed") return status;
+  // A space stays healthy after a failed run only if that was a rebuild which a user cancelled in time.
+  if (code === "running") {
+    throw new CommandFailure(`The rebuild of space "${name}" was cancelled. Its dev container is unchanged`);
+  }
   throw new CommandFailure([
     printable(`Setup of space "${name}" failed: ${error}`),
     ...first_error ? [printable(`The first attempt: ${first_error}`)] : [],

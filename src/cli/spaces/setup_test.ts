@@ -35,3 +35,11 @@ Deno.test("a failed setup names the remedy for its step", async () => {
     assert.match((await ann.run(["spaces", "setup", "web"], "", { fetch })).stderr, remedy);
   }
 });
+
+Deno.test("a rebuild that was cancelled before it changed anything is not reported as a failed setup", async () => {
+  await using ann = await cliFixture();
+  const space = { state: "running", status: { code: "running" }, setup: { status: "failed", error: "Cancelled" } };
+  const fetch = (url: string) => Promise.resolve(url.includes("/logs") ? new Response("") : Response.json(space));
+  const { stderr } = await ann.run(["spaces", "setup", "web"], "", { fetch });
+  assert.equal(stderr, 'knot: The rebuild of space "web" was cancelled. Its dev container is unchanged\n');
+});
