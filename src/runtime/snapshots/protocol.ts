@@ -39,6 +39,8 @@ const NewEntry = z.object({
   /** The ID that users see. All parts of one snapshot have the same ID. */
   id: z.string(),
   trigger: z.string(),
+  /** The name that the space which took the snapshot had at that time. knot 0.4 does not record it. */
+  taken_by: z.string().optional(),
   /** No program could write to the volumes while they were read. */
   is_stopped: z.boolean(),
   is_complete: z.boolean(),

@@ -120,6 +120,7 @@ async function saveGroup(
       ...totals,
       id,
       trigger,
+      taken_by: space.name,
       is_complete: isComplete,
       is_stopped: idleBefore !== Infinity && idleBefore === idleSinceMs(deps, group),
       volumes: group.volumes.map(({ binding, path, directory }) => ({ binding, path, directory })),

@@ -23,6 +23,7 @@ export const SnapshotInfo = z.object({
   snapshot_id: z.string(),
   created_at: z.string(),
   trigger: z.string(),
+  taken_by: z.string().optional().describe("The name, at that time, of the space that took it, if that was recorded"),
   /** A `live` snapshot was taken while programs could write, so it may hold a database in mid-transaction. */
   consistency: z.enum(["live", "stopped"]),
   is_complete: z.boolean(),
@@ -130,11 +131,12 @@ export class SnapshotBrowser {
 
 /** Describes a snapshot for users. */
 export function describeSnapshot(snapshot: Snapshot): SnapshotInfo {
-  const [{ id, at_ms, trigger, is_stopped, isOwn }] = snapshot;
+  const [{ id, at_ms, trigger, taken_by, is_stopped, isOwn }] = snapshot;
   return {
     snapshot_id: id,
     created_at: formatRfc3339(at_ms),
     trigger,
+    ...taken_by !== undefined && { taken_by },
     consistency: is_stopped ? "stopped" : "live",
     is_complete: snapshot.every(({ is_complete }) => is_complete),
     has_space_volumes: isOwn,
