@@ -49,11 +49,12 @@ export async function listPage<Item extends ResourceMetadata>(
           ))}
         </nav>
       )}
-      <ListTable
+      <ListTable<Item>
         path={part.path}
         label={title}
         columns={columns}
         listing={shown}
+        actions={own.rowActions && ((item) => own.rowActions!(item, principal))}
         empty={part.where !== undefined ? <h2>None</h2> : (
           <>
             <h2>{`No ${kind.many} yet`}</h2>

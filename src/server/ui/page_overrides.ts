@@ -33,6 +33,8 @@ export interface ListPart<Item> {
 export interface PageOverrides<Item extends ResourceMetadata> {
   /** Customizes the generated columns. */
   columns?(site: Site, principal: Principal, general: ReadonlyArray<Column<Item>>): ReadonlyArray<Column<Item>>;
+  /** Renders the buttons at the end of a record's row. */
+  rowActions?(item: Item, principal: Principal): Child;
   /** Filter tabs. The first shows all records. */
   readonly parts?: ReadonlyArray<ListPart<Item>>;
   /** Renders extra actions for the empty state. */

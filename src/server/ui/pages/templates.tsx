@@ -6,6 +6,7 @@ import { issuesByField } from "../../../model/templates/mod.ts";
 import type { Input } from "../form_body.ts";
 import { NameCell, namesOf } from "../general_columns.tsx";
 import type { Column } from "../listing.ts";
+import { usesSpaces } from "../menu.ts";
 import type { PageOverrides } from "../page_overrides.ts";
 import { Moment } from "../parts/moment.tsx";
 import { State } from "../parts/state.tsx";
@@ -24,6 +25,7 @@ export function templatePages(site: Site): PageOverrides<Template> {
   const { templateFiles } = site.resources;
   return {
     columns: columnsOf,
+    rowActions: (template, principal) => <CreateSpaceLink template={template} principal={principal} />,
     noneForVisitors: "No templates are available to your groups in this zone.",
     labels: ROW_LABELS,
     fieldOf: cellOf,
@@ -33,7 +35,10 @@ export function templatePages(site: Site): PageOverrides<Template> {
     form: (view) => <TemplateForm view={view} />,
     notice: (template, principal) => (
       <>
-        <Reach usage={templateUsage(site.node).get(template.id)} />
+        <div class="row">
+          <Reach usage={templateUsage(site.node).get(template.id)} />
+          <CreateSpaceLink template={template} principal={principal} />
+        </div>
         <PrebuildsCard site={site} principal={principal} template={template} />
       </>
     ),
@@ -48,6 +53,19 @@ export function templatePages(site: Site): PageOverrides<Template> {
     warnings: (principal, input) => templateFiles.warnings(principal, input),
   };
 }
+
+const CreateSpaceLink: FC<{ template: Template; principal: Principal }> = ({ template, principal }) =>
+  template.active && usesSpaces(principal)
+    ? (
+      <a
+        class="button"
+        href={`/spaces/create?template=${template.id}`}
+        aria-label={`Create space from ${template.name}`}
+      >
+        Create space
+      </a>
+    )
+    : null;
 
 /** Excludes unchanged values that predate the size limit from validation. */
 function withoutOldTexts(input: Input, changed: Input): Input {
@@ -116,7 +134,7 @@ function usageText({ usage, deployed }: TemplateUsage = { usage: 0, deployed: 0 
 /** Explains which spaces a template change affects, and when. */
 const Reach: FC<{ usage: TemplateUsage | undefined }> = ({ usage }) =>
   usage === undefined ? null : (
-    <p class="quiet">
+    <p class="quiet grow">
       {`${usage.usage === 1 ? "One space is" : `${usage.usage} spaces are`} using this template, ${usage.deployed} ` +
         "running. "}Changes to the job, volumes or custom fields apply when a space is recreated; its owner sees “Update
       available”. A template cannot be deleted while it is in use.

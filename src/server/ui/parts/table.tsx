@@ -19,11 +19,13 @@ export function Table<Row>({ label, columns, rows, heads }: {
     <table role="table" aria-label={label}>
       <thead role="rowgroup">
         <tr role="row">
-          {heads ?? columns.map(({ label, isUntitled }) => (
-            <th role="columnheader" scope="col">
-              {isUntitled ? <span class="visually-hidden">{label}</span> : label}
-            </th>
-          ))}
+          {columns.map(({ label, isUntitled }, at) =>
+            heads?.[at] ?? (
+              <th role="columnheader" scope="col">
+                {isUntitled ? <span class="visually-hidden">{label}</span> : label}
+              </th>
+            )
+          )}
         </tr>
       </thead>
       <tbody role="rowgroup">
@@ -36,12 +38,14 @@ export function Table<Row>({ label, columns, rows, heads }: {
 }
 
 /** A list with search, sorting and pages: plain links and a GET form, so that it works without scripts and can be bookmarked. */
-export function ListTable<Row>({ path, label, columns, listing, empty }: {
+export function ListTable<Row>({ path, label, columns, listing, actions, empty }: {
   path: string;
   /** Names the table for screen readers, in the plural: "Users". */
   label: string;
   columns: ReadonlyArray<Column<Row>>;
   listing: Listing<Row>;
+  /** Renders a last column, which is not sortable. */
+  actions?: (row: Row) => Child;
   /** Shown instead of everything when there is nothing at all. */
   empty: Child;
 }): Child {
@@ -64,7 +68,9 @@ export function ListTable<Row>({ path, label, columns, listing, empty }: {
             <div class="sheet">
               <Table
                 label={label}
-                columns={columns}
+                columns={actions
+                  ? [...columns, { label: "Actions", isUntitled: true, breakable: true, cell: actions }]
+                  : columns}
                 rows={listing.rows}
                 heads={columns.map((column) => <SortableHead path={path} column={column} query={query} />)}
               />
