@@ -20,6 +20,10 @@ for (const form of document.querySelectorAll("form[data-filter]")) {
     const results = loaded.querySelector("#results");
     if (results === null) return location.assign(url);
     document.querySelector("#results").replaceChildren(...results.childNodes);
+    // Controls outside the results can depend on the filters too.
+    for (const part of loaded.querySelectorAll("[data-filtered]")) {
+      document.getElementById(part.id)?.replaceChildren(...part.childNodes);
+    }
     // Update in place, because screen readers do not announce a replaced status element.
     document.querySelector("#count").textContent = loaded.querySelector("#count").textContent;
     history.replaceState(null, "", url);

@@ -6,8 +6,8 @@ const retryDelayMs = 3_000;
 const connectionStatus = document.querySelector("#line");
 const announcement = document.querySelector("#news");
 
-/** Returns the live regions. The first sets the polling interval. */
-const liveRegions = (page = document) => [...page.querySelectorAll("[data-live]")];
+/** Returns the outermost live regions. The one with a value sets the polling interval. */
+const liveRegions = (page = document) => [...page.querySelectorAll("[data-live]:not([data-live] *)")];
 const parse = (html) => new DOMParser().parseFromString(html, "text/html");
 
 const statusTexts = () => [...document.querySelectorAll("[data-said]")].map((element) => element.dataset.said);
@@ -52,10 +52,10 @@ async function refresh() {
     if (!response.ok) throw new Error(response.statusText);
     const next = liveRegions(parse(await response.text()));
     if (requestId !== latest) return;
-    show(next.map((region) => [document.getElementById(region.id), region]));
+    show(next.map((region) => [document.getElementById(region.id), region]).filter(([shown]) => shown !== null));
     connectionStatus.textContent = "";
     if (events.readyState === EventSource.CLOSED) connect(); // Browsers do not reconnect after an error response.
-    pauseMs = Number(liveRegions()[0].dataset.live);
+    pauseMs = Number(liveRegions().find(({ dataset }) => dataset.live).dataset.live);
   } catch {
     if (requestId !== latest) return;
     connectionStatus.textContent = "Connection lost, reconnecting…";

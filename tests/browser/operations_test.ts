@@ -22,6 +22,11 @@ Deno.test("operations are accessible, and can be cancelled by keyboard with and 
   await list.getByRole("button", { name: "Cancel setup" }).press("Enter");
   await list.getByRole("listitem").getByText("Setup cancelled", { exact: true }).waitFor();
 
+  const space = await open("/spaces/notebook", true), firstCard = space.locator("#cards > :first-child");
+  assert.equal(await firstCard.getAttribute("id"), "setup");
+  await space.getByRole("button", { name: "Stop" }).press("Enter");
+  await firstCard.getByRole("heading", { name: "Connect" }).waitFor();
+
   const move = await open("/spaces/playground", false);
   await move.getByRole("button", { name: "Cancel move" }).press("Enter");
   await move.getByText("Cancelling the move").waitFor();

@@ -10,6 +10,7 @@ import { newSender, signInAs } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
 import { loseEdit } from "../support/in_process/concurrent_edit.ts";
 import { addPrebuilds } from "../support/in_process/prebuilds_fixture.ts";
+import { addSnapshots } from "../support/in_process/snapshots_fixture.ts";
 import { addOperations, spaceScene } from "../support/browser/space_scene.ts";
 import { serveUi } from "../support/browser/ui_server.ts";
 
@@ -141,6 +142,10 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
     "terminal": "/spaces/web-shop/terminal",
     "update-space": "/spaces/notebook/update",
     "delete-space": "/spaces/web-shop/delete",
+    "snapshots": "/spaces/web-shop/snapshots",
+    "snapshot-files": "/spaces/web-shop/snapshots/3fa85f64?path=/home/dev/shop",
+    "snapshot-restore": "/spaces/web-shop/restore?snapshot_id=3fa85f64&path=/home/dev/.env",
+    "developer-templates": "/templates",
     "snapshot-search": "/spaces/web-shop/snapshots/search?path=/home/dev/.env",
     "snapshot-purge": "/spaces/web-shop/snapshots/delete?containing=/home/dev/.env",
     "snapshot-exclusions": "/spaces/web-shop/snapshots/exclusions",
@@ -171,6 +176,7 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
   };
   if (!Object.keys(all).some(isSelected)) return;
   await using scene = await spaceScene();
+  await addSnapshots(scene, scene.ids["web-shop"]);
   await using bare = await serveUi({ runsSpaces: true });
   for (const { page } of variantPages) await signInAs(page, await newSender(bare));
   await capture(variantPages, bare.url, { "spaces-empty": "/spaces", "templates-empty": "/templates" });

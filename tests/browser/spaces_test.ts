@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { SESSION_COOKIE } from "../../src/server/http/mod.ts";
-import { openBrowser, problemsAt } from "../support/browser/browser.ts";
+import { accessibilityProblems, openBrowser, problemsAt } from "../support/browser/browser.ts";
+import { addSnapshots } from "../support/in_process/snapshots_fixture.ts";
 import { type SpaceScene, spaceScene } from "../support/browser/space_scene.ts";
 
 /** All space pages that a developer can open. */
@@ -17,6 +18,10 @@ const PATHS = [
   "/spaces/notebook/update",
   "/spaces/legacy-shop",
   "/spaces/load-test",
+  "/spaces/web-shop/snapshots",
+  "/spaces/web-shop/snapshots/3fa85f64?path=/home/dev/shop",
+  "/spaces/web-shop/snapshots/search?path=/home/dev/.env",
+  "/templates",
   "/volumes",
 ];
 
@@ -25,6 +30,7 @@ const UPDATE_MS = 300;
 
 Deno.test("the space pages work in a real browser", async (test) => {
   await using scene = await spaceScene();
+  await addSnapshots(scene, scene.ids["web-shop"]);
   await using browser = await openBrowser();
   const context = await browser.newContext({ viewport: { width: 1280, height: 700 }, reducedMotion: "reduce" });
   const { sessionToken } = await scene.signIn("ana");
@@ -52,13 +58,32 @@ Deno.test("the space pages work in a real browser", async (test) => {
     assert.equal(await page.evaluate("globalThis.sameDocument"), true);
   });
 
+  await test.step("a selection survives live updates, and leads to its confirmation without scripts", async () => {
+    await page.getByLabel("Select notebook").check();
+    await scene.spaces.service.update(scene.ana, scene.ids.notebook, { description: "edited" });
+    await rowOf(page, "notebook").getByText("edited").waitFor();
+    assert.equal(await page.getByLabel("Select notebook").isChecked(), true);
+    assert.deepEqual(await accessibilityProblems(page), []);
+    await page.getByRole("button", { name: "Clear" }).click();
+
+    const plain = await browser.newContext({ javaScriptEnabled: false, reducedMotion: "reduce" });
+    await plain.addCookies(await context.cookies());
+    const list = await plain.newPage(), stop = list.getByRole("button", { name: "Stop…" });
+    await list.goto(`${scene.url}/spaces`);
+    assert.equal(await stop.isVisible(), false);
+    for (const name of ["notebook", "web-shop"]) await list.getByLabel(`Select ${name}`).press("Space");
+    await stop.press("Enter");
+    await list.getByRole("heading", { name: "Stop 2 spaces?" }).waitFor();
+    await plain.close();
+  });
+
   await test.step("changes by others appear immediately and are announced", async () => {
     await scene.spaces.service.act(scene.ana, scene.ids["web-shop"], "stop");
     await rowOf(page, "web-shop").getByText("Stopped").waitFor();
     await page.locator("#news").filter({ hasText: "web-shop: Stopped" }).waitFor({ state: "attached" });
   });
 
-  await test.step("restoring a space is confirmed even if a live update arrives first", async () => {
+  await test.step("undeleting a space is confirmed even if a live update arrives first", async () => {
     await scene.spaces.service.delete(scene.ana, scene.ids.playground, { force: true });
     await page.route("**/undelete", async (route) => {
       const response = await route.fetch({ maxRedirects: 0 });
@@ -66,8 +91,8 @@ Deno.test("the space pages work in a real browser", async (test) => {
       await route.fulfill({ response });
     });
     await page.getByRole("heading", { name: "Deleted", exact: true }).click();
-    await page.getByRole("button", { name: "Restore playground" }).click();
-    await page.getByText("Restored the space").waitFor();
+    await page.getByRole("button", { name: "Undelete playground" }).click();
+    await page.getByText("Undeleted the space").waitFor();
     await rowOf(page, "playground").getByText("Stopped").waitFor();
   });
 
@@ -115,15 +140,28 @@ Deno.test("the space pages work in a real browser", async (test) => {
       await page.getByRole("radio", { name: /Node\.js/ }).check();
     });
     await page.locator("#field_branch").waitFor();
-    const list = `${scene.url}/spaces?q=o`; // A short list shows its filters only while one is active.
+    const list = `${scene.url}/spaces`;
     await openBeforeScripts(page, list, () => page.getByPlaceholder("Search spaces").fill("notebook"));
     await page.locator("#count", { hasText: /^1 of/ }).waitFor();
-    await openBeforeScripts(page, list, () => page.getByLabel("Version").selectOption("Outdated"));
+    await openBeforeScripts(page, list, async () => {
+      await page.getByText("Filters").click();
+      await page.getByLabel("Version").selectOption("Outdated");
+    });
     await page.waitForURL(/outdated=true/);
+    await page.locator("#filters", { hasText: "1" }).waitFor();
+    await page.getByText("Bulk actions").click();
+    assert.match((await page.getByRole("link", { name: /^Update \d/ }).getAttribute("href"))!, /outdated=true/);
   });
 
   await test.step("menus open inside a phone's screen", async () => {
     await page.setViewportSize({ width: 390, height: 844 });
+    await page.goto(`${scene.url}/spaces`);
+    for (const label of ["Filters", "Bulk actions"]) {
+      await page.getByText(label).click();
+      const { x, width } = (await page.locator("[open] > .menu-list").boundingBox())!;
+      assert.ok(x >= 0 && x + width <= 390, `The menu "${label}" starts at ${x}`);
+      await page.keyboard.press("Escape");
+    }
     await page.goto(`${scene.url}/spaces/web-shop`);
     for (const title of ["More", "Change visibility", "Change how requests reach the application"]) {
       await page.getByTitle(title).first().click();

@@ -110,7 +110,7 @@ Deno.test("snapshots can be deleted, searched and told to leave paths out", asyn
       await follow(page, "Search");
       await follow(page, "Purge this path…");
       await follow(page, "Delete permanently");
-      await page.getByText(/^Deleted 1 snapshot and freed/).waitFor();
+      await page.getByText(/^Deleted 1 snapshot with \/work\/app\/cache and freed/).waitFor();
     }));
 });
 

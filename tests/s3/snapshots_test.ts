@@ -34,11 +34,17 @@ Deno.test("snapshots in S3 restore a path or all volumes, and outlive the server
 
   await t.step("the web UI browses and restores a snapshot with all metadata, which can be undone", async () => {
     await onSnapshotsPage(api, async (page) => {
-      await follow(page, `Fork ${snapshot_id}`);
+      const followInMenu = async (name: string) => {
+        await page.locator(`#snapshot-${snapshot_id}`).getByTitle("More").click();
+        await follow(page, name);
+      };
+      await followInMenu("Fork");
       await page.getByRole("textbox", { name: "Name" }).fill("shop");
       await follow(page, "Fork space");
       await page.getByText("is taken").first().waitFor();
-      for (const name of ["Cancel", `Browse ${snapshot_id}`, "work/", "[id]/"]) await follow(page, name);
+      await follow(page, "Cancel");
+      await followInMenu("Browse files");
+      for (const name of ["work/", "[id]/"]) await follow(page, name);
       const [download] = await Promise.all([page.waitForEvent("download"), follow(page, "Download edited")]);
       assert.equal(await Deno.readTextFile(await download.path()), "old\n");
       for (const name of ["Snapshots of shop", `Restore ${snapshot_id}`, "Restore"]) await follow(page, name);

@@ -89,7 +89,7 @@ export function spaceRoutes(site: Site): Hono<SignedIn> {
   routes.route("/", snapshotRoutes(site, withSpace));
   routes.get("/:id/delete", withSpace("manage", deleteSpacePage));
   routes.post("/:id/delete", (c) => deleteSpace(c, site, c.req.param("id")));
-  routes.post("/:id/undelete", (c) => restoreSpace(c, site, c.req.param("id")));
+  routes.post("/:id/undelete", (c) => undeleteSpace(c, site, c.req.param("id")));
   return routes;
 }
 
@@ -138,9 +138,9 @@ async function deleteSpace(c: Context<SignedIn>, site: Site, id: string): Promis
 }
 
 /** `not_found` is the second request of a double click. */
-async function restoreSpace(c: Context<SignedIn>, site: Site, id: string): Promise<Response> {
+async function undeleteSpace(c: Context<SignedIn>, site: Site, id: string): Promise<Response> {
   const outcome = await site.spaces.service.undelete(c.var.principal, id);
-  if (outcome.kind === "created") setFlash(c, "Restored the space with its volumes.");
+  if (outcome.kind === "created") setFlash(c, "Undeleted the space with its volumes.");
   else if (outcome.kind !== "not_found") setFlash(c, rejectionText(outcome, "space"), { problem: true });
   return c.redirect("/spaces", 303);
 }

@@ -57,7 +57,7 @@ export interface SpaceView {
   readonly isOutdated: boolean;
   /** The template rejects a start until the space is updated. */
   readonly isUpdateRequired: boolean;
-  readonly backup: SnapshotSummary;
+  readonly snapshots: SnapshotSummary;
   /** Returns why an operation in progress excludes an access, if it does. */
   readonly conflictWith: (access: Access) => string | undefined;
   /** Checks whether the user may perform an action. */
@@ -102,7 +102,7 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
       },
       isOutdated: template !== undefined && spaces.service.isOutdated(space) && !isUpdating(space),
       isUpdateRequired: spaces.service.isUpdateRequired(space),
-      backup: spaces.snapshots.status.summary(space),
+      snapshots: spaces.snapshots.status.summary(space),
       conflictWith: (access) => conflictOf(node, space, access)?.reason,
       can: (action) => authorize(node, principal, space, action).kind === "allowed",
     };
@@ -112,6 +112,12 @@ export function spaceViewer(site: Site, principal: Principal): (space: Space) =>
 /** Checks whether a space is running on a reachable host, and no operation keeps shells out. */
 export function isConnectable({ status, server, conflictWith }: SpaceView): boolean {
   return status === "running" && server.reach === "reached" && !conflictWith("shell");
+}
+
+/** Checks whether the user can fork a space from its current files. */
+export function isForkable({ space, server, conflictWith, can }: SpaceView): boolean {
+  return can("manage") && !space.prebuild && space.state?.has_started === true && server.reach === "reached" &&
+    !conflictWith("snapshot");
 }
 
 function serverOf({ zone }: Space, member: MemberStatus | undefined, isHere: boolean): ServerView {

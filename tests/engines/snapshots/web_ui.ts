@@ -13,7 +13,7 @@ export async function onSnapshotsPage({ url }: ApiClient, body: (page: Page) => 
   await page.getByLabel("Email").fill(ADMIN.email);
   await page.getByLabel("Password").fill(ADMIN.password);
   await page.keyboard.press("Enter");
-  await follow(page, "Restore or fork…");
+  await follow(page, "Show snapshots");
   await body(page);
 }
 

@@ -13,6 +13,8 @@ volumes:
   - \${{ .space.id }}-home:/root
 memory: 4G
 `;
+const PULL_ERROR = 'cannot pull the image dev/php:7.4: Get "https://registry.example.com/v2/dev/php/manifests/7.4": ' +
+  "dial tcp: lookup registry.example.com: no such host";
 const VOLUMES = "volumes:\n  ${{ .space.id }}-home:\n";
 
 /** A developer, `ana`, with a space in every state, on a server of a cluster in three zones. */
@@ -99,7 +101,7 @@ export async function spaceScene(): Promise<SpaceScene> {
   await make("load-test", debian, "200 clients");
   await make("playground", debian, "");
   await make("old-notes", python, "");
-  await report("legacy-shop", "lon2", { phase: "failed", reason: "the image dev/php:7.4 is not in the registry" });
+  await report("legacy-shop", "lon2", { phase: "failed", reason: PULL_ERROR });
   await report("load-test", "lon3", { phase: "stopped", request: "0" });
   await spaces.service.act(ana, ids["web-shop"], "start");
   await spaces.service.act(ana, ids.notebook, "start");
@@ -113,7 +115,7 @@ export async function spaceScene(): Promise<SpaceScene> {
       lastContactMs: clock.wallMs() - (member.state === "dead" ? 4 * MINUTE_MS : 0),
     })),
   });
-  await report("legacy-shop", "lon2", { phase: "failed", reason: "the image dev/php:7.4 is not in the registry" });
+  await report("legacy-shop", "lon2", { phase: "failed", reason: PULL_ERROR });
   const volume_loss = { id: "1", volumes: ["ana-home"], detected_at_ms: clock.wallMs() - 9 * MINUTE_MS };
   await node.write([{ op: "update", kind: "space", id: ids["legacy-shop"], fields: { volume_loss } }]);
   await templates.update(OPERATOR, python, { job: job("python:3.13") });

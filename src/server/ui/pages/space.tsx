@@ -2,7 +2,7 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { withheldGrants } from "../../../cluster/records/mod.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
-import type { OperationReport } from "../../../model/spaces/mod.ts";
+import { isDevContainerSpace, type OperationReport, servicesOf } from "../../../model/spaces/mod.ts";
 import { Card } from "../parts/card.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { page } from "../parts/layout.tsx";
@@ -32,7 +32,7 @@ import { WithheldNotice } from "../parts/withheld_grants.tsx";
 /** Refresh interval of a running space's log, ports and usage. */
 const RUNNING_REFRESH_MS = 2_000;
 
-/** Renders the page of one space: first how to connect, then what it is and what happens in it. */
+/** Renders the page of one space: first what matters in its current status, then everything else. */
 export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceView): Promise<Response> {
   const { principal } = c.var;
   const { space } = view;
@@ -45,17 +45,22 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
     logCard(props),
     isPartWanted(c) ? undefined : activityCard(props),
   ]);
+  const cards = {
+    connect: <ConnectCard {...props} />,
+    terminals,
+    setup,
+    services: <ServicesCard view={view} />,
+    ports,
+    log,
+  };
+  const leading = leadingCardOf(view);
   const content = (
     <>
       <Head {...props} operations={operations} />
       <div class="split">
-        <div class="stack">
-          <ConnectCard {...props} />
-          {terminals}
-          {setup}
-          <ServicesCard view={view} />
-          {ports}
-          {log}
+        <div class="stack" id="cards" data-live="">
+          {cards[leading]}
+          {Object.entries(cards).map(([name, card]) => name !== leading && card)}
         </div>
         <div class="stack">
           <DetailsCard {...props} />
@@ -75,6 +80,16 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
   if (isPartWanted(c)) return await c.html(String(content));
   const scripts = ["live.js", "moments.js", "copy.js"];
   return await page(c, site, { title: space.name, active: "/spaces", scripts }, content);
+}
+
+/** Chooses the card that explains a space's status. If there is nothing to explain, the user came to connect. */
+function leadingCardOf({ space, derived: { code } }: SpaceView): "setup" | "services" | "log" | "connect" {
+  if (/^(setting_up|setup_|rebuild)/.test(code)) return "setup";
+  if (code === "degraded" && servicesOf(space).some(({ reason }) => reason !== "")) return "services";
+  if (code === "degraded" && isDevContainerSpace(space) && (!space.devcontainer || space.devcontainer.start_error)) {
+    return "setup";
+  }
+  return (code === "failed" || code === "unhealthy") && space.state?.container_id ? "log" : "connect";
 }
 
 const Head: FC<SpaceProps & { operations: readonly OperationReport[] }> = ({ site, view, principal, operations }) => {
@@ -101,7 +116,7 @@ const Head: FC<SpaceProps & { operations: readonly OperationReport[] }> = ({ sit
           </div>
         </div>
         <LiveNews />
-        <SpaceButtons view={view} isPrimary />
+        <SpaceButtons site={site} view={view} isPrimary />
       </div>
       <ImageProgress view={view} />
       <VolumeLossNotice view={view} nowMs={nowMs} />

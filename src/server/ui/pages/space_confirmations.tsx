@@ -25,7 +25,7 @@ export function deleteSpacePage(
         <Volumes
           site={site}
           view={view}
-          stay={`stay on ${serverOf(view)} for a week. Until then the space can be restored there`}
+          stay={`stay on ${serverOf(view)} for a week. Until then the space can be undeleted there`}
         />
       </>
     ),

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { until } from "../../../../tools/local_cluster/deadline.ts";
 import { hangingSetup } from "../../../../tests/fakes/echo_shell.ts";
 import { formFields, memberStatus, uiFixture } from "../../../../tests/support/in_process/ui_fixture.ts";
+import { addSnapshots } from "../../../../tests/support/in_process/snapshots_fixture.ts";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
 
 /** Starts the space "shop" of the admin root, and signs in root and the developer ben. */
@@ -117,9 +118,46 @@ Deno.test("a setup can be cancelled with a plain form, after which its space is 
     return /action="([^"]+\/cancel)".*Running the start script.*Cancel setup/.exec(await html(root, "/spaces")) ??
       undefined;
   });
+  assert.match(await html(), /id="setup".*id="connect"/s);
   assert.equal((await ben.post(action, {})).status, 404);
   assert.equal((await root.post(action, {})).status, 303);
   await until("the setup ends", 30_000, async () => (await html()).includes('"state warn">Setup cancelled'));
   assert.match(await html(root, "/spaces?status=problem"), /Setup cancelled<\/span>.*start script was cancelled/);
   assert.match(await html(root, "/"), /Needs attention.*Setup cancelled: 1 space.*status=setup_cancelled/);
+});
+
+Deno.test("a row links the editor and web ports while its space runs, and the space's page offers a fork", async () => {
+  await using fixture = await setUp();
+  const { root, path, html } = fixture, links = /href="http:\/\/(root--shop--\d+|code)\b/g;
+  assert.deepEqual([...(await html(root, "/spaces")).matchAll(links)].map(([, host]) => host), [
+    "root--shop--5173",
+    "code",
+  ]);
+  assert.match(await html(), /<a class="button" href="[^"]+\/fork">/);
+  await root.post(`${path}/stop`, {});
+  assert.doesNotMatch(await html(root, "/spaces"), links);
+});
+
+Deno.test("only an active template offers to create a space", async () => {
+  await using fixture = await setUp();
+  const { resources: { templates }, ben, root, html } = fixture,
+    link = `/spaces/create?template=${templates.idOf("box")}`;
+  assert.ok((await html(ben, "/templates")).includes(link));
+  await templates.update(OPERATOR, "box", { active: false });
+  assert.ok(!(await html(root, "/templates")).includes(link));
+});
+
+Deno.test("snapshot pages name times in the user's time zone, paths, and the space that saved a shared home", async () => {
+  await using fixture = await setUp();
+  const { node, resources: { users }, root, path, html } = fixture;
+  const [, restored] = await addSnapshots(fixture, node.list("space")[0].id);
+  restored.created_at = "2026-03-01T23:30:05Z";
+  await users.update(OPERATOR, users.idOf("root")!, { timezone: "Europe/Berlin" });
+  const list = await html(root, `${path}/snapshots`), source = "the snapshot of 2 Mar 2026, 00:30:05 CET (3fa85f64)";
+  assert.ok(list.includes(`Restored /home/dev/.env from ${source}.`));
+  assert.match(list, /Shared volumes only: \/home\/dev, taken by space notebook/);
+  assert.ok((await html(root, `${path}/restore?snapshot_id=3fa85f64`)).includes(source));
+  const files = await html(root, `${path}/snapshots/3fa85f64?path=/home/a%26b/c`);
+  assert.match(files, /path=%2F">All volumes.*path=%2Fhome">home.*path=%2Fhome%2Fa%26b">a&amp;b.*"location">c</);
+  assert.match(await html(root, `${path}/snapshots/search?path=/a`), /Found \/a in 4 snapshots.*notebook \(shared/);
 });

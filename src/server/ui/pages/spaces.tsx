@@ -10,25 +10,20 @@ import { notableOperations } from "../parts/operation_notice.tsx";
 import { QuotaWarning } from "../parts/space_notice.tsx";
 import {
   addressOf,
-  FilterForm,
   filterOf,
-  isFiltered,
   type ListFilter,
   type Selection,
   selectSpaces,
+  Toolbar,
 } from "../parts/space_filters.tsx";
 import { rejectionText } from "../form_errors.ts";
 import { SpaceRow } from "../parts/space_row.tsx";
-import { distanceText, signalOf } from "../parts/space_state.tsx";
 import { Pager } from "../parts/table.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import { isPartWanted, liveMs, LiveNews } from "../parts/live.tsx";
 import { type SpaceView, spaceViewer } from "../space_view.ts";
 import { FirstSpace } from "./first_space.tsx";
 import { usableTemplates } from "./new_space.tsx";
-
-/** A shorter list of the user's own spaces shows its filters on request. */
-const SEARCHED_MIN = 12;
 
 type Viewer = (space: Space) => SpaceView;
 
@@ -40,8 +35,9 @@ export async function spacesPage(c: Context<SignedIn>, site: Site): Promise<Resp
   const view = spaceViewer(site, principal);
   const templates = spaces.length === 0 ? await usableTemplates(site, principal) : [];
   const list = await spaceList({ site, principal, selection, templates, filter, view });
-  if (isPartWanted(c)) return await c.html(String(list));
-  const form = <FilterForm {...{ site, filter, selection }} />;
+  const bulkMenu = <BulkMenu {...{ site, principal, filter }} matching={selection.matching} />;
+  if (isPartWanted(c)) return await c.html(String(list) + String(bulkMenu));
+  const owners = principal.can(Permission.ManageSpaces) && <OwnerSwitch filter={filter} />;
   const content = (
     <>
       <PageTitle title="Spaces">
@@ -53,12 +49,7 @@ export async function spacesPage(c: Context<SignedIn>, site: Site): Promise<Resp
           </a>
         )}
       </PageTitle>
-      {showsFilters(spaces, filter) ? form : spaces.length > 1 && (
-        <details>
-          <summary class="button">Filter</summary>
-          {form}
-        </details>
-      )}
+      {spaces.length === 0 ? owners : <Toolbar {...{ site, filter, selection }}>{owners}{bulkMenu}</Toolbar>}
       {list}
     </>
   );
@@ -68,10 +59,6 @@ export async function spacesPage(c: Context<SignedIn>, site: Site): Promise<Resp
     { title: "Spaces", active: "/spaces", scripts: ["live.js", "moments.js", "filter.js"] },
     content,
   );
-}
-
-function showsFilters(spaces: readonly Space[], filter: ListFilter): boolean {
-  return spaces.length >= SEARCHED_MIN || (spaces.length > 0 && (filter.everybody || isFiltered(filter)));
 }
 
 function quotaText(site: Site, { userId }: Principal): string {
@@ -96,8 +83,6 @@ async function spaceList({ site, principal, selection: { spaces, matching, rejec
   return (
     <div id="results" class="stack tight" data-live={liveMs(shown)}>
       <QuotaWarning warning={site.spaces.service.quotaWarning(principal.userId)} />
-      <Zones spaces={spaces} filter={filter} view={view} seesAll={principal.can(Permission.ManageSpaces)} />
-      {spaces.length > 1 && <BulkLinks {...{ site, principal, matching, filter }} />}
       {spaces.length === 0
         ? <FirstSpace templates={templates} principal={principal} />
         : matching.length === 0
@@ -114,6 +99,7 @@ async function spaceList({ site, principal, selection: { spaces, matching, rejec
           <ul class="sheet list" aria-label={filter.everybody ? "All spaces" : "Your spaces"}>
             {shown.map((view, index) => (
               <SpaceRow
+                site={site}
                 view={view}
                 operations={operations[index]}
                 editsTemplates={editsTemplates}
@@ -123,6 +109,7 @@ async function spaceList({ site, principal, selection: { spaces, matching, rejec
             ))}
           </ul>
         )}
+      <SelectionBar filter={filter} />
       <Pager page={page} pages={pages} addressOf={(page) => addressOf({ ...filter, page })} />
       <Deleted
         spaces={site.spaces.service.deletedSpaces(principal, filter.everybody ? undefined : principal.userId)}
@@ -154,7 +141,7 @@ const Deleted: FC<{ spaces: readonly DeletedSpace[] }> = ({ spaces }) =>
             </div>
             <form method="post" action={`/spaces/${id}/undelete`} data-act="">
               <button class="button" type="submit">
-                Restore<span class="visually-hidden">{` ${name}`}</span>
+                Undelete<span class="visually-hidden">{` ${name}`}</span>
               </button>
             </form>
           </li>
@@ -163,68 +150,50 @@ const Deleted: FC<{ spaces: readonly DeletedSpace[] }> = ({ spaces }) =>
     </details>
   );
 
-/** The zone and owner filters. */
-const Zones: FC<{ spaces: readonly Space[]; filter: ListFilter; view: Viewer; seesAll: boolean }> = (
-  { spaces, filter, view, seesAll },
-) => {
-  const zones = Map.groupBy(spaces, ({ zone }) => zone);
-  if (zones.size <= 1 && !seesAll) return null;
-  const link = (zone: string, label: Child, count: number, title?: string) => (
-    <a
-      class="button plain"
-      href={addressOf({ ...filter, zone, page: 1 })}
-      aria-current={zone === filter.zone ? "page" : undefined}
-      title={title}
-    >
-      {label} <span class="quiet">{count}</span>
-    </a>
-  );
-  return (
-    <nav class="row" aria-label="Filters">
-      {zones.size <= 1 ? null : (
-        <>
-          {link("", "All", spaces.length)}
-          {[...zones].map(([zone, spaces]) => {
-            const { server } = view(spaces[0]);
-            return link(
-              zone,
-              <>
-                <Icon name={signalOf(server)} /> {zone}
-              </>,
-              spaces.length,
-              distanceText(server),
-            );
-          })}
-        </>
-      )}
-      {seesAll
-        ? (
-          <a
-            class={zones.size <= 1 ? "button" : "button plain end"}
-            href={addressOf({ ...filter, everybody: !filter.everybody, zone: "", page: 1 })}
-          >
-            {filter.everybody ? "My spaces" : "All users"}
-          </a>
-        )
-        : null}
-    </nav>
-  );
-};
+/** Switches between the user's own spaces and those of all users. */
+const OwnerSwitch: FC<{ filter: ListFilter }> = ({ filter: { everybody } }) => (
+  <nav class="segments" aria-label="Owner">
+    <a class="button plain" href="/spaces" aria-current={everybody ? undefined : "page"}>My spaces</a>
+    <a class="button plain" href="/spaces?who=everybody" aria-current={everybody ? "page" : undefined}>All users</a>
+  </nav>
+);
 
-/** Links to the confirmations for stopping and updating the matching spaces. */
-const BulkLinks: FC<{ site: Site; principal: Principal; matching: readonly Space[]; filter: ListFilter }> = (
+/** Links to the confirmations for stopping and updating all matching spaces, including those on other pages. */
+const BulkMenu: FC<{ site: Site; principal: Principal; matching: readonly Space[]; filter: ListFilter }> = (
   { site, principal, matching, filter },
 ) => {
   const managed = matching.filter(({ user_id }) => canManageFor(principal, user_id));
   const active = managed.filter((space) => !["stopped", "stopping"].includes(statusOf(space))).length;
   const outdated = managed.filter((space) => site.spaces.service.isOutdated(space) && !isUpdating(space)).length;
-  const link = (action: string, label: string) => (
-    <a class="button" href={addressOf({ ...filter, page: 1 }, `/spaces/-/${action}`)}>{label}</a>
-  );
-  return active + outdated === 0 ? null : (
-    <div class="row" id="bulk">
-      {outdated > 0 && link("update", `Update ${outdated} outdated…`)}
-      {active > 0 && link("stop", `Stop ${active} ${active === 1 ? "space" : "spaces"}…`)}
+  const pathOf = (action: string) => addressOf({ ...filter, page: 1 }, `/spaces/-/${action}`);
+  return (
+    <div id="bulk" data-live="" data-filtered="">
+      {active + outdated > 0 && (
+        <details class="more" name="more">
+          <summary class="button">Bulk actions</summary>
+          <div class="menu-list">
+            <small>All matching spaces</small>
+            {outdated > 0 && <a href={pathOf("update")}>{`Update ${outdated} outdated…`}</a>}
+            {active > 0 && <a href={pathOf("stop")}>{`Stop ${active} ${active === 1 ? "space" : "spaces"}…`}</a>}
+          </div>
+        </details>
+      )}
     </div>
   );
 };
+
+/**
+ * The actions on the checked rows, which lead to a confirmation. It needs no script: the style sheet shows the bar while
+ * a row is checked, and counts the rows. The hidden fields let the confirmation link back to the filtered list.
+ */
+const SelectionBar: FC<{ filter: ListFilter }> = ({ filter }) => (
+  <form id="selection" class="row selection" method="get" action="/spaces/-/stop" aria-label="Selected spaces">
+    {[...new URLSearchParams(addressOf(filter, ""))].map(([name, value]) => (
+      <input type="hidden" name={name} value={value} />
+    ))}
+    <strong>selected</strong>
+    <button class="button" type="submit">Stop…</button>
+    <button class="button" type="submit" formaction="/spaces/-/update">Update…</button>
+    <button class="button plain" type="reset">Clear</button>
+  </form>
+);

@@ -58,13 +58,13 @@ Deno.test("an admin goes from nothing to a running space and back, without scrip
   assert.match(await text("/spaces"), /href="\/spaces\/debian\/terminal"/);
   const id = fixture.node.list("space")[0].id;
   assert.equal((await root.post(`/spaces/${id}/stop`)).headers.get("Location"), "/spaces");
-  await until("the space is stopped", async () => /Stopped/.test(await text("/spaces")));
+  await until("the space is stopped", async () => /Stopped<\/span>/.test(await text("/spaces")));
   assert.match(await text(`/spaces/${id}/delete`), new RegExp(`stay on this server for a week[\\s\\S]*>home<`));
   await root.post(`/spaces/${id}/delete`);
   assert.match(await text("/spaces"), /Deleted space “debian”[\s\S]*Start your first space/);
-  await until("its volumes are kept", async () => /Restore/.test(await text("/spaces")));
+  await until("its volumes are kept", async () => /Undelete/.test(await text("/spaces")));
   await root.post(`/spaces/${id}/undelete`);
-  assert.match(await text("/spaces"), /Restored the space[\s\S]*>debian<\/a>/);
+  assert.match(await text("/spaces"), /Undeleted the space[\s\S]*>debian<\/a>/);
 });
 
 Deno.test("a developer lands on their own spaces and sees no others", async () => {
@@ -152,10 +152,10 @@ Deno.test("a failed space shows its reason and a remedy", async () => {
   const page = async () => await (await visitor.get("/spaces")).text();
   await until("the start has failed", async () => {
     fixture.clock.advance(100); // It is tried once more.
-    return /Failed/.test(await page());
+    return /Failed<\/span>/.test(await page());
   });
   const html = await page();
-  assert.match(html, /<strong>No image &lt;box:1&gt; in the registry\.<\/strong>[\s\S]*\/edit">Edit<\/a>/);
+  assert.match(html, /<span>No image &lt;box:1&gt; in the registry\.<\/span>[\s\S]*\/edit">Edit<\/a>/);
   assert.match(html, /Start again/);
 });
 
@@ -181,7 +181,7 @@ Deno.test("a space on an unreachable server shows which server it waits for, and
   assert.equal((await visitor.post(`/spaces/${id}/start`)).status, 303);
   assert.match(
     await page("/spaces"),
-    /Waiting[\s\S]*knot-gb has been unreachable for 4 min\.[\s\S]*starts automatically/,
+    /Waiting<\/span>[\s\S]*knot-gb has been unreachable for 4 min\.[\s\S]*starts automatically/,
   );
   fixture.node.setStatus({ members: [] });
   assert.match(await page("/spaces"), /server is not in the cluster.*volumes stay on that machine/);
@@ -282,7 +282,7 @@ Deno.test("a failed update is reported, and the space keeps running", async () =
   fixture.engine.fault = ({ method }) => method === "pull" ? new DriverError("rejected", "no image box:2") : undefined;
   const annes = await fixture.visitor("ann");
   await annes.post(`/spaces/${id}/update`);
-  const told = /notice warn">The update failed, so the space uses its previous container: no image box:2\./;
+  const told = /notice warn"><span>The update failed, so the space uses its previous container: no image box:2\./;
   await until("the page says so", async () => {
     fixture.clock.advance(1_000);
     return told.test(await (await annes.get("/spaces/web")).text());

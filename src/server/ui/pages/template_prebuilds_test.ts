@@ -62,7 +62,7 @@ Deno.test("lists mark prebuilds, and a new space can opt out of them", async () 
   const { templateId: template_id } = await addPrebuilds(fixture), root = await fixture.visitor("root");
   const list = await (await root.get("/spaces?who=everybody")).text();
   assert.equal(list.match(/<span class="tag">Prebuild</g)?.length, 4);
-  assert.doesNotMatch(list, /No backup|\/transfer"/);
+  assert.doesNotMatch(list, /No snapshot|\/transfer"/);
   assert.match(await (await root.get("/spaces/create")).text(), /Do not use a prebuild/);
   await root.submit("/spaces/create", { name: "cold", template_id, asked_for: template_id, no_prebuild: "true" });
   assert.equal(fixture.spaces.service.list(OPERATOR).find(({ name }) => name === "cold")?.no_prebuild, true);

@@ -9,10 +9,11 @@ import {
   type Space,
 } from "../../../model/spaces/mod.ts";
 import { setFlash } from "../flash.ts";
-import { asSentence, rejectionText } from "../form_errors.ts";
+import { rejectionText } from "../form_errors.ts";
 import { pageBefore } from "../page_before.ts";
 import type { Site } from "../site.ts";
 import type { SpaceHandler, SpaceView } from "../space_view.ts";
+import { Cause } from "./cause.tsx";
 
 /** For each kind: what is going on, the page with the details, and the action that this page needs. */
 const KINDS = {
@@ -39,15 +40,15 @@ export async function notableOperations(site: Site, space: Space): Promise<Opera
 }
 
 /** The notices for {@link notableOperations}, each with a link to its details. */
-export const OperationNotices: FC<{ view: SpaceView; operations: readonly OperationReport[] }> = (
-  { view, operations },
+export const OperationNotices: FC<{ view: SpaceView; operations: readonly OperationReport[]; isBrief?: boolean }> = (
+  { view, operations, isBrief },
 ) => (
   <>
     {operations.map((operation) => {
       const { page, action } = KINDS[operation.kind];
       const path = `${page.startsWith("#") ? view.path : `/spaces/${view.space.space_id}`}${page}`;
       return (
-        <OperationNotice view={view} operation={operation}>
+        <OperationNotice view={view} operation={operation} isBrief={isBrief}>
           {view.can(action) && <a href={path}>{isOngoing(operation) ? "Show progress" : "Show details"}</a>}
         </OperationNotice>
       );
@@ -56,36 +57,38 @@ export const OperationNotices: FC<{ view: SpaceView; operations: readonly Operat
 );
 
 /** One operation. The children follow its message. */
-export const OperationNotice: FC<{ view: SpaceView; operation: OperationReport; children?: Child }> = (
-  { view: { space, can }, operation, children },
-) => {
-  const { id, kind, phase, message, progress, can_cancel } = operation;
-  const tone = { pending: "busy", running: "busy", done: "good", failed: "bad", cancelled: "warn" }[phase];
-  const percent = progress?.total_bytes && Math.min(100, Math.floor(100 * progress.done_bytes / progress.total_bytes));
-  return (
-    <div class={`notice stack tight ${tone}`} data-said={`The ${kind} of ${space.name}: ${phase}`}>
-      <form
-        class="row"
-        method="post"
-        action={`/spaces/${space.space_id}/operations/${encodeURIComponent(id)}/cancel`}
-        data-act=""
-      >
-        <p class="grow">
-          {isOngoing(operation) && <strong>{`${KINDS[kind].title} `}</strong>}
-          <span>{asSentence(message)}</span> {children}
-        </p>
-        {can_cancel && can(actionToCancel(kind)) && <button class="button" type="submit">{`Cancel ${kind}`}</button>}
-      </form>
-      {progress?.total_bytes
-        ? (
-          <svg class="bar busy" role="img" aria-label={`${percent} % done`}>
-            <rect width={`${percent}%`} />
-          </svg>
-        )
-        : null}
-    </div>
-  );
-};
+export const OperationNotice: FC<{ view: SpaceView; operation: OperationReport; isBrief?: boolean; children?: Child }> =
+  (
+    { view: { space, can }, operation, isBrief, children },
+  ) => {
+    const { id, kind, phase, message, progress, can_cancel } = operation;
+    const tone = { pending: "busy", running: "busy", done: "good", failed: "bad", cancelled: "warn" }[phase];
+    const percent = progress?.total_bytes &&
+      Math.min(100, Math.floor(100 * progress.done_bytes / progress.total_bytes));
+    return (
+      <div class={`notice stack tight ${tone}`} data-said={`The ${kind} of ${space.name}: ${phase}`}>
+        <form
+          class="row"
+          method="post"
+          action={`/spaces/${space.space_id}/operations/${encodeURIComponent(id)}/cancel`}
+          data-act=""
+        >
+          <div class="grow">
+            {isOngoing(operation) && <strong>{`${KINDS[kind].title} `}</strong>}
+            <Cause message={message} isBrief={isBrief}>{children}</Cause>
+          </div>
+          {can_cancel && can(actionToCancel(kind)) && <button class="button" type="submit">{`Cancel ${kind}`}</button>}
+        </form>
+        {progress?.total_bytes
+          ? (
+            <svg class="bar busy" role="img" aria-label={`${percent} % done`}>
+              <rect width={`${percent}%`} />
+            </svg>
+          )
+          : null}
+      </div>
+    );
+  };
 
 /** Cancels the operation in the path, or else the space's move, and returns to the page with the button. */
 export const cancelOperation: SpaceHandler = async (c, site, { space }) => {

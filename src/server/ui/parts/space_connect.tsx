@@ -50,7 +50,7 @@ function projectDirectory({ space }: SpaceView): string {
 }
 
 /** Builds a link that opens VS Code on the host alias that `knot ssh-config update` writes. */
-function vsCodeLink(view: SpaceView): string {
+export function vsCodeLink(view: SpaceView): string {
   const { handle } = view;
   const path = projectDirectory(view).split("/").map(encodeURIComponent).join("/");
   // VS Code lowercases the authority, unless it is hex-encoded JSON.

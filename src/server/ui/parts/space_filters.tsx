@@ -1,12 +1,13 @@
 /** The filters of the list of spaces, which bulk actions share. */
 import type { Context } from "hono";
-import type { FC } from "hono/jsx";
+import type { Child, FC } from "hono/jsx";
 import { searchKey } from "../../../base/mod.ts";
 import { Permission, type Principal, type Rejection } from "../../../model/accounts/mod.ts";
 import { type Space, STATUSES } from "../../../model/spaces/mod.ts";
 import { serverName } from "../cluster_summary.ts";
 import { pageIn, searchIn } from "../listing.ts";
 import type { Site } from "../site.ts";
+import { Icon } from "./icon.tsx";
 
 /** The conditions that have a menu, under the names of `SpaceFilter`. `state` has one only if a link sets it. */
 const CONDITIONS = ["template", "server", "state", "status", "outdated", "unused_for"] as const;
@@ -56,11 +57,6 @@ export function addressOf({ everybody, zone, search, conditions, page }: ListFil
   return query === "" ? path : `${path}?${query}`;
 }
 
-/** Checks whether a search or menu narrows the list. */
-export function isFiltered({ search, conditions }: ListFilter): boolean {
-  return search !== "" || Object.keys(conditions).length > 0;
-}
-
 /** Applies the filters to the user's own and shared spaces, or to those of all users. */
 export function selectSpaces(site: Site, principal: Principal, filter: ListFilter): Selection {
   const { spaces: { service }, resources: { users } } = site, { everybody, zone, search, conditions } = filter;
@@ -76,42 +72,56 @@ export function selectSpaces(site: Site, principal: Principal, filter: ListFilte
   return { spaces, matching };
 }
 
-/** The search field and the filter menus, which offer the templates and servers of the listed spaces. */
-export const FilterForm: FC<{ site: Site; filter: ListFilter; selection: Selection }> = (
-  { site: { node }, filter, selection: { spaces, matching } },
+/** The row above the list: the search field and the filters, followed by the children. The menus offer what the spaces use. */
+export const Toolbar: FC<{ site: Site; filter: ListFilter; selection: Selection; children?: Child }> = (
+  { site: { node }, filter, selection: { spaces, matching }, children },
 ) => {
   const members = new Map(node.status().members.map((member) => [member.id, serverName(member)]));
   const optionsOf = (idOf: (space: Space) => string, nameOf: (id: string) => unknown) =>
     [...new Set(spaces.map(idOf))].filter(Boolean).map((id) => [id, String(nameOf(id) ?? id)])
       .sort(([, a], [, b]) => a.localeCompare(b));
   const templates = optionsOf(({ template_id }) => template_id, (id) => node.get("template", id)?.fields.name);
-  const menu = (name: typeof CONDITIONS[number], label: string, any: string, options: readonly string[][]) => {
-    const chosen = filter.conditions[name] ?? "";
+  const values: ListFilter["conditions"] = { ...filter.conditions, zone: filter.zone };
+  const activeCount = Object.values(values).filter(Boolean).length;
+  const menu = (name: typeof CONDITIONS[number] | "zone", label: string, options: readonly string[][]) => {
+    const chosen = values[name] ?? "";
     const unlisted = chosen === "" || options.some(([value]) => value === chosen) ? [] : [[chosen, chosen]];
     return (
-      <select name={name} aria-label={label}>
-        {[["", any], ...options, ...unlisted].map(([value, text]) => (
-          <option value={value} selected={value === chosen}>{text}</option>
-        ))}
-      </select>
+      <>
+        <label for={`filter-${name}`}>{label}</label>
+        <select id={`filter-${name}`} name={name}>
+          {[["", "Any"], ...options, ...unlisted].map(([value, text]) => (
+            <option value={value} selected={value === chosen}>{text}</option>
+          ))}
+        </select>
+      </>
     );
   };
   return (
-    <form class="row" method="get" action="/spaces" role="search" data-filter="">
+    <form class="row toolbar" method="get" action="/spaces" role="search" data-filter="">
       {filter.everybody ? <input type="hidden" name="who" value="everybody" /> : null}
-      {filter.zone === "" ? null : <input type="hidden" name="zone" value={filter.zone} />}
       <label class="visually-hidden" for="q">Search</label>
       <input id="q" name="q" type="search" value={filter.search} autocomplete="off" placeholder="Search spaces" />
-      {menu("template", "Template", "Any template", templates)}
-      {menu("server", "Server", "Any server", optionsOf(({ node_id }) => node_id, (id) => members.get(id)))}
-      {menu("status", "Status", "Any status", STATUS_OPTIONS)}
-      {"state" in filter.conditions && menu("state", "State", "Any state", [])}
-      {menu("outdated", "Version", "Any version", [["true", "Outdated"], ["false", "Up to date"]])}
-      {menu("unused_for", "Last use", "Any last use", UNUSED_FOR.map(([value, text]) => [value, `Unused for ${text}`]))}
-      <noscript>
-        <button class="button" type="submit">Search</button>
-      </noscript>
-      <span class="quiet end" id="count" role="status">{`${matching.length} of ${spaces.length}`}</span>
+      <details class="more" name="more">
+        <summary class="button" id="filters" data-filtered="">
+          <Icon name="list-filter" />Filters{activeCount > 0 && <span class="tag own">{activeCount}</span>}
+        </summary>
+        <div class="menu-list facts">
+          {menu("status", "Status", STATUS_OPTIONS)}
+          {"state" in values && menu("state", "State", [])}
+          {menu("template", "Template", templates)}
+          {menu("zone", "Zone", optionsOf(({ zone }) => zone, (zone) => zone))}
+          {menu("server", "Server", optionsOf(({ node_id }) => node_id, (id) => members.get(id)))}
+          {menu("outdated", "Version", [["true", "Outdated"], ["false", "Up to date"]])}
+          {menu("unused_for", "Unused for", UNUSED_FOR)}
+          <a href={filter.everybody ? "/spaces?who=everybody" : "/spaces"}>Clear</a>
+          <noscript>
+            <button type="submit">Apply</button>
+          </noscript>
+        </div>
+      </details>
+      <span class="quiet grow" id="count" role="status">{`${matching.length} of ${spaces.length}`}</span>
+      {children}
     </form>
   );
 };

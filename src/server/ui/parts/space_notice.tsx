@@ -9,11 +9,12 @@ import {
 } from "../../../model/spaces/mod.ts";
 import { asSentence } from "../form_errors.ts";
 import type { SpaceView } from "../space_view.ts";
+import { Cause } from "./cause.tsx";
 import { lengthText, toneOf } from "./space_state.tsx";
 
-/** A space's most important problem or pending change, with its remedy. */
-export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: number }> = (
-  { view, editsTemplates, nowMs },
+/** A space's most important problem or pending change, with its remedy. `isBrief` shortens a long cause. */
+export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: number; isBrief?: boolean }> = (
+  { view, editsTemplates, nowMs, isBrief },
 ) => {
   const { space, status, derived, server, template } = view;
   const edit = `/spaces/${space.space_id}/edit`;
@@ -56,7 +57,7 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
       </p>
     );
   }
-  if (server.reach === "lost" && view.backup.recovery_notice === "") {
+  if (server.reach === "lost" && view.snapshots.recovery_notice === "") {
     return (
       <p class="notice warn">
         <strong>{`The space's server, ${server.name}, is unreachable.`}</strong> <RecoveryLink view={view} />
@@ -72,20 +73,21 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
   const reason = [server.warning, loss && describeVolumeLoss(loss)].includes(derived.reason) ? "" : derived.reason;
   if (status === "failed") {
     return (
-      <p class="notice bad">
-        <strong>{asSentence(reason === "" ? "the space could not be started" : reason)}</strong>{" "}
-        {editsTemplates && template !== undefined
-          ? (
-            <>
-              Check <a href={`/templates/${template.id}/edit`}>its template</a>, then start it again.
-            </>
-          )
-          : (
-            <>
-              Start it again, change its settings under <a href={edit}>Edit</a>, or contact the template's maintainer.
-            </>
-          )}
-      </p>
+      <div class="notice bad">
+        <Cause message={reason || "the space could not be started"} isBrief={isBrief}>
+          {editsTemplates && template !== undefined
+            ? (
+              <>
+                Check <a href={`/templates/${template.id}/edit`}>its template</a>, then start it again.
+              </>
+            )
+            : (
+              <>
+                Start it again, change its settings under <a href={edit}>Edit</a>, or contact the template's maintainer.
+              </>
+            )}
+        </Cause>
+      </div>
     );
   }
   if (reason === "" && hasNewTemplate(space)) {
@@ -100,16 +102,18 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
     return <p class="notice">The template requires an update before the next start, also before a scheduled one.</p>;
   }
   return reason === "" ? null : (
-    <p
+    <div
       class={isProblem(derived) ? `notice ${toneOf(derived)}` : space.state?.update_failed ? "notice warn" : "notice"}
     >
-      {asSentence(reason)} {/^(setup|rebuild)_/.test(derived.code) && <a href={`${view.path}#setup`}>Show the setup</a>}
-    </p>
+      <Cause message={reason} isBrief={isBrief}>
+        {/^(setup|rebuild)_/.test(derived.code) && <a href={`${view.path}#setup`}>Show the setup</a>}
+      </Cause>
+    </div>
   );
 };
 
-const RecoveryLink: FC<{ view: SpaceView }> = ({ view: { space, backup, can } }) =>
-  backup.last_snapshot_at === null || backup.recovery_notice !== "" || !can("manage")
+const RecoveryLink: FC<{ view: SpaceView }> = ({ view: { space, snapshots, can } }) =>
+  snapshots.last_snapshot_at === null || snapshots.recovery_notice !== "" || !can("manage")
     ? null
     : <a href={`/spaces/${space.space_id}/recover`}>Recover it from its last snapshot</a>;
 

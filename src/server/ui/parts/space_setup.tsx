@@ -71,7 +71,7 @@ const SetupStatus: FC<{ setup: SetupSummary; isCancelled: boolean }> = ({ setup:
     return isCancelled ? <State kind="warn" label="Cancelled" /> : <State kind="bad" label="Failed" />;
   }
   if (status === "succeeded") return <State kind="good" label="Done" />;
-  return <State kind="off" label={step === "" ? "Waiting" : `${SETUP_STEP_TITLES[step]}…`} />;
+  return <State kind={step === "" ? "off" : "busy"} label={step === "" ? "Waiting" : `${SETUP_STEP_TITLES[step]}…`} />;
 };
 
 async function readOutput(props: SpaceProps): Promise<string> {

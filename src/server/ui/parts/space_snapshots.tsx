@@ -13,36 +13,36 @@ export function snapshotsPath({ space_id }: Pick<Space, "space_id">): string {
   return `/spaces/${space_id}/snapshots`;
 }
 
-/** When a space was last saved, or that it has no backup. */
-export const LastSaved: FC<{ view: SpaceView; nowMs: number }> = ({ view: { backup }, nowMs }) =>
-  backup.last_snapshot_at === null ? <span>No backup</span> : (
+/** When a space was last saved, or that it has no snapshot. */
+export const LastSaved: FC<{ view: SpaceView; nowMs: number }> = ({ view: { snapshots }, nowMs }) =>
+  snapshots.last_snapshot_at === null ? <span>No snapshot</span> : (
     <span>
-      Saved <Moment atMs={Date.parse(backup.last_snapshot_at)} nowMs={nowMs} isPast />
+      Saved <Moment atMs={Date.parse(snapshots.last_snapshot_at)} nowMs={nowMs} isPast />
     </span>
   );
 
-/** The state of a space's backup, with a link to its snapshots. */
+/** When a space was last saved, with a link to its snapshots. */
 export const SnapshotsCard: FC<SpaceProps> = ({ site, view }) => (
   <Card
     id="snapshots"
     title="Snapshots"
     live
-    more={view.can("history") ? <a href={snapshotsPath(view.space)}>Restore or fork…</a> : undefined}
+    more={view.can("history") ? <a href={snapshotsPath(view.space)}>Show snapshots</a> : undefined}
   >
     <div class="body">
       <p>
         <LastSaved view={view} nowMs={site.clock.wallMs()} />
       </p>
-      {view.backup.snapshot_warning && <p class="quiet">{asSentence(view.backup.snapshot_warning)}</p>}
+      {view.snapshots.snapshot_warning && <p class="quiet">{asSentence(view.snapshots.snapshot_warning)}</p>}
     </div>
   </Card>
 );
 
 /** A notice about a space that a recovery has replaced. */
-export const RecoveryNotice: FC<{ view: SpaceView }> = ({ view: { space, backup, can } }) =>
-  backup.recovery_notice === "" ? null : (
+export const RecoveryNotice: FC<{ view: SpaceView }> = ({ view: { space, snapshots, can } }) =>
+  snapshots.recovery_notice === "" ? null : (
     <p class="notice warn">
-      {asSentence(backup.recovery_notice)} {can("history") && <a href={snapshotsPath(space)}>Show snapshots</a>}
+      {asSentence(snapshots.recovery_notice)} {can("history") && <a href={snapshotsPath(space)}>Open its snapshots</a>}
     </p>
   );
 

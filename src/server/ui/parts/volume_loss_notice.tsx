@@ -9,7 +9,9 @@ import { Moment } from "./moment.tsx";
 import { snapshotsPath } from "./space_snapshots.tsx";
 
 /** The report of volumes that were removed outside knot, with the way to their snapshots. */
-export const VolumeLossNotice: FC<{ view: SpaceView; nowMs: number }> = ({ view: { space, backup, can }, nowMs }) => {
+export const VolumeLossNotice: FC<{ view: SpaceView; nowMs: number }> = (
+  { view: { space, snapshots, can }, nowMs },
+) => {
   const loss = volumeLossOf(space);
   if (loss === undefined) return null;
   return (
@@ -17,7 +19,7 @@ export const VolumeLossNotice: FC<{ view: SpaceView; nowMs: number }> = ({ view:
       <span class="grow">
         <strong>Files were lost.</strong> {describeVolumeLoss(loss)} This was noticed{" "}
         <Moment atMs={loss.detected_at_ms} nowMs={nowMs} isPast />.{" "}
-        {backup.last_snapshot_at === null ? "The space has no snapshots." : (
+        {snapshots.last_snapshot_at === null ? "The space has no snapshots." : (
           <>
             {can("history")
               ? <a href={snapshotsPath(space)}>Restore an earlier snapshot</a>

@@ -11,11 +11,11 @@ import { asSentence, type FormErrors, formErrorsOf } from "../../form_errors.ts"
 import { confirmationPage } from "../../parts/confirmation_page.tsx";
 import { ErrorSummary, TextArea, TextField } from "../../parts/fields.tsx";
 import { page, PageTitle } from "../../parts/layout.tsx";
-import { Moment } from "../../parts/moment.tsx";
 import { snapshotsPath } from "../../parts/space_snapshots.tsx";
 import { Table } from "../../parts/table.tsx";
 import type { SignedIn, Site } from "../../site.ts";
 import type { SpaceHandler } from "../../space_view.ts";
+import { nameSnapshot, type TimeFormat, timeFormatFor } from "./times.ts";
 
 /** Asks for a path, and lists the snapshots that contain it. */
 export const searchPage: SpaceHandler = async (c, site, { space }) => {
@@ -48,10 +48,19 @@ export const searchPage: SpaceHandler = async (c, site, { space }) => {
         texts={[...report?.not_searched.map((text) => `Not searched: ${text}`) ?? [], ...report?.warnings ?? []]}
       />
       {report?.snapshots.length
-        ? <FoundTable site={site} snapshots={report.snapshots} base={base} />
+        ? (
+          <>
+            <h2>{`Found ${path} in ${count(report.snapshots)}`}</h2>
+            <FoundTable
+              formatTime={timeFormatFor(site, c.var.principal)}
+              snapshots={report.snapshots}
+              search={{ space, path: path! }}
+            />
+          </>
+        )
         : report?.is_complete && (
           <div class="card empty">
-            <h2>No snapshot contains this path</h2>
+            <h2>{`No snapshot contains ${path}`}</h2>
           </div>
         )}
     </>
@@ -59,7 +68,7 @@ export const searchPage: SpaceHandler = async (c, site, { space }) => {
   return await page(
     c,
     site,
-    { title, active: "/spaces", status: formErrors?.status, scripts: ["moments.js"] },
+    { title, active: "/spaces", status: formErrors?.status },
     content,
   );
 };
@@ -81,7 +90,10 @@ export const submitDeletion: SpaceHandler = async (c, site, { space }) => {
     const message = "The data may still exist in the places below. Try again once the cause is fixed.";
     return await confirmDeletion(c, site, { space, report, formErrors: { status: 503, errors: {}, message } });
   }
-  setFlash(c, `Deleted ${count(report.snapshots)} and freed ${formatBytes(report.freed_bytes)}.`);
+  const subject = snapshot_id !== undefined
+    ? nameSnapshot(snapshot_id, report.snapshots, timeFormatFor(site, c.var.principal))
+    : count(report.snapshots) + (containing ? ` with ${containing}` : "");
+  setFlash(c, `Deleted ${subject} and freed ${formatBytes(report.freed_bytes)}.`);
   return c.redirect(snapshotsPath(space), 303);
 };
 
@@ -153,7 +165,7 @@ function confirmDeletion(
       <Notices
         texts={[...not_purged.map((text) => `${formErrors ? "Not purged" : "Cannot be read"}: ${text}`), ...warnings]}
       />
-      {snapshots.length > 0 && <FoundTable site={site} snapshots={snapshots} />}
+      {snapshots.length > 0 && <FoundTable formatTime={timeFormatFor(site, c.var.principal)} snapshots={snapshots} />}
       {snapshots.map(({ snapshot_id }) => <input type="hidden" name="snapshot_ids" value={snapshot_id} />)}
     </>
   );
@@ -161,37 +173,54 @@ function confirmDeletion(
   return confirmationPage(c, site, { ...form, ...linksOf(space) }, formErrors);
 }
 
-/** A table of snapshots. With `base`, the path of a space's snapshots, each row has a link that deletes it. */
-const FoundTable: FC<{ site: Site; snapshots: readonly FoundSnapshot[]; base?: string }> = (
-  { site, snapshots, base },
-) => (
-  <div class="sheet">
-    <Table
-      label="Snapshots"
-      rows={snapshots}
-      columns={[
-        {
-          label: "Taken",
-          cell: ({ created_at }) => <Moment atMs={Date.parse(created_at)} nowMs={site.clock.wallMs()} isPast />,
-        },
-        { label: "ID", cell: ({ snapshot_id }) => <code>{snapshot_id}</code> },
-        {
-          label: "Space",
-          cell: ({ space_name, is_space_deleted }) =>
-            is_space_deleted ? `${space_name} (deleted)` : space_name || "Shared volumes only",
-        },
-        { label: "Directories", breakable: true, cell: ({ directories }) => directories.join(", ") },
-        ...base === undefined ? [] : [{
-          label: "Actions",
-          isUntitled: true,
-          cell: ({ snapshot_id: id }: FoundSnapshot) => (
-            <a class="button" href={`${base}/delete?snapshot_id=${id}`} aria-label={`Delete ${id}`}>Delete</a>
-          ),
-        }],
-      ]}
-    />
-  </div>
-);
+/** A table of snapshots. With `search`, each row can be deleted, and those of the searched space link to the path. */
+const FoundTable: FC<
+  { formatTime: TimeFormat; snapshots: readonly FoundSnapshot[]; search?: { space: Space; path: string } }
+> = ({ formatTime, snapshots, search }) => {
+  const actions = ({ snapshot_id: id, space_name, taken_by, is_space_deleted }: FoundSnapshot) => {
+    const { space, path } = search!, base = snapshotsPath(space);
+    return (
+      <div class="row">
+        {(space_name || taken_by) === space.name && !is_space_deleted && (
+          <a class="button" href={`${base}/${id}?${new URLSearchParams({ path })}`} aria-label={`Browse ${id}`}>
+            Browse
+          </a>
+        )}
+        <a class="button" href={`${base}/delete?snapshot_id=${id}`} aria-label={`Delete ${id}`}>Delete</a>
+      </div>
+    );
+  };
+  return (
+    <div class="sheet">
+      <Table
+        label="Snapshots"
+        rows={snapshots}
+        columns={[
+          {
+            label: "Taken",
+            cell: ({ created_at, snapshot_id }) => (
+              <>
+                {formatTime(created_at)}
+                <small>
+                  <code>{snapshot_id}</code>
+                </small>
+              </>
+            ),
+          },
+          { label: "Space", cell: originOf },
+          { label: "Size", cell: ({ bytes }) => formatBytes(bytes) },
+          { label: "Directories", breakable: true, cell: ({ directories }) => directories.join(", ") },
+          ...search ? [{ label: "Actions", isUntitled: true, breakable: true, cell: actions }] : [],
+        ]}
+      />
+    </div>
+  );
+};
+
+function originOf({ space_name, taken_by, is_space_deleted }: FoundSnapshot): string {
+  if (space_name !== "") return is_space_deleted ? `${space_name} (deleted)` : space_name;
+  return taken_by ? `${taken_by} (shared volumes only)` : "Shared volumes only";
+}
 
 const Notices: FC<{ texts: readonly string[] }> = ({ texts }) => (
   <>{texts.map((text) => <p class="notice warn">{asSentence(text)}</p>)}</>

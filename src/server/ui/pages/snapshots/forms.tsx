@@ -6,10 +6,11 @@ import { relativeTime } from "../../../../../static/relative_time.js";
 import { describeForkPlacement, hostForCopy, pendingSeedOf, type Space } from "../../../../model/spaces/mod.ts";
 import type { SnapshotInfo } from "../../../../runtime/snapshots/mod.ts";
 import { asSentence, type FormErrors } from "../../form_errors.ts";
-import { confirmationPage } from "../../parts/confirmation_page.tsx";
+import { type Confirmation, confirmationPage } from "../../parts/confirmation_page.tsx";
 import { SelectField, TextField } from "../../parts/fields.tsx";
 import { snapshotsPath } from "../../parts/space_snapshots.tsx";
 import type { SignedIn, Site } from "../../site.ts";
+import { nameSnapshot, timeFormatFor } from "./times.ts";
 
 /** What a form shows: the values from its URL or its rejected submission, and the errors. */
 export interface FormState {
@@ -28,19 +29,19 @@ export const restorePage: FormPage = async (c, site, state) => {
   const { snapshot_id, path } = state.values;
   const { snapshots } = await site.spaces.snapshots.browser.list(c.var.principal, state.space);
   const excluded = snapshots.find((snapshot) => snapshot.snapshot_id === snapshot_id)?.excluded_paths.join(", ");
+  const source = nameSnapshot(snapshot_id ?? "", snapshots, timeFormatFor(site, c.var.principal));
   const text = path === undefined && pendingSeedOf(state.space)
     ? (
       <p>
-        The space has no files yet. It receives those of snapshot <code>{snapshot_id}</code>.
+        The space has no files yet. It receives those of {source}.
       </p>
     )
     : path === undefined
     ? (
       <>
         <p>
-          The space's own volumes return to snapshot{" "}
-          <code>{snapshot_id}</code>. The current ones are kept, so you can undo this. Volumes that other spaces share
-          do not change.
+          The space's own volumes return to{" "}
+          {source}. The current ones are kept, so you can undo this. Volumes that other spaces share do not change.
         </p>
         <p>
           <strong>{RECREATION}</strong>
@@ -54,12 +55,15 @@ export const restorePage: FormPage = async (c, site, state) => {
     )
     : (
       <p>
-        <code>{path}</code> is overwritten from snapshot{" "}
-        <code>{snapshot_id}</code>. Files that were added since then stay. A snapshot is taken first, so you can undo
-        this.
+        <code>{path}</code> is overwritten from{" "}
+        {source}. Files that were added since then stay. A snapshot is taken first, so you can undo this.
       </p>
     );
-  return await formPage(c, site, state, { title: `Restore ${state.space.name}?`, yes: "Restore", text });
+  return await formPage(c, site, state, {
+    title: `Restore ${path === undefined ? "" : "a path in "}${state.space.name}?`,
+    yes: "Restore",
+    text,
+  });
 };
 
 /** Confirms that the last restore or undo is to be reverted. */
@@ -85,23 +89,27 @@ export const undoPage: FormPage = (c, site, state) => {
 };
 
 /** Asks for the name and zone of a fork. */
-export const forkPage: FormPage = (c, site, state) => {
+export const forkPage: FormPage = async (c, site, state) => {
   const { space, values } = state, errors = state.formErrors?.errors ?? {};
   const host = hostForCopy(site, space, undefined), usual = "kind" in host ? space : host;
   const { snapshot_id, name = `${space.name}-fork`, zone = usual.zone } = values;
+  const snapshots = snapshot_id ? (await site.spaces.snapshots.browser.list(c.var.principal, space)).snapshots : [];
   const warning = describeForkPlacement(site, space, usual);
   const text = (
     <>
       <p>
         The new space gets the same owner and settings, and a copy of{" "}
-        {snapshot_id ? `snapshot ${snapshot_id}` : "the current files"}. Shares and public ports are not copied.
+        {snapshot_id
+          ? nameSnapshot(snapshot_id, snapshots, timeFormatFor(site, c.var.principal))
+          : "the current files"}. Shares and public ports are not copied.
       </p>
       {warning && <p class="notice warn">{asSentence(warning)}</p>}
       <TextField name="name" label="Name" value={name} errors={errors} required />
       <SelectField name="zone" label="Zone" value={zone} errors={errors} options={zoneOptions(c, site, space)} />
     </>
   );
-  return formPage(c, site, state, { title: `Fork ${space.name}`, yes: "Fork space", text });
+  const up = snapshot_id ? undefined : { label: space.name, path: `/spaces/${space.space_id}` };
+  return await formPage(c, site, state, { title: `Fork ${space.name}`, yes: "Fork space", text, up });
 };
 
 /** Says how old the files are, and asks for the snapshot and zone of a recovery. */
@@ -112,9 +120,11 @@ export const recoverPage: FormPage = async (c, site, state) => {
     space,
     {},
   );
+  const formatTime = timeFormatFor(site, c.var.principal);
   const optionOf = ({ snapshot_id, created_at, consistency, is_complete }: SnapshotInfo) => {
     const age = relativeTime({ atMs: Date.parse(created_at), nowMs: site.clock.wallMs() });
-    return { value: snapshot_id, label: `Saved ${age} (${consistency}${is_complete ? "" : ", incomplete"})` };
+    const notes = `${age}, ${consistency}${is_complete ? "" : ", incomplete"}`;
+    return { value: snapshot_id, label: `${formatTime(created_at)} (${notes})` };
   };
   const text = (
     <>
@@ -158,9 +168,9 @@ function formPage(
   c: Context<SignedIn>,
   site: Site,
   { space, formErrors }: FormState,
-  form: { title: string; yes: string; text: Child },
+  form: { title: string; yes: string; text: Child; up?: Confirmation["up"] },
 ): Response | Promise<Response> {
-  const path = snapshotsPath(space),
-    links = { up: { label: `Snapshots of ${space.name}`, path }, no: { label: "Cancel", path } };
+  const { up = { label: `Snapshots of ${space.name}`, path: snapshotsPath(space) } } = form;
+  const links = { up, no: { label: "Cancel", path: up.path } };
   return confirmationPage(c, site, { ...form, ...links, active: "/spaces", tone: "primary" }, formErrors);
 }

@@ -1,17 +1,24 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { formatBytes } from "../../../../base/mod.ts";
-import { isOngoing, pendingSeedOf, type Space, volumeLossOf } from "../../../../model/spaces/mod.ts";
+import {
+  isOngoing,
+  type OperationReport,
+  pendingSeedOf,
+  type Space,
+  volumeLossOf,
+} from "../../../../model/spaces/mod.ts";
 import { isRecoverable, type SnapshotInfo } from "../../../../runtime/snapshots/mod.ts";
 import { asSentence } from "../../form_errors.ts";
 import { page, PageTitle } from "../../parts/layout.tsx";
 import { isPartWanted, LiveNews } from "../../parts/live.tsx";
 import { Moment } from "../../parts/moment.tsx";
+import { MenuLink, MoreMenu } from "../../parts/more_menu.tsx";
 import { OperationNotice } from "../../parts/operation_notice.tsx";
 import { LastSaved, snapshotsPath } from "../../parts/space_snapshots.tsx";
-import { Table } from "../../parts/table.tsx";
 import type { SignedIn, Site } from "../../site.ts";
-import type { SpaceView } from "../../space_view.ts";
+import { isForkable, type SpaceView } from "../../space_view.ts";
+import { nameSnapshot, type TimeFormat, timeFormatFor } from "./times.ts";
 
 const ACTIVE_REFRESH_MS = 1_000;
 const IDLE_REFRESH_MS = 60_000;
@@ -24,7 +31,9 @@ const TRIGGERS: Readonly<Record<string, string>> = {
 
 /** Renders a space's snapshots, with the progress of a snapshot or restore. */
 export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: SpaceView): Promise<Response> {
-  const { browser, status } = site.spaces.snapshots, { space, backup } = view, base = `/spaces/${space.space_id}`;
+  const { browser, status } = site.spaces.snapshots,
+    { space, snapshots: summary } = view,
+    base = `/spaces/${space.space_id}`;
   const [{ snapshots, warnings }, operations] = await Promise.all([
     browser.list(c.var.principal, space),
     site.spaces.operations.report(space),
@@ -33,7 +42,8 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
   const restoring = operations.find(({ kind }) => kind === "restore" || kind === "fork" || kind === "recovery");
   const nowMs = site.clock.wallMs(), isBusy = operations.some(isOngoing);
   const canRestore = view.server.reach === "reached" && !view.conflictWith("restore");
-  const canFork = canRestore && space.state?.has_started, canSave = canFork && status.isEnabled(space);
+  const canSave = canRestore && space.state?.has_started && status.isEnabled(space);
+  const formatTime = timeFormatFor(site, c.var.principal);
   const canUndo = canRestore && (await status.restoreReport(space))?.can_undo;
   const live = (
     <div
@@ -43,23 +53,29 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
       data-said={saving && `Snapshot: ${saving.phase}`}
     >
       <form method="post" class="row" action={snapshotsPath(space)}>
-        <p class="grow">
+        <p class="grow lead">
           <LastSaved view={view} nowMs={nowMs} />
+          {space.snapshot_excludes?.length ? <small>{`Not saved: ${space.snapshot_excludes.join(", ")}`}</small> : null}
         </p>
         {isRecoverable(site.node, space) && snapshots.length > 0 && (
           <a class="button primary" href={`${base}/recover`}>Recover…</a>
         )}
-        {canFork && <a class="button" href={`${base}/fork`}>Fork…</a>}
+        {view.can("history_files") && <a class="button" href={`${base}/snapshots/search`}>Find a path…</a>}
+        <a class="button" href={`${base}/snapshots/exclusions`}>Exclude paths…</a>
+        {isForkable(view) && <a class="button" href={`${base}/fork`}>Fork…</a>}
         {canSave && <button class="button primary" id="take-snapshot" type="submit">Take snapshot</button>}
       </form>
-      {[backup.recovery_notice, backup.snapshot_warning, ...warnings].filter(Boolean).map((text) => (
+      {[summary.recovery_notice, summary.snapshot_warning, ...warnings].filter(Boolean).map((text) => (
         <p class="notice warn">{asSentence(text)}</p>
       ))}
       {saving && (isOngoing(saving) || (saving.phase === "cancelled" && saving.is_latest)) && (
         <OperationNotice view={view} operation={saving} />
       )}
       {restoring && (
-        <OperationNotice view={view} operation={restoring}>
+        <OperationNotice
+          view={view}
+          operation={{ ...restoring, message: describeRestore(restoring, { space, snapshots, formatTime }) }}
+        >
           <a href={base}>Open the space</a>
           {canUndo && (
             <>
@@ -69,19 +85,14 @@ export async function snapshotsPage(c: Context<SignedIn>, site: Site, view: Spac
           )}
         </OperationNotice>
       )}
-      <div class="row">
-        <p class="grow quiet">
-          {space.snapshot_excludes?.length ? `Not saved: ${space.snapshot_excludes.join(", ")}` : ""}
-        </p>
-        {view.can("history_files") && <a href={`${base}/snapshots/search`}>Find a path…</a>}
-        <a href={`${base}/snapshots/exclusions`}>Exclude paths…</a>
-      </div>
-      {snapshots.length > 0 ? <SnapshotTable {...{ view, snapshots, nowMs, canRestore }} /> : (
-        <div class="card empty">
-          <h2>No snapshots to show</h2>
-          <p>Snapshots save the volumes of a space regularly while it runs, after it stops, and on request.</p>
-        </div>
-      )}
+      {snapshots.length > 0
+        ? <SnapshotList {...{ view, snapshots, nowMs, canRestore, formatTime }} />
+        : (
+          <div class="card empty">
+            <h2>No snapshots to show</h2>
+            <p>Snapshots save the volumes of a space regularly while it runs, after it stops, and on request.</p>
+          </div>
+        )}
     </div>
   );
   if (isPartWanted(c)) return await c.html(live);
@@ -103,52 +114,75 @@ function undoLabelOf({ restore_state }: Space): string {
   }…`;
 }
 
-const SnapshotTable: FC<{ view: SpaceView; snapshots: readonly SnapshotInfo[]; nowMs: number; canRestore: boolean }> = (
-  { view: { space, can }, snapshots, nowMs, canRestore },
-) => {
-  const hasOwnVolumes = snapshots.some(({ has_space_volumes }) => has_space_volumes);
-  const lostAtMs = Math.floor((volumeLossOf(space)?.detected_at_ms ?? Infinity) / 1_000) * 1_000;
-  const actions = ({ snapshot_id: id, has_space_volumes }: SnapshotInfo) => {
-    const link = (label: string, path: string) => (
-      <a class="button" href={`/spaces/${space.space_id}/${path}`} aria-label={`${label} ${id}`}>{label}</a>
-    );
-    const canSeed = has_space_volumes || !hasOwnVolumes;
-    return (
-      <div class="row">
-        {can("history_files") && link("Browse", `snapshots/${id}`)}
-        {canRestore && (pendingSeedOf(space) ? canSeed : has_space_volumes) &&
-          link("Restore", `restore?snapshot_id=${id}`)}
-        {canSeed && link("Fork", `fork?snapshot_id=${id}`)}
-        {link("Delete", `snapshots/delete?snapshot_id=${id}`)}
-      </div>
-    );
-  };
+/** Adds the path and the snapshot's time to the message of a restore. */
+function describeRestore(
+  { phase, message, reason }: OperationReport,
+  { space, snapshots, formatTime }: { space: Space; snapshots: readonly SnapshotInfo[]; formatTime: TimeFormat },
+): string {
+  const { action, reversal } = space.restore ?? {};
+  if (action?.kind !== "path" && action?.kind !== "snapshot") return message;
+  const path = action.kind === "path" ? action.path : undefined;
+  const source = nameSnapshot(action.snapshot_id, snapshots, formatTime);
+  if (phase === "done" && !reversal) return `Restored ${path ?? "the files"} from ${source}. ${reason}`.trim();
+  return `${asSentence(message)} ${path ? `Path: ${path}, from` : "Source:"} ${source}`;
+}
+
+interface ListProps {
+  readonly view: SpaceView;
+  readonly snapshots: readonly SnapshotInfo[];
+  readonly nowMs: number;
+  readonly canRestore: boolean;
+  readonly formatTime: TimeFormat;
+}
+
+const SnapshotList: FC<ListProps> = (props) => {
+  const hasOwnVolumes = props.snapshots.some(({ has_space_volumes }) => has_space_volumes);
   return (
-    <div class="sheet">
-      <Table
-        label="Snapshots"
-        rows={snapshots}
-        columns={[
-          {
-            label: "Taken",
-            cell: ({ created_at }) => (
-              <>
-                <Moment atMs={Date.parse(created_at)} nowMs={nowMs} isPast />{" "}
-                {Date.parse(created_at) >= lostAtMs && <span class="tag warn">After the loss</span>}
-              </>
-            ),
-          },
-          { label: "ID", cell: ({ snapshot_id }) => <code>{snapshot_id}</code> },
-          {
-            label: "State",
-            cell: ({ consistency, is_complete }) => is_complete ? consistency : `${consistency}, incomplete`,
-          },
-          { label: "Trigger", cell: ({ trigger }) => TRIGGERS[trigger] ?? trigger },
-          { label: "Directories", breakable: true, cell: ({ directories }) => directories.join(", ") },
-          { label: "Size", numeric: true, cell: ({ bytes }) => formatBytes(bytes) },
-          { label: "Actions", isUntitled: true, cell: actions },
-        ]}
-      />
-    </div>
+    <ul class="sheet list entries" aria-label="Snapshots">
+      {props.snapshots.map((snapshot) => (
+        <SnapshotRow {...props} snapshot={snapshot} canSeed={snapshot.has_space_volumes || !hasOwnVolumes} />
+      ))}
+    </ul>
+  );
+};
+
+/** One snapshot. `canSeed`: it can fill a new space, because it lacks none of the space's own volumes. */
+const SnapshotRow: FC<ListProps & { snapshot: SnapshotInfo; canSeed: boolean }> = (
+  { view: { space, can }, snapshot, canSeed, nowMs, canRestore, formatTime },
+) => {
+  const { snapshot_id: id, created_at, trigger, taken_by, has_space_volumes, directories, bytes, files } = snapshot;
+  const base = `/spaces/${space.space_id}`, browsePath = can("history_files") && `${base}/snapshots/${id}`;
+  const lostAtMs = Math.floor((volumeLossOf(space)?.detected_at_ms ?? Infinity) / 1_000) * 1_000;
+  const isRestorable = canRestore && (pendingSeedOf(space) ? canSeed : has_space_volumes);
+  const [label, path] = isRestorable ? ["Restore", `${base}/restore?snapshot_id=${id}`] : ["Browse", browsePath];
+  const origin = taken_by && (!has_space_volumes || taken_by !== space.name) ? `, taken by space ${taken_by}` : "";
+  return (
+    <li id={`snapshot-${id}`}>
+      <div class="grow lead">
+        <h2>
+          {browsePath ? <a href={browsePath}>{formatTime(created_at)}</a> : formatTime(created_at)}{" "}
+          {!snapshot.is_complete && <span class="tag warn">Incomplete</span>}{" "}
+          {Date.parse(created_at) >= lostAtMs && <span class="tag warn">After the loss</span>}
+        </h2>
+        <small>
+          <Moment atMs={Date.parse(created_at)} nowMs={nowMs} isPast />
+          {` · ${TRIGGERS[trigger] ?? trigger}${snapshot.consistency === "live" ? ", while running" : ""} · `}
+          <code>{id}</code>
+        </small>
+        <small>{`${has_space_volumes ? "" : "Shared volumes only: "}${directories.join(", ")}${origin}`}</small>
+      </div>
+      <div class="number">
+        {formatBytes(bytes)}
+        <small>{files === 1 ? "1 file" : `${files.toLocaleString("en")} files`}</small>
+      </div>
+      <div class="row">
+        {path && <a class="button main" href={path} aria-label={`${label} ${id}`}>{label}</a>}
+        <MoreMenu subject={id}>
+          {browsePath && <MenuLink path={browsePath} icon="folder" label="Browse files" />}
+          {canSeed && <MenuLink path={`${base}/fork?snapshot_id=${id}`} icon="git-fork" label="Fork" />}
+          <MenuLink path={`${base}/snapshots/delete?snapshot_id=${id}`} icon="trash-2" label="Delete" />
+        </MoreMenu>
+      </div>
+    </li>
   );
 };
