@@ -4,6 +4,7 @@ import { Permission, type Principal } from "../../../model/accounts/mod.ts";
 import type { Template } from "../../../model/resources/mod.ts";
 import { canManageFor, type DeletedSpace, isUpdating, type Space, statusOf } from "../../../model/spaces/mod.ts";
 import { PAGE_ROWS_MAX } from "../listing.ts";
+import { GettingStarted } from "../parts/getting_started.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { notableOperations } from "../parts/operation_notice.tsx";
@@ -49,6 +50,7 @@ export async function spacesPage(c: Context<SignedIn>, site: Site): Promise<Resp
           </a>
         )}
       </PageTitle>
+      <GettingStarted site={site} principal={principal} />
       {spaces.length === 0 ? owners : <Toolbar {...{ site, filter, selection }}>{owners}{bulkMenu}</Toolbar>}
       {list}
     </>

@@ -79,13 +79,14 @@ const SshCommands: FC<SpaceProps> = ({ site, view: { handle } }) => {
     <>
       <CommandLine command={`ssh knot.${handle}`} />
       <small>
-        To set up SSH and desktop editors on a computer, run <code>knot ssh-config update</code>.
+        To set up SSH and desktop editors on a computer, <a href="/cli">install the CLI</a> and run{" "}
+        <code>knot ssh-config update</code>.
       </small>
       {host !== undefined && (
         <>
           <CommandLine command={`ssh ${handle}@${host}${port === "22" ? "" : ` -p ${port}`}`} />
           <small>
-            Works without the knot CLI, with a public key in <a href="/account">your account</a>.
+            Works without the knot CLI, with a public key in <a href="/account/ssh-keys">your account</a>.
           </small>
         </>
       )}
