@@ -123,7 +123,7 @@ Deno.test("a setup can be cancelled with a plain form, after which its space is 
   assert.equal((await root.post(action, {})).status, 303);
   await until("the setup ends", 30_000, async () => (await html()).includes('"state warn">Setup cancelled'));
   assert.match(await html(root, "/spaces?status=problem"), /Setup cancelled<\/span>.*start script was cancelled/);
-  assert.match(await html(root, "/"), /Needs attention.*Setup cancelled: 1 space.*status=setup_cancelled/);
+  assert.match(await html(root, "/"), /Needs attention.*Setup cancelled: space “shop”.*View space/);
 });
 
 Deno.test("a row links the editor and web ports while its space runs, and the space's page offers a fork", async () => {

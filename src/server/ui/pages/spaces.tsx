@@ -116,11 +116,6 @@ async function spaceList({ site, principal, selection: { spaces, matching, rejec
       <Deleted
         spaces={site.spaces.service.deletedSpaces(principal, filter.everybody ? undefined : principal.userId)}
       />
-      {spaces.length === 0 && !principal.can(Permission.ManageSpaces) ? null : (
-        <p class="small">
-          <a href="/volumes">Unused volumes</a>
-        </p>
-      )}
     </div>
   );
 }
