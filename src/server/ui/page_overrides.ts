@@ -1,3 +1,4 @@
+import type { Context } from "hono";
 import type { Child } from "hono/jsx";
 import type { Principal } from "../../model/accounts/mod.ts";
 import type { Dependents } from "../../model/history/mod.ts";
@@ -5,7 +6,7 @@ import type { Choice, ResourceMetadata } from "../../model/resources/mod.ts";
 import type { FormBody, Input } from "./form_body.ts";
 import type { Column } from "./listing.ts";
 import type { Errors } from "./parts/fields.tsx";
-import type { Site } from "./site.ts";
+import type { SignedIn, Site } from "./site.ts";
 
 /** A form's values, errors and edited record. */
 export interface FormView<Item> {
@@ -49,6 +50,8 @@ export interface PageOverrides<Item extends ResourceMetadata> {
   fieldOf?(name: string): string;
   /** Initial values for a new record, overriding the defaults. */
   readonly suggested?: Input;
+  /** Responds to a successful creation, or returns undefined for the usual redirect to the list. */
+  created?(c: Context<SignedIn>, id: string, sent: Input): Promise<Response> | undefined;
   /** Converts a record to form values. */
   inputOf?(item: Item): Input;
   /** Reads fields that need custom parsing. */

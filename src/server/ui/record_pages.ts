@@ -96,6 +96,8 @@ export function recordPages<Item extends ResourceMetadata>(
     const options = { key: form.text("request"), write: SHOWN_COPIES };
     const outcome = await collection.create(c.var.principal, sent, options);
     if (outcome.kind !== "created") return createPage(c, pages, { values: sent, formErrors: formErrorsFor(outcome) });
+    const response = own.created?.(c, outcome.id, sent);
+    if (response !== undefined) return await response;
     setFlash(c, `Created ${one} “${collection.nameOf(outcome.id) ?? ""}”.`, {
       detail: await remarks(c, outcome, sent),
     });

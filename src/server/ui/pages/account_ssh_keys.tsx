@@ -105,6 +105,7 @@ const SshKeysCard: FC<{ keys: readonly SshKey[] }> = ({ keys }) => (
             },
             {
               label: "Fingerprint",
+              breakable: true,
               cell: ({ fingerprint }) => <code title={fingerprint}>{fingerprint.slice(0, 19)}…</code>,
             },
             { label: "Status", cell: ({ problem }) => <KeyStatus problem={problem} /> },

@@ -14,6 +14,7 @@ import { Tags } from "../parts/table.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import { endSession, SessionsCard } from "./account_sessions.tsx";
 import { deleteToken, TokenTable } from "./account_tokens.tsx";
+import { newLinkPage } from "./password_link.tsx";
 import { readUser, UserForm, userInput } from "./user_form.tsx";
 
 /** Overrides for `/users`. */
@@ -30,6 +31,7 @@ export function userPages(site: Site): PageOverrides<User> {
       const role = site.resources.roles.idOf(DEVELOPER.name);
       return { roles: role === undefined ? [] : [role] };
     },
+    created: (c, id, sent) => sent.no_password && sent.active && !ssoOnly ? newLinkPage(c, site, id) : undefined,
     inputOf: userInput,
     read: readUser,
     form: (view) => <UserForm usesSso={site.sso !== undefined} ssoOnly={ssoOnly} view={view} />,
