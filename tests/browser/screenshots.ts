@@ -8,6 +8,7 @@ import { ADMIN, type ApiClient, Cluster, until } from "../support/mod.ts";
 import { openBrowser } from "../support/browser/browser.ts";
 import { newSender, signInAs } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
+import { visitFirstHour } from "../support/browser/first_hour.ts";
 import { loseEdit } from "../support/in_process/concurrent_edit.ts";
 import { addPrebuilds } from "../support/in_process/prebuilds_fixture.ts";
 import { addSnapshots } from "../support/in_process/snapshots_fixture.ts";
@@ -282,6 +283,9 @@ if (import.meta.main) {
       variantPage.page,
       async (name) => void (isSelected(name) && await take(variantPage, name)),
     );
+  }
+  for (const variantPage of variantPages) {
+    await visitFirstHour(variantPage.page, async (name) => void (isSelected(name) && await take(variantPage, name)));
   }
   await capture(variantPages, url, { "sign-in": "/login" });
   for (const { page } of variantPages) await signIn(page, url);

@@ -73,7 +73,7 @@ Deno.test("the web UI works in a real browser (2 servers)", async (test) => {
       await elsewhere.getByLabel("Email", { exact: true }).fill("ann@example.com");
       await elsewhere.getByLabel("Password").fill("correct horse");
       await elsewhere.keyboard.press("Enter");
-      await elsewhere.getByText("Hello ann").waitFor();
+      await elsewhere.getByRole("heading", { name: "Spaces", exact: true }).waitFor();
       assert.equal(await elsewhere.getByRole("link", { name: "Cluster Info" }).count(), 0);
       await elsewhere.close();
     });

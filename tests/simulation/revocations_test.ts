@@ -304,7 +304,8 @@ function declaredFields(): string[] {
     ["space", Object.assign({}, spaceOf({ inConflict: () => false }, empty), ...spaceSchemas)],
     ["snapshot_repository", repositoryOf(empty)],
   ];
-  const neverStored = `user.password user.current_password api_token.expires_after snapshot_repository.id space.space_id
+  const neverStored = `user.password user.current_password user.no_password
+    api_token.expires_after snapshot_repository.id space.space_id
     space.clone_url space.created_at_ms space.in_conflict space.version`;
   return declared.flatMap(([kind, fields]) => Object.keys(fields).map((field) => `${kind}.${field}`))
     .filter((name) => !namesField(neverStored, name));
