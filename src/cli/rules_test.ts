@@ -12,13 +12,13 @@ const pathsWithout = (flag: string) =>
   commands.filter(({ command }) => !command.options.some(({ long }) => long === flag)).map(({ path }) => path);
 
 Deno.test("every command has --json, unless its output is a stream, a file or a dialog", () => {
-  const exempt =
-    /^(server|init|cluster join|cluster (revoke|lost-edits)|scaffold|help|completion|mcp|forward \w+|spaces (exec|shell|cp))$/;
+  const exempt = /^(server|init|cluster join|scaffold|help|completion|mcp|forward \w+|spaces (exec|shell|cp))$/;
   assert.deepEqual(pathsWithout("--json").filter((path) => !exempt.test(path)), []);
 });
 
 Deno.test("every command that deletes, replaces or revokes has -y and --yes", () => {
-  const destructive = / (delete|update|rebuild|restore|revert|unshare|transfer|forget|leave|rotate-key|reset-totp)$/;
+  const destructive =
+    / (delete|update|rebuild|restore|revert|unshare|transfer|forget|leave|revoke|rotate-key|reset-totp)$/;
   // `admin restore` only fills an empty directory.
   assert.deepEqual(pathsWithout("--yes").filter((path) => destructive.test(path)), ["admin restore"]);
   assert.deepEqual(
@@ -48,7 +48,7 @@ Deno.test("in the help, backup means the database and restore never means undele
 Deno.test("a help with headings has every command under one of them", async () => {
   for (const path of [[], ["spaces"], ["cluster"], ["admin"]]) {
     const { stdout } = await runIn({}, ...path, "--help");
-    assert.doesNotMatch(stdout, /^Commands:\n {2}(?!help |lost-edits )/m);
+    assert.doesNotMatch(stdout, /^Commands:\n {2}(?!help )/m);
   }
 });
 
@@ -99,6 +99,17 @@ Deno.test("a destructive command asks on a terminal, also with --json, but neith
     "stopped",
     "old",
   ]);
+});
+
+Deno.test("stop and restart ask only if a scheduler discards the space's files", async () => {
+  const env = { KNOT_SERVER: "http://127.0.0.1:3000", KNOT_TOKEN: "t" };
+  for (const action of ["stop", "restart"]) {
+    for (const [platform, exitCode] of [["docker", 0], ["nomad", 1], ["kubernetes", 1]] as const) {
+      const fetch = () => Promise.resolve(Response.json({ platform, state: "running" }));
+      const { code } = await runIn({ io: { env, fetch, stdinIsTerminal: true } }, "spaces", action, "web", "--no-wait");
+      assert.equal(code, exitCode, `${action} on ${platform}`);
+    }
+  }
 });
 
 Deno.test("a former flag has the effect of the one that replaced it", async () => {

@@ -45,7 +45,7 @@ export async function confirmRemoval(
 export function spacesTable({ spaces }: ServerReport): string {
   const rows = spaces.map(({ name, username, state, last_snapshot_at: savedAt, is_on_scheduler, is_recovered }) => [
     name,
-    username,
+    username || "deleted user",
     state,
     savedAt ? timeCell(savedAt) : "no snapshot",
     is_recovered ? "already recovered" : is_on_scheduler ? "on a scheduler" : "",

@@ -26,12 +26,12 @@ export function clusterCommand(io: Io, connector: AdminConnector): Command {
     io.stdout(`${await task(connection.admin)}\n`);
   };
   return new Command("cluster")
-    .description("inspect and manage cluster membership through the local server")
+    .description("inspect and manage the servers of the cluster")
     .addHelpText("after", "\nExample:\n  knot cluster members")
     .addCommand(addConfigOptions(clusterMembersCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterInviteCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterInvitationsCommand(atServer), ["server.data_dir"]))
-    .addCommand(addConfigOptions(clusterRevokeCommand(atServer), ["server.data_dir"]))
+    .addCommand(addConfigOptions(clusterRevokeCommand(io, atServer), ["server.data_dir"]))
     .addCommand(clusterJoinCommand(io, connector))
     .addCommand(addConfigOptions(clusterKeyCommand(atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterRotateKeyCommand(io, atServer), ["server.data_dir"]))
@@ -40,5 +40,5 @@ export function clusterCommand(io: Io, connector: AdminConnector): Command {
     .addCommand(addConfigOptions(clusterDrainCommand(io, connector), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterForgetCommand(io, atServer), ["server.data_dir"]))
     .addCommand(addConfigOptions(clusterLeaveCommand(io, atServer), ["server.data_dir"]))
-    .addCommand(addConfigOptions(clusterLostEditsCommand(io), ["server.data_dir"]));
+    .addCommand(addConfigOptions(clusterLostEditsCommand(io), ["server.data_dir"]), { hidden: true });
 }

@@ -5,6 +5,8 @@ import type { WithServer } from "../admin/connection.ts";
 import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { tableOf, timeCell } from "../io/table.ts";
+import { formatResult, type JsonOption, jsonOption } from "../io/print_json.ts";
+import { confirmOnTerminal, type YesOption, yesOption } from "../io/confirm.ts";
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 /** A token is worth all of the cluster's secrets, so none stays valid indefinitely. */
@@ -61,22 +63,24 @@ export function clusterInvitationsCommand(atServer: WithServer): Command {
 }
 
 /** `knot cluster revoke`: makes an invitation's token useless. */
-export function clusterRevokeCommand(atServer: WithServer): Command {
+export function clusterRevokeCommand(io: Io, atServer: WithServer): Command {
   const command = new Command("revoke")
     .description("revoke an invitation that this server has issued")
-    .argument("<ID>", "ID of the invitation, from knot cluster invitations")
-    .option("--json", "print JSON")
+    .argument("<ID>", "ID of the invitation, from knot cluster invitations").addOption(yesOption()).addOption(
+      jsonOption(),
+    )
     .addHelpText("after", "\nExample:\n  knot cluster revoke 3f9c1a7be204");
-  return command.action((id: string, { json }: { json?: true }) =>
+  return command.action((id: string, options: JsonOption & YesOption) =>
     atServer(command, async (admin) => {
+      await confirmOnTerminal(io, options, `No server can join with its token afterwards. Revoke invitation ${id}?`);
       const outcome = await admin.revokeInvitation(id);
       if (outcome.kind === "failed") throw new CommandFailure(`Cannot revoke invitation "${id}": ${outcome.reason}`);
       if (outcome.invitation.state !== "used") {
-        return json ? JSON.stringify(invitationJson(outcome.invitation), null, 2) : `Revoked invitation ${id}`;
+        return formatResult(options, { text: `Revoked invitation ${id}`, json: invitationJson(outcome.invitation) });
       }
       throw new CommandFailure(
         `Invitation ${id} cannot be redeemed again, but a server has already used it and has the cluster's keys. ` +
-          'To remove that server, run "knot cluster forget NODE --stolen", or "knot cluster rotate-key" if it is not ' +
+          'To remove that server, run "knot cluster forget SERVER --stolen", or "knot cluster rotate-key" if it is not ' +
           "a member yet",
       );
     })

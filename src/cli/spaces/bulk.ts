@@ -8,7 +8,7 @@ import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { tableOf } from "../io/table.ts";
 import { addFilterOptions, filterOf, type FilterOptions } from "./filters.ts";
-import { confirmForSpace, type ListedSpace, qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
+import { confirmAction, type ListedSpace, qualifiedNameOf, WAIT_MS_MAX } from "./space.ts";
 import { poll } from "./progress.ts";
 
 /** Small enough for a response within the request timeout, even on a slow disk. */
@@ -67,13 +67,6 @@ export function isBulk(names: readonly string[], { wait: _wait, yes: _yes, ...op
   return names.length !== 1 || Object.keys(options).length > 0;
 }
 
-/** Confirms the update of one named space on a terminal. Stopping one space needs no confirmation. */
-export async function confirmSingle(io: Io, action: BulkAction, name: string, options: BulkOptions): Promise<void> {
-  if (action === "stop") return;
-  const question = `Files outside volumes are discarded. Update space "${name}"?`;
-  await confirmForSpace(io, options, { name, errorPrefix: `Cannot update space "${name}"`, question });
-}
-
 /** Acts on the named or matching spaces after confirmation. Fails, after printing all results, if any space fails. */
 export async function runBulk(
   io: Io,
@@ -86,7 +79,7 @@ export async function runBulk(
   let results = await send(remote, { action, force, ...selection, dry_run: true });
   const planned = results.filter(({ result }) => result === "planned");
   if (!options.dryRun && planned.length > 0) {
-    if (names.length === 1) await confirmSingle(io, action, names[0], options);
+    if (names.length === 1) await confirmAction(io, action, names[0], options);
     else if (!options.yes) await askToProceed(io, action, planned);
     // By ID, so that only the confirmed spaces are affected.
     for (let start = 0; start < planned.length; start += REQUEST_SPACES_MAX) {
@@ -125,7 +118,7 @@ async function send(remote: Remote, json: { readonly action: BulkAction } & Fiel
 
 async function askToProceed(io: Io, action: BulkAction, planned: readonly Result[]): Promise<void> {
   const { verb, warning } = ACTIONS[action];
-  const rows = planned.map(({ name, username, state }) => [name, username, state]);
+  const rows = planned.map(({ name, username, state }) => [name, username || "deleted user", state]);
   io.stderr(`${tableOf([["NAME", "OWNER", "STATE"], ...rows])}${warning}\n`);
   if (!io.stdinIsTerminal) {
     throw new CommandFailure(
@@ -191,7 +184,7 @@ function outcomeOf(
 /** Omits the skipped spaces, which would bury the others. The summary counts them. */
 function resultTable(results: readonly Result[]): string {
   const rows = results.filter(({ result }) => result !== "skipped")
-    .map(({ name, username, state, result, reason }) => [name, username, state, result, reason]);
+    .map(({ name, username, state, result, reason }) => [name, username || "deleted user", state, result, reason]);
   return rows.length === 0 ? "" : tableOf([["NAME", "OWNER", "STATE", "RESULT", "REASON"], ...rows]);
 }
 

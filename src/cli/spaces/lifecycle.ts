@@ -5,8 +5,8 @@ import { CommandFailure } from "../failure.ts";
 import type { Io } from "../io/io.ts";
 import { hasCode, type Remote, remoteOf } from "../client/remote.ts";
 import { confirm, type YesOption } from "../io/confirm.ts";
-import { addBulkOptions, type BulkOptions, confirmSingle, isBulk, runBulk } from "./bulk.ts";
-import { addressOf, printSpaceResult, settled } from "./space.ts";
+import { addBulkOptions, type BulkOptions, isBulk, runBulk } from "./bulk.ts";
+import { addressOf, confirmAction, printSpaceResult, settled } from "./space.ts";
 import { warnOfVolumeLoss } from "./volume_loss.ts";
 import { type JsonOption, jsonOption } from "../io/print_json.ts";
 
@@ -16,10 +16,11 @@ export function actionCommand(io: Io, action: "start" | "restart", description: 
     .description(description)
     .argument("<NAME>", "name or ID")
     .option("--no-wait", "return without waiting for completion")
-    .option("-y, --yes", "apply an update that the template requires without asking")
+    .option("-y, --yes", "skip the confirmation on a terminal, and apply an update that the template requires")
     .addOption(jsonOption())
     .action(async (name: string, options: JsonOption & YesOption & { wait: boolean }) => {
       const remote = remoteOf(io), { wait } = options;
+      await confirmAction(io, action, name, options);
       try {
         await act(remote, io, { name, shown: name, action, wait });
       } catch (error) {
@@ -46,7 +47,7 @@ export function bulkCommand(io: Io, action: "stop" | "update", description: stri
   return addBulkOptions(command, action).action(async (names: string[], options: BulkOptions) => {
     if (isBulk(names, options)) return await runBulk(io, action, names, options);
     const [name] = names, { wait } = options;
-    await confirmSingle(io, action, name, options);
+    await confirmAction(io, action, name, options);
     await act(remoteOf(io), io, { name, shown: name, action, wait });
     io.stdout(wait ? `Space "${name}" ${action === "stop" ? "has stopped" : "is running"}\n` : "");
   });

@@ -44,6 +44,19 @@ export async function confirmForSpace(
   await confirmOnTerminal(io, options, question);
 }
 
+/** Asks on a terminal before an action discards one space's files: any update, and a stop or restart on a scheduler. */
+export async function confirmAction(io: Io, action: string, name: string, options: YesOption): Promise<void> {
+  if (action === "start" || !willAsk(io, options)) return;
+  const call = { id: name, errorPrefix: `Cannot ${action} space "${name}"` };
+  const { platform, state } = await remoteOf(io).request("GET /api/spaces/:id", call);
+  if (action !== "update" && !(state === "running" && ["nomad", "kubernetes"].includes(platform))) return;
+  await confirmOnTerminal(
+    io,
+    options,
+    `The ${action} of space "${name}" discards its files outside volumes. Continue?`,
+  );
+}
+
 /** Prints the message of a command that changed a space or, with `--json`, the space as `knot spaces show` does. */
 export async function printSpaceResult(
   io: Io,
