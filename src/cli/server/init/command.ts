@@ -31,8 +31,9 @@ export function initCommand(io: Io, admin: AdminConnector): Command {
     const plan = await planInit(command, io);
     const { keys, notes } = await generateKeys(plan, admin);
     const { restarted } = await applyInit(plan, io, { settings: keys });
+    for (const note of notes) io.stdout(`${note}\n`);
     if (restarted) await waitForStart(plan.config, { io, admin });
-    io.stdout(`\n${[...notes, ...nextSteps(plan, { io, restarted })].join("\n")}\n`);
+    io.stdout(`\n${nextSteps(plan, { io, restarted }).join("\n")}\n`);
   });
 }
 
@@ -93,7 +94,10 @@ async function waitForStart({ server }: KnotConfig, { io, admin }: { io: Io; adm
     if (connection !== undefined) return io.stdout("The service is running.\n");
     await io.pause(POLL_INTERVAL_MS);
   }
-  throw new CommandFailure('The configuration was written, but the service did not start: see "journalctl -u knot"');
+  throw new CommandFailure([
+    'The configuration was written, but the service has not started: see "journalctl -u knot"',
+    ...server.acme.enabled ? ["A first start waits for the ACME certificate, which needs DNS and port 80"] : [],
+  ]);
 }
 
 function nextSteps({ config, file, service }: InitPlan, { io, restarted }: { io: Io; restarted: boolean }): string[] {

@@ -23,13 +23,7 @@ import type { Io } from "../../io/io.ts";
 import { addConfigOptions, flagsOf } from "../../settings.ts";
 import { generateKey } from "../genkey.ts";
 import { askForSettings, choose, hasCertificateSource, websocketAddress } from "./questions.ts";
-import {
-  type Engine,
-  findSystemService,
-  isHiddenFromService,
-  SERVICE_DIRECTORIES,
-  type SystemService,
-} from "./system_service.ts";
+import { type Engine, findSystemService, SERVICE_DIRECTORIES, type SystemService } from "./system_service.ts";
 
 /**
  * What `knot init` or `knot cluster join` is going to do. Making a plan changes nothing on the machine.
@@ -134,7 +128,7 @@ export async function planInit(
   const chosen = { ...defaults, ...derive({ existing, given, joining }), ...absolutePaths(given, io) };
   const settings: Partial<Record<Key, SettingValue>> = Object.fromEntries(
     // An empty value turns a feature off. Where that is the default, leave the key for a later run to set.
-    Object.entries(chosen).filter(([key, value]) => value !== "" || /(\.host|_mirror)$/.test(key)),
+    Object.entries(chosen).filter(([key, value]) => value !== "" || key in existing || /(\.host|_mirror)$/.test(key)),
   );
   const copies = service === undefined ? new Map() : await adaptToService(settings, { service, file });
   const draft = { file, cwd, existing, settings, copies };
@@ -203,9 +197,7 @@ async function locate(command: Command, io: Io, findService: typeof findSystemSe
   const named = (flagsOf(command).config as string | undefined) ?? (io.env.KNOT_CONFIG || undefined);
   const found = named ?? readConfigFile({ ...io, named }).file;
   const path = found === undefined ? undefined : resolve(io.cwd, found);
-  // Tests substitute a service that reads a file of theirs.
-  const isForService = path === undefined || path === SYSTEM_FILE || findService !== findSystemService;
-  const service = isForService ? await findService() : undefined;
+  const service = await findService(path ?? SYSTEM_FILE);
   const file = path ?? (service === undefined ? join(io.cwd, "knot.toml") : SYSTEM_FILE);
   if (file === SYSTEM_FILE && service !== undefined && Deno.uid() !== 0) {
     throw new CommandFailure(`Only root can change ${file}: use sudo, or name another file with --config`, "usage");
@@ -299,8 +291,8 @@ async function adaptToService(
   settings: Partial<Record<Key, SettingValue>>,
   { service, file }: { service: SystemService; file: string },
 ): Promise<Map<string, string>> {
-  for (const key of file === SYSTEM_FILE ? DIRECTORY_KEYS : []) {
-    if (!isHiddenFromService(String(settings[key]))) continue;
+  for (const key of DIRECTORY_KEYS) {
+    if (settings[key] === undefined || service.canSee(String(settings[key]))) continue;
     const problem = `--${definitionOf(key).flag}: the service cannot see "${settings[key]}"`;
     throw new CommandFailure(`${problem}: choose a directory outside /home, /root and /tmp`, "usage");
   }

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
+import { SYSTEM_FILE } from "../../../config/mod.ts";
 import { CommandFailure, readable } from "../../failure.ts";
 
 /** A container engine that the service can be given access to. */
@@ -9,6 +10,8 @@ export type Engine = "docker" | "podman";
 export interface SystemService {
   readonly uid: number;
   readonly gid: number;
+  /** Checks whether a path is visible inside the sandbox. */
+  canSee(path: string): boolean;
   /** Checks whether the service can read a file, given its user and its sandbox. */
   canRead(path: string): Promise<boolean>;
   /** Opens the sandbox for writing to a directory. */
@@ -26,13 +29,13 @@ export const SERVICE_DIRECTORIES = { data: "/var/lib/knot", backups: "/var/backu
 const UNIT_FILES = ["/etc", "/usr/lib", "/lib"].map((root) => `${root}/systemd/system/knot.service`);
 
 /** Checks whether a path is hidden from the service by `ProtectHome=` or `PrivateTmp=`. */
-export function isHiddenFromService(path: string): boolean {
+function isHiddenFromService(path: string): boolean {
   return /^\/(home|root|run\/user|tmp|var\/tmp)(\/|$)/.test(path);
 }
 
-/** Returns the service, or undefined if its unit or its user is not installed. */
-export async function findSystemService(): Promise<SystemService | undefined> {
-  if (!UNIT_FILES.some((file) => existsSync(file))) return undefined;
+/** Returns the service that reads a configuration file, or undefined if none does. */
+export async function findSystemService(configFile: string): Promise<SystemService | undefined> {
+  if (configFile !== SYSTEM_FILE || !UNIT_FILES.some((file) => existsSync(file))) return undefined;
   const account = await execute("getent", "passwd", "knot");
   if (!account.success) return undefined;
   const [uid, gid] = account.output.split(":").slice(2, 4).map(Number);
@@ -46,6 +49,7 @@ export async function findSystemService(): Promise<SystemService | undefined> {
   return {
     uid,
     gid,
+    canSee: (path) => !isHiddenFromService(path),
     canRead: async (path) =>
       !isHiddenFromService(path) && !isHiddenFromService(await Deno.realPath(path)) &&
       (Deno.uid() !== 0 || (await execute("runuser", "-u", "knot", "--", "test", "-r", path)).success),
@@ -57,6 +61,10 @@ export async function findSystemService(): Promise<SystemService | undefined> {
       await writeDropIn(`/etc/systemd/system/knot.service.d/${name}.conf`, `[Service]\nReadWritePaths=${quoted}\n`);
     },
     async allowEngine(engine) {
+      const isInstalled = engine === "docker"
+        ? (await execute("getent", "group", "docker")).success
+        : existsSync("/usr/bin/podman");
+      if (!isInstalled) throw new CommandFailure(`Cannot give the service access to ${engine}: install it first`);
       if (engine === "docker") return await run("usermod", "-aG", "docker", "knot");
       const dropIn = await Deno.readTextFile("/usr/share/knot/podman/knot.conf");
       await writeDropIn("/etc/systemd/system/podman.socket.d/knot.conf", dropIn);
