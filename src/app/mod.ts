@@ -20,6 +20,7 @@ import { backUp, scheduleBackups } from "./backups.ts";
 import { followClusterKey, openCluster, openNode } from "./cluster.ts";
 import { openWeb, serveRoutes, startupRoutes } from "./http.ts";
 import { serveInvitations } from "./invitations.ts";
+import { createInspector } from "./inspection.ts";
 import { preparePlatform } from "./platform.ts";
 import { checkStore, watchSettings } from "./secrets.ts";
 import { openServices } from "./services.ts";
@@ -27,6 +28,7 @@ import { startSpaces } from "./spaces.ts";
 import { openCertificate, readCaCerts } from "./tls.ts";
 import { trackPasswordBackup } from "../runtime/snapshots/mod.ts";
 
+export { inspectOffline } from "./inspection.ts";
 export { backUpOffline, checkOffline, openOffline } from "./offline.ts";
 
 /** A server that runs in this process. */
@@ -118,6 +120,14 @@ export async function startServer(
         accounts,
         resources,
         check: () => checkStore(config, store),
+        inspect: createInspector(config, {
+          node,
+          drivers: spaces.drivers,
+          snapshotBackend: spaces.snapshotBackend,
+          backups,
+          probePath: web.probePath,
+          url,
+        }),
         backup: () => trackPasswordBackup(node, () => backUp(config, store)),
         stop: () => exit.resolve(0),
         maintenance: spaces.maintenance,

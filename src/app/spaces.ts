@@ -9,14 +9,14 @@ import { createSpaces, type HostedSpaces } from "./hosting.ts";
 import { schedulerScope } from "../cluster/node/mod.ts";
 import type { CoreServices } from "./services.ts";
 import { readCaCerts } from "./tls.ts";
-import { openRestic } from "../runtime/snapshots/mod.ts";
+import { openRestic, type SnapshotBackend } from "../runtime/snapshots/mod.ts";
 
 /** Starts drivers, reconciler and connections to spaces. They stop with `stack`. */
 export function startSpaces(
   config: KnotConfig,
   { node, links, accounts, resources, url }: CoreServices,
   stack: AsyncDisposableStack,
-): HostedSpaces {
+): HostedSpaces & { readonly snapshotBackend: SnapshotBackend } {
   const { server } = config;
   const { dataDir, zone } = server;
   const agents = new Agents({
@@ -31,6 +31,12 @@ export function startSpaces(
   const scope = () => {
     const { clusterId } = node.status();
     return clusterId && schedulerScope(clusterId);
+  };
+  const snapshotBackend: SnapshotBackend = {
+    ...stack.use(openRestic(server.snapshots, { dataDir, caCerts: readCaCerts(config), clock })),
+    config: server.snapshots,
+    announceStorage: (snapshotStorage, snapshotStorageError) =>
+      node.announceServices({ snapshotStorage, snapshotStorageError }),
   };
   const spaces = createSpaces({
     node,
@@ -52,12 +58,7 @@ export function startSpaces(
       nomad: server.nomad,
       configured: server.templateValues,
     },
-    snapshotBackend: {
-      ...stack.use(openRestic(server.snapshots, { dataDir, caCerts: readCaCerts(config), clock })),
-      config: server.snapshots,
-      announceStorage: (snapshotStorage, snapshotStorageError) =>
-        node.announceServices({ snapshotStorage, snapshotStorageError }),
-    },
+    snapshotBackend,
     links,
     remote: connectOverLinks(links),
     agents,
@@ -89,7 +90,7 @@ export function startSpaces(
     node.announceServices({ sshAddress: `${new URL(url).hostname}:${sshPort}` });
   }
   serveSpaceConnections({ links, connector: spaces.connector, clock });
-  return spaces;
+  return { ...spaces, snapshotBackend };
 }
 
 /** Returns the configured engines in order of preference. They need not be running. */

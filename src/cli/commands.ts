@@ -26,6 +26,7 @@ const LOADERS: Readonly<Record<string, CommandLoader>> = {
   server: async ({ io, startServer, serverState }) =>
     (await import("./server/server.ts")).serverCommand(io, startServer, serverState),
   init: async ({ io, admin }) => (await import("./server/init/command.ts")).initCommand(io, admin),
+  doctor: async ({ io, admin }) => (await import("./server/doctor/command.ts")).doctorCommand(io, admin),
   scaffold: async ({ io }) => (await import("./server/scaffold.ts")).scaffoldCommand(io),
   genkey: async ({ io }) => (await import("./server/genkey.ts")).genkeyCommand(io),
   validate: async ({ io }) => (await import("./server/validate.ts")).validateCommand(io),

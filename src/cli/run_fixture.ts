@@ -83,6 +83,7 @@ export async function runIn(world: World, ...args: string[]): Promise<Ran> {
       hasData: () => Promise.resolve(true),
       openOffline: () => Promise.reject(new Error("no store")),
       checkOffline: () => Promise.reject(new Error("no store")),
+      inspectOffline: () => Promise.reject(new Error("no machine")),
       ...world.admin,
     },
   };

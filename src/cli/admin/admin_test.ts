@@ -13,6 +13,7 @@ function connector(admin: Partial<Admin>, { running = true } = {}) {
     [Symbol.asyncDispose]: () => (log.push("given back"), Promise.resolve()),
   };
   const admins: AdminConnector = {
+    inspectOffline: () => Promise.reject(new Error("not used")),
     connect: (dataDir) => (log.push(`connect ${dataDir}`), Promise.resolve(running ? connection : undefined)),
     hasData: (dataDir) => Promise.resolve(dataDir !== "/empty"),
     openOffline: (config) => (log.push(`open ${config.server.dataDir}`), Promise.resolve(connection)),

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import type { Admin, StoreCheck } from "../../ops/admin/mod.ts";
+import type { Admin, Inspection, StoreCheck } from "../../ops/admin/mod.ts";
 import type { KnotConfig } from "../../config/mod.ts";
 import { CommandFailure } from "../failure.ts";
 import type { CommandResult } from "../io/print_json.ts";
@@ -25,6 +25,8 @@ export interface AdminConnector {
   readonly openOffline: (config: KnotConfig) => Promise<AdminConnection>;
   /** Checks a stopped server's database, read-only. `check` is absent if file-level `faults` prevent reading rows. */
   readonly checkOffline: (config: KnotConfig) => Promise<OfflineCheck>;
+  /** Tests a stopped server's engines and directories, read-only. */
+  readonly inspectOffline: (config: KnotConfig) => Promise<Inspection>;
 }
 
 /** The body of an admin command. Returns the message to print. */

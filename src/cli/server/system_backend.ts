@@ -19,6 +19,7 @@ export function systemBackend(): Backend {
         const app = await import("../../app/mod.ts");
         return await app.openOffline(config);
       },
+      inspectOffline: async (config) => (await import("../../app/mod.ts")).inspectOffline(config),
       async checkOffline(config) {
         const app = await import("../../app/mod.ts");
         return await app.checkOffline(config);

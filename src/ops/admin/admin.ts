@@ -2,6 +2,7 @@ import { z } from "zod";
 import { Invitation } from "../../cluster/links/mod.ts";
 import type { Node, NodeStatus } from "../../cluster/node/mod.ts";
 import { DrainInput, DrainReport, ServerReport } from "../../runtime/maintenance/mod.ts";
+import { Inspection } from "./inspection.ts";
 import { SecretCount } from "./secret_counts.ts";
 
 /** Each live member's view of its peers, by member ID. */
@@ -62,6 +63,11 @@ export const CALLS = {
     outcome: z.custom<NodeStatus & { readonly cordoned?: readonly string[] }>((response) =>
       z.looseObject({ nodeId: text, clustered: yesNo, members: z.array(z.looseObject({})) }).safeParse(response).success
     ),
+  },
+  /** Tests the runtimes, disks, backups and snapshot storage of a running server. */
+  inspect: {
+    input: nothing,
+    outcome: z.discriminatedUnion("kind", [resultSchema("ok", { value: Inspection }), failed]),
   },
   /** Collects peer views, omitting members that do not respond within a second. */
   peerViews: {

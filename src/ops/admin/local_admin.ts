@@ -24,6 +24,7 @@ import type { Resources } from "../../model/resources/mod.ts";
 import { cordonedServers, rememberHostname } from "../../model/spaces/mod.ts";
 import type { Admin, Outcome, StoreCheck } from "./admin.ts";
 import { invitationAdmin } from "./invitations.ts";
+import type { Inspection } from "./inspection.ts";
 import { membersOnOldKey } from "./key_rollout.ts";
 import { maintenanceAdmin } from "./maintenance.ts";
 import type { MaintenanceService } from "../../runtime/maintenance/mod.ts";
@@ -38,6 +39,8 @@ export interface LocalAdminDeps {
   readonly resources: Pick<Resources, "users" | "roles">;
   /** Verifies the whole database. Throws if it cannot be read. */
   readonly check: () => Promise<StoreCheck>;
+  /** Absent when offline. */
+  readonly inspect?: () => Promise<Inspection>;
   /** Absent when offline or when cluster mode is disabled. */
   readonly cluster?: ClusterControls;
   /** Absent when offline or when cluster mode is disabled. */
@@ -68,7 +71,7 @@ const OPERATOR_CALLER = { ip: "", userAgent: "knot admin" };
 
 /** Implements {@link Admin} for the server in this process. */
 export function localAdmin(
-  { node, accounts, resources, check, cluster, invitations, maintenance }: LocalAdminDeps,
+  { node, accounts, resources, check, inspect, cluster, invitations, maintenance }: LocalAdminDeps,
 ): Admin {
   const servers = maintenanceAdmin(maintenance);
   const { setup, resealer } = accounts;
@@ -128,6 +131,7 @@ export function localAdmin(
     },
     members: () => Promise.resolve({ ...node.status(), cordoned: cordonedServers(node) }),
     peerViews: () => node.peerViews(),
+    inspect: async () => inspect ? { kind: "ok", value: await inspect() } : failed("The server is not running"),
     async forgetMember(name) {
       if (cluster === undefined) return NO_CLUSTER;
       const [member] = findMember(node, name).found;

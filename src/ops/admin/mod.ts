@@ -15,6 +15,7 @@ export {
   settingsSummary,
   shareUdp,
 } from "../../cluster/node/mod.ts";
+export { digestSettings, Inspection } from "./inspection.ts";
 export { localAdmin } from "./local_admin.ts";
 export { adminRoutes } from "./routes.ts";
 export { countSecrets, readRecordRow, type SecretCount } from "./secret_counts.ts";

@@ -44,6 +44,7 @@ export class BackupSchedule implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #running: Promise<void>;
   #lastSuccessMs = 0;
+  #lastError: string | undefined;
   #wake = new AbortController();
 
   constructor(deps: BackupScheduleDeps) {
@@ -55,6 +56,11 @@ export class BackupSchedule implements AsyncDisposable {
   /** Time of the newest scheduled backup in milliseconds since the epoch, or 0 if there is none. */
   get lastSuccessMs(): number {
     return this.#lastSuccessMs;
+  }
+
+  /** Why the latest attempt failed, if it did. */
+  get lastError(): string | undefined {
+    return this.#lastError;
   }
 
   /** Takes an extra backup within seconds, if there are still urgent records then. */
@@ -75,7 +81,9 @@ export class BackupSchedule implements AsyncDisposable {
       const { signal: woken } = this.#wake = new AbortController();
       try {
         delayMs = isReady() ? await this.#backUpIfDue() : READY_POLL_MS;
+        this.#lastError = undefined;
       } catch (error) {
+        this.#lastError = error instanceof Error ? error.message : String(error);
         if (!signal.aborted) log.error("Scheduled backup failed", { directory: config.dir, reason: String(error) });
       }
       // Waking hourly catches changes of the wall clock.

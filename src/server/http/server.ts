@@ -36,6 +36,11 @@ export interface VirtualHosts {
 /** The HTTP server. Binds on creation, so a port conflict is reported early in startup. */
 export interface WebServer {
   readonly port: number;
+  /**
+   * A random path at which this listener describes the request that it received, under any host name. `knot doctor`
+   * learns the path over the admin socket, and requests it to prove that a URL leads to this very process.
+   */
+  readonly probePath: string;
   /** Routes requests to `app` from now on, except those that `virtualHosts` handles. */
   serve(app: Hono, virtualHosts?: VirtualHosts): void;
   /**
@@ -74,10 +79,15 @@ export function serveWeb(
   const readTls = () => tls && { cert: readText(tls.certFile), key: readText(tls.keyFile) };
   let pair = readTls();
   let app = first;
+  const probePath = `/.knot-probe/${crypto.randomUUID()}`;
   let virtualHosts: VirtualHosts | undefined;
   const handler: Deno.ServeHandler<Deno.NetAddr> = (request, { remoteAddr }) => {
     const entered = filter.enter(request, remoteAddr.hostname);
     if (typeof entered !== "string") return entered;
+    if (request.url.endsWith(probePath)) {
+      const forwarded = request.headers.get("X-Forwarded-For");
+      return Response.json({ host: new URL(request.url).host, client: entered, forwarded_for: forwarded });
+    }
     return virtualHosts?.handle(request, entered) ?? app.fetch(request, {
       remoteAddr: { ...remoteAddr, hostname: entered },
       hostCookies: virtualHosts?.needsHostCookies(request),
@@ -97,6 +107,7 @@ export function serveWeb(
   }
   return {
     port: listeners[0].port,
+    probePath,
     serve(ready, hosts) {
       virtualHosts = hosts;
       app = ready;
