@@ -72,8 +72,10 @@ export async function importToolsImage({ directory }: Forge, { host }: RealEngin
   const [node, npm] = (await runShell('readlink -f "$(command -v node)" "$(command -v npm)"')).split("\n");
   await postgresRoot(root);
   await programRoot(root, [
-    ...["git", "cp", "du", "sync", "env", "python3"].map((name) => `/usr/bin/${name}`),
-    "/usr/lib/git-core/git-remote-https",
+    ...["git", "dash", "cp", "du", "sync", "env", "python3"].map((name) => `/usr/bin/${name}`),
+    ...["remote-https", "submodule", "sh-setup", "sh-i18n", "sh-i18n--envsubst"].map((name) =>
+      `/usr/lib/git-core/git-${name}`
+    ),
     "/usr/lib/python3.*/lib-dynload/*.so",
     "/usr/lib/python3.*",
     "/usr/share/python-wheels",
@@ -82,6 +84,7 @@ export async function importToolsImage({ directory }: Forge, { host }: RealEngin
   ]);
   await runShell(
     `cd "$1"; export DOCKER_HOST=$2; ln -s "$4" usr/local/bin/node; ln -s "$5" usr/local/bin/npm
+    ln -sf /usr/bin/dash bin/sh # The shell of BusyBox prefers its own cp.
     mkdir -p opt/packages; cp -r "$3/npm" "$3/wheels" opt/packages; chmod -R a+rX opt
     tar -c . | docker import - ${TOOLS_IMAGE}; docker push ${TOOLS_IMAGE}`,
     root,
