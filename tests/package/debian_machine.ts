@@ -2,13 +2,18 @@ import { runProgram } from "../../tools/build/subprocess.ts";
 import { until } from "../../tools/local_cluster/deadline.ts";
 
 /** Installs a minimal Debian with systemd into `root`, from this machine's package sources. */
-export async function bootstrapDebian(root: string): Promise<void> {
+export async function bootstrapDebian(root: string, packages: readonly string[] = []): Promise<void> {
   const source = await runProgram("sh", [
     "-c",
     `. /etc/os-release && apt-get indextargets --format '$(RELEASE) $(REPO_URI)' "Release: $VERSION_CODENAME" | head -n 1`,
   ]);
   const [suite, mirror] = source.split(" ");
-  const options = ["--quiet", "--variant=essential", "--include=systemd,passwd", "--dpkgopt=force-unsafe-io"];
+  const options = [
+    "--quiet",
+    "--variant=essential",
+    `--include=${["systemd", "passwd", ...packages]}`,
+    "--dpkgopt=force-unsafe-io",
+  ];
   await runProgram("unshare", [
     "--mount",
     "mmdebstrap",
@@ -19,14 +24,23 @@ export async function bootstrapDebian(root: string): Promise<void> {
   ]);
 }
 
-/** Boots `root` with systemd-nspawn and no network. `shared` appears at /mnt. */
-export async function bootMachine(root: string, shared: string) {
+/**
+ * Boots `root` with systemd-nspawn. `shared` appears at /mnt.
+ *
+ * @param options without `networkNamespace` the machine has no network; `binds` are further `SOURCE:TARGET` mounts
+ */
+export async function bootMachine(
+  root: string,
+  shared: string,
+  { networkNamespace, binds = [] }: { networkNamespace?: string; binds?: readonly string[] } = {},
+) {
   const options = [
     "--boot",
     "--quiet",
     "--register=no",
     "--keep-unit",
-    "--private-network",
+    networkNamespace ? `--network-namespace-path=/run/netns/${networkNamespace}` : "--private-network",
+    ...binds.map((bind) => `--bind=${bind}`),
     "--console=passive",
     "--link-journal=no",
   ];

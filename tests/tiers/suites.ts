@@ -90,8 +90,8 @@ export const SUITES: readonly Suite[] = [
   {
     name: "package",
     tier: "system",
-    nightly: ["release"],
-    needs: [...DOCKER, "mmdebstrap", "systemd-nspawn", "promtool"],
+    nightly: ["release", "tutorial"],
+    needs: [...DOCKER, ...NAMESPACES, "mmdebstrap", "systemd-nspawn", "promtool", "restic"],
   },
   {
     name: "dev-servers",
