@@ -80,7 +80,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: "engines",
     tier: "system",
-    nightly: ["operations", "snapshot_disk", "snapshot_upgrade", "podman5_volumes"],
+    nightly: ["first_ssh", "operations", "snapshot_disk", "snapshot_upgrade", "podman5_volumes"],
     needs: [...ENGINES, ...NAMESPACES, "chromium", "code-server", "restic", "ssh", "rsync", "git", "vite"],
   },
   { name: "spaces", tier: "system", nightly: ["podman5_behavior"], needs: ENGINES },
