@@ -28,7 +28,7 @@ export { BomTextDecoder, decodeText, TextEncodingError } from "./text_decoder.ts
 export { memberProofMessage } from "./member_proof.ts";
 export { raiseOpenFileLimit } from "./open_file_limit.ts";
 export { isOwnMachine, portOf, safeOrigin } from "./origin.ts";
-export { assertMounted, mountPointOf } from "./mounts.ts";
+export { assertMounted, mountPointOf, type MountTables } from "./mounts.ts";
 export { Mutex } from "./mutex.ts";
 export { TokenBucket, type TokenBucketRate } from "./token_bucket.ts";
 export { pause, withTimeout } from "./pause.ts";

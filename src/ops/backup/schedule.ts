@@ -1,6 +1,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { assertMounted, type Clock, type Logger, mountPointOf, pause, writeDurableFile } from "../../base/mod.ts";
+import {
+  assertMounted,
+  type Clock,
+  type Logger,
+  mountPointOf,
+  type MountTables,
+  pause,
+  writeDurableFile,
+} from "../../base/mod.ts";
 import type { BackupConfig } from "../../config/mod.ts";
 import { saveBackup } from "./create.ts";
 
@@ -28,6 +36,8 @@ export interface BackupScheduleDeps {
   readonly onSaved: (urgentIds: readonly string[]) => Promise<void>;
   /** The file that remembers on which disk the directory is. */
   readonly diskFile: string;
+  /** Default: the system's. */
+  readonly mountTables?: MountTables;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -124,9 +134,9 @@ export class BackupSchedule implements AsyncDisposable {
 
   /** Creates the directory, and throws if its disk is not mounted. Any other disk will do, because a backup is complete. */
   async #prepareDirectory(): Promise<void> {
-    const { config: { dir }, diskFile } = this.#deps;
+    const { config: { dir }, diskFile, mountTables } = this.#deps;
     const [knownDir, knownPoint] = existsSync(diskFile) ? (await Deno.readTextFile(diskFile)).split("\n") : [];
-    if (knownDir !== dir) await assertMounted(dir);
+    if (knownDir !== dir) await assertMounted(dir, mountTables);
     const point = await mountPointOf(dir);
     if (knownDir === dir && point !== knownPoint && knownPoint.startsWith(join(point, "/"))) {
       throw new Error(`The disk at ${knownPoint} is not mounted. Mount it, or delete ${diskFile} to do without it`);

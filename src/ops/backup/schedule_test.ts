@@ -24,6 +24,7 @@ Deno.test("scheduled backups survive restarts and failures, and retention remove
       listUrgent: () => [],
       onSaved: () => Promise.resolve(),
       diskFile: `${data.path}/backup-disk`,
+      mountTables: { configured: `${data.path}/fstab`, mounted: `${data.path}/mounts` },
       clock,
       log: silentLogger,
     });
@@ -65,6 +66,7 @@ async function startDaily(directory: string, mountPoint?: string) {
     listUrgent: () => state.urgent,
     onSaved: () => Promise.resolve(void (state.urgent = [])),
     diskFile: `${directory}/backup-disk`,
+    mountTables: { configured: `${directory}/fstab`, mounted: `${directory}/mounts` },
     clock,
     log: { ...silentLogger, error: (_message, fields) => state.errors.push(fields!.reason) },
   });

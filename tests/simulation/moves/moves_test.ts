@@ -4,7 +4,7 @@ import { runMovesSeed } from "./run_seed.ts";
 import { MoveWorld, SPACE_ID } from "./world.ts";
 
 Deno.test("under random faults, a moved space always ends complete on exactly one server", async () => {
-  const outcomes = [...await runMovesSeed(1), ...await runMovesSeed(2)].join();
+  const outcomes = [...await runMovesSeed(1), ...await runMovesSeed(2), ...await runMovesSeed(4)].join();
   assert.match(outcomes, /done/);
   assert.match(outcomes, /failed/);
 });

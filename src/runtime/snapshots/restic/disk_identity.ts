@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { assertMounted, writeDurableFile } from "../../../base/mod.ts";
+import { assertMounted, type MountTables, writeDurableFile } from "../../../base/mod.ts";
 import type { KnownRepository } from "../backend.ts";
 
 const ID_FILE = "storage-id";
@@ -17,11 +17,13 @@ const ACCEPT_FILE = "accept-disk";
 export class DiskIdentity {
   readonly #root: string;
   readonly #memoryFile: string;
+  readonly #mountTables: MountTables | undefined;
   #expectedId: string | undefined;
 
-  constructor({ root, memoryFile }: { root: string; memoryFile: string }) {
+  constructor({ root, memoryFile, mountTables }: { root: string; memoryFile: string; mountTables?: MountTables }) {
     this.#root = resolve(root);
     this.#memoryFile = memoryFile;
+    this.#mountTables = mountTables;
   }
 
   /** Returns the ID that the disk should have. Assigns one at the first start, and when an operator accepts a disk. */
@@ -51,7 +53,7 @@ export class DiskIdentity {
     const id = await this.#readId(), here = repositories.filter(({ location }) => dirname(location) === this.#root);
     if (here.length > 0 && !here.some(({ storage_id }) => storage_id === id)) return here[0].storage_id;
     if (id !== undefined) return id;
-    await assertMounted(this.#root);
+    await assertMounted(this.#root, this.#mountTables);
     return await this.#assignId();
   }
 

@@ -11,7 +11,11 @@ function machineIn(directory: string) {
   return {
     root,
     async start(repositories: KnownRepository[] = [], dir = root) {
-      const identity = new DiskIdentity({ root: dir, memoryFile: `${directory}/memory` });
+      const identity = new DiskIdentity({
+        root: dir,
+        memoryFile: `${directory}/memory`,
+        mountTables: { configured: `${directory}/fstab`, mounted: `${directory}/mounts` },
+      });
       const storage = new DirectoryStorage(dir, identity);
       return { storage, id: await storage.identify(repositories) };
     },
