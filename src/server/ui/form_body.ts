@@ -28,6 +28,11 @@ export class FormBody {
     this.#data = data;
   }
 
+  /** Checks whether a field was sent, even if it is empty. */
+  has(name: string): boolean {
+    return this.#data.has(name);
+  }
+
   /** The field's text; "" where it was not sent, or is a file. */
   text(name: string): string {
     const value = this.#data.get(name);

@@ -31,7 +31,8 @@ export function readUser(form: FormBody, user: User | undefined): Input {
   const password = form.text("password");
   return {
     ...(password !== "" && { password }),
-    no_password: user === undefined && password === "" ? true : undefined,
+    // A form that is resubmitted after a sign-in lacks the field, and must ask for the password again.
+    no_password: user === undefined && form.has("password") && password === "" ? true : undefined,
     // These fields are absent when users edit themselves, and must then stay unchanged.
     ...(form.flag("sign_in_offered") ? {} : { email: undefined, active: undefined }),
     oidc_subject: form.flag("sso_offered") ? form.text("oidc_subject") : undefined,
