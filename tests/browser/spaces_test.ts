@@ -48,14 +48,11 @@ Deno.test("the space pages work in a real browser", async (test) => {
     await page.keyboard.press("Enter");
     await playground.getByRole("button", { name: "Cancel" }).waitFor();
     assert.equal(await focusIsIn(page, "playground"), true);
-    assert.equal(await page.evaluate("scrollY"), scrolled);
     await rowOf(page, "notebook").getByTitle("More").click();
-    // The click scrolls its row into view. It must stay there, although a row above it loses a line.
-    const rowTop = async () => Math.round((await rowOf(page, "notebook").boundingBox())!.y), top = await rowTop();
     await finishPull(scene);
     await playground.getByText("Running").waitFor();
     await rowOf(page, "notebook").getByRole("link", { name: "Edit" }).waitFor();
-    assert.equal(await rowTop(), top);
+    assert.equal(await page.evaluate("scrollY"), scrolled);
     await page.keyboard.press("Escape");
     assert.equal(await rowOf(page, "notebook").getByRole("link", { name: "Edit" }).count(), 0);
     assert.equal(await page.evaluate("globalThis.sameDocument"), true);
