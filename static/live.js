@@ -12,12 +12,35 @@ const parse = (html) => new DOMParser().parseFromString(html, "text/html");
 
 const statusTexts = () => [...document.querySelectorAll("[data-said]")].map((element) => element.dataset.said);
 
+/** How far the style sheet shifts the page while a menu is open, in pixels. See {@link keepMenuInPlace}. */
+let menuShift = 0;
+function setMenuShift(pixels) {
+  menuShift = pixels;
+  document.documentElement.style.setProperty("--menu-shift", `${pixels}px`);
+}
+addEventListener("toggle", ({ target }) => target.matches(".more") && setMenuShift(0), { capture: true });
+
+/**
+ * Runs `change` without moving the open menu, so that a click does not land on another item. For example, a row above
+ * the menu loses a line when its image pull ends. The browser's scroll anchoring does not help, because it only holds
+ * the top of the window in place. Where the page cannot scroll far enough, it is shifted until the menu closes.
+ */
+function keepMenuInPlace(change) {
+  const menu = document.querySelector(".more[open]");
+  const top = menu?.getBoundingClientRect().top;
+  change();
+  if (!menu?.isConnected) return;
+  const drift = () => menu.getBoundingClientRect().top - top;
+  scrollBy(0, drift());
+  setMenuShift(menuShift - drift());
+}
+
 /** Updates regions and announces changes to screen readers. */
 function show(regions) {
   const before = new Set(statusTexts());
   const focused = document.activeElement;
   const focusedId = focused.closest("[id]")?.id;
-  for (const [shown, next] of regions) update(shown, next);
+  keepMenuInPlace(() => regions.forEach(([shown, next]) => update(shown, next)));
   // The focused button may have been replaced.
   if (!focused.isConnected) document.getElementById(focusedId)?.querySelector("form .button")?.focus();
   const changes = statusTexts().filter((text) => !before.has(text));

@@ -48,14 +48,31 @@ Deno.test("the space pages work in a real browser", async (test) => {
     await page.keyboard.press("Enter");
     await playground.getByRole("button", { name: "Cancel" }).waitFor();
     assert.equal(await focusIsIn(page, "playground"), true);
+    assert.equal(await page.evaluate("scrollY"), scrolled);
     await rowOf(page, "notebook").getByTitle("More").click();
+    // The row of api-tests, above this one, loses its progress bar.
+    const top = await topOf(page, "notebook");
     await finishPull(scene);
+    await rowOf(page, "api-tests").getByText("Running").waitFor();
     await playground.getByText("Running").waitFor();
     await rowOf(page, "notebook").getByRole("link", { name: "Edit" }).waitFor();
-    assert.equal(await page.evaluate("scrollY"), scrolled);
+    assert.equal(await topOf(page, "notebook"), top);
     await page.keyboard.press("Escape");
     assert.equal(await rowOf(page, "notebook").getByRole("link", { name: "Edit" }).count(), 0);
     assert.equal(await page.evaluate("globalThis.sameDocument"), true);
+  });
+
+  await test.step("an open menu stays in place on a page that is too short to scroll", async () => {
+    await page.setViewportSize({ width: 1280, height: 2000 });
+    await rowOf(page, "notebook").getByTitle("More").click();
+    const top = await topOf(page, "notebook");
+    for (const description of ["a description that takes several lines ".repeat(4), "nightly run"]) {
+      await scene.spaces.service.update(scene.ana, scene.ids["api-tests"], { description });
+      await rowOf(page, "api-tests").getByText(description).waitFor();
+      assert.equal(await topOf(page, "notebook"), top);
+    }
+    await page.keyboard.press("Escape");
+    await page.setViewportSize({ width: 1280, height: 700 });
   });
 
   await test.step("a selection survives live updates, and leads to its confirmation without scripts", async () => {
@@ -197,6 +214,11 @@ async function openBeforeScripts(page: Page, url: string, use: () => Promise<unk
 
 function rowOf(page: Page, name: string) {
   return page.getByRole("listitem").filter({ has: page.getByRole("heading", { name, exact: true }) });
+}
+
+/** Returns the distance of a row from the top of the window. */
+async function topOf(page: Page, name: string): Promise<number> {
+  return Math.round((await rowOf(page, name).boundingBox())!.y);
 }
 
 async function focusIsIn(page: Page, name: string): Promise<boolean> {
