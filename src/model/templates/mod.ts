@@ -14,6 +14,15 @@ export type {
   PublishedPort,
   RegistryLogin,
 } from "./container_spec.ts";
+export {
+  effectiveEgress,
+  egressCovers,
+  egressEntries,
+  type EgressEntry,
+  type EgressPolicy,
+  parseEgressEntry,
+  PRIVATE_RANGES,
+} from "./egress.ts";
 export { healthTarget } from "./health_target.ts";
 export type { NomadVolume } from "./job/nomad_volumes.ts";
 export { isServicePath, jobMounts, servicePath } from "./job/services.ts";

@@ -1,4 +1,4 @@
-import type { HealthCheck, Job as ParsedJob, NomadJob } from "../../model/templates/mod.ts";
+import type { EgressEntry, HealthCheck, Job as ParsedJob, NomadJob } from "../../model/templates/mod.ts";
 import type { PublishedPort } from "./container_spec.ts";
 import type { DefaultLimits } from "./default_limits.ts";
 import type { DiskUsage } from "./disk_usage.ts";
@@ -170,6 +170,11 @@ export interface Workload extends SpaceIdentity {
   readonly job: Job;
   /** Not part of the job, so changing them offers no update. */
   readonly defaultLimits?: DefaultLimits;
+  /**
+   * The only destinations that the workload may reach: none if it is empty, and all if it is absent. Not part of the
+   * job, so changing them offers no update.
+   */
+  readonly egress?: readonly EgressEntry[];
   /** For a temporary workload: the job of the space that it serves, and that space's ID if it must share its node. */
   readonly temporaryFor?: { readonly job: Job; readonly runningSpaceId?: string };
 }
