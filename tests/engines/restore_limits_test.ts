@@ -68,11 +68,13 @@ Deno.test("a restore on Podman 5 does what the host allows, and reports the rest
     await t.step("a path is checked against the free space first, and needs its size only once", async () => {
       const leaveFree = (mib: number) =>
         onHost([
-          `rm -f ${disk}/filler`,
+          `sync -f ${disk}`, // The free space is only an estimate while writes are pending.
           `fallocate -l $(($(df -m --output=avail ${disk} | tail -n 1) - ${mib}))M ${disk}/filler`,
         ]);
       const reservedMib = Math.floor(DISK_MIB / 20);
       await space.run("rm /work/large /work/note");
+      // A snapshot that the restart has triggered would free its worker's space later. This one waits for it.
+      await takeSnapshot(api, "shop");
       await leaveFree(reservedMib + FILE_MIB / 2);
       const { phase, message } = await restore({ snapshot_id, path: "/work/large" });
       assert.match(message, /\/work\/large needs 2\d.*MB.*only has room for.*--path/);

@@ -6,10 +6,9 @@ import { startS3, takeSnapshot } from "../support/engines/snapshots.ts";
 
 Deno.test("snapshots in S3 restore a path or all volumes, and outlive the server that wrote them", async (t) => {
   await using s3 = await startS3();
-  await using fixture = await startSnapshotFixture([{
-    engine: "docker",
-    stores: [...s3.flags, "--snapshots-max-repository-size", "5MB"],
-  }, { stores: s3.flags }]);
+  // Both servers have the limit, because the first snapshot goes to the one that has tested its storage first.
+  const stores = [...s3.flags, "--snapshots-max-repository-size", "5MB"];
+  await using fixture = await startSnapshotFixture([{ engine: "docker", stores }, { stores }]);
   const { api, machine, cluster } = fixture;
   await createMovableSpace(api, { files: 20, withUserVolume: false });
   await shell(api, "cd /work; mkdir '[id]' i; echo old | tee '[id]/edited' '[id]/deleted' i/edited");
