@@ -85,6 +85,8 @@ export class OutgoingMove {
       };
       await this.#deps.ledger.recordAttempt(this.#spaceId, Object.values(volumes), this.attemptId);
       const { stream } = await this.#deps.links.open(to, RECEIVE_SERVICE, offer, { signal });
+      // The target keeps receiving until the stream ends, also if the move was cancelled while the stream was opened.
+      if (signal.aborted) stream.reset(signal.reason);
       signal.addEventListener("abort", () => stream.reset(signal.reason));
       void stream.closed.then((reason) => this.#abort.abort(reason));
       await this.#copyAndHandOver(stream, volumes);

@@ -9,6 +9,23 @@ Deno.test("under random faults, a moved space always ends complete on exactly on
   assert.match(outcomes, /failed/);
 });
 
+Deno.test("a move that is cancelled while it connects to the target ends there too", async () => {
+  using world = await MoveWorld.start(1);
+  const [a, b] = world.hosts, open = world.network.open.bind(world.network);
+  world.network.open = async (...args) => {
+    const channel = await open(...args);
+    world.network.open = open;
+    await a.spaces!.moves.cancel(OPERATOR, world.space(a));
+    return channel;
+  };
+  await world.move(a, b);
+  assert.equal((await world.settle()).move_state?.phase, "cancelled");
+  await world.move(a, b);
+  await world.settle();
+  await world.passDays(8);
+  assert.deepEqual(world.copies(), [0, 1, 0]);
+});
+
 Deno.test("the source keeps its copy until seven days after the space first runs at the target", async () => {
   using world = await MoveWorld.start(1);
   const [a, b] = world.hosts;

@@ -26,8 +26,8 @@ export class SimulatedNetwork {
       serve,
       serveCall: (service, schema, handler) =>
         serve(service, schema, async (call, from) => call.accept(await handler(call.request, from)).reset()),
-      open: (to, service, request) => this.#open(nodeId, to, service, request),
-      call: async (to, service, request) => (await this.#open(nodeId, to, service, request)).response,
+      open: (to, service, request) => this.open(nodeId, to, service, request),
+      call: async (to, service, request) => (await this.open(nodeId, to, service, request)).response,
     };
   }
 
@@ -39,7 +39,8 @@ export class SimulatedNetwork {
     }
   }
 
-  async #open(from: string, to: string, service: string, request: unknown): Promise<OpenedChannel> {
+  /** Opens a channel to a server's service. Tests replace this method to act at that moment. */
+  async open(from: string, to: string, service: string, request: unknown): Promise<OpenedChannel> {
     await this.#clock.pause(LATENCY_MS);
     if (this.isolated.has(from) || this.isolated.has(to)) throw new StreamError("unreachable", "The server is down");
     const [near, far] = streamPair();
