@@ -80,8 +80,13 @@ reconcile() {
 exec <>$PORT_EVENTS 2>/dev/null
 # "since" replays what happened before this subscription.
 while :; do api "events?since=$((EPOCHSECONDS - 2))" --data-urlencode "filters=$EVENT_FILTER"; sleep 0.5; done >$PORT_EVENTS &
+subscriber=$!
 while :; do
-  read -r -t 2 || [ $STATE/result.json -nt $LAST_PASS ] || continue
+  read -r -t 1
+  status=$?
+  # When Docker shuts down, it removes its socket and then waits 5 s for open requests, such as the subscription.
+  [ -S /run/docker.sock ] || pkill -P $subscriber curl
+  [ $status = 0 ] || [ $STATE/result.json -nt $LAST_PASS ] || continue
   while read -r -t 0.01; do :; done # One pass covers a burst of events.
   echo >$LAST_PASS
   reconcile
