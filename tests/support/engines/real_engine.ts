@@ -42,8 +42,9 @@ export async function startEngine(
   const name = variant.startsWith("docker") ? "docker" : "podman";
   const directory = await Deno.makeTempDir({ prefix: `knot-${name}-` });
   const socket = `${directory}/engine.sock`;
+  // Unless its data directory is a mount point, Docker mounts it over itself, which would hide the disk below it.
   const mountDisk = volumeDiskBytes
-    ? `mount --mkdir -t tmpfs -o size=${volumeDiskBytes} tmpfs ${directory}/data/volumes; `
+    ? `mkdir -p data/volumes; mount --bind data data; mount -t tmpfs -o size=${volumeDiskBytes} tmpfs data/volumes; `
     : "";
   const { command, files } = variant.startsWith("podman5")
     ? podman5(podman(directory, socket), { directory, isRootless: variant === "podman5-rootless" })
