@@ -16,17 +16,17 @@ export function deleteSpacePage(
   view: SpaceView,
   formErrors?: FormErrors,
 ): Response | Promise<Response> {
+  const fate = view.space.prebuild
+    ? "are deleted too, because a prebuild cannot be undeleted. Spaces created from it keep their files, and its " +
+      "server builds it again as long as the template asks for it"
+    : `stay on ${serverOf(view)} for a week. Until then the space can be undeleted there`;
   return confirmationPage(c, site, {
     up: UP,
     title: `Delete space “${view.space.name}”?`,
     text: (
       <>
         <p>The space is stopped and its container is removed immediately. Files outside volumes are lost.</p>
-        <Volumes
-          site={site}
-          view={view}
-          stay={`stay on ${serverOf(view)} for a week. Until then the space can be undeleted there`}
-        />
+        <Volumes site={site} view={view} fate={fate} />
       </>
     ),
     yes: "Delete space",
@@ -55,7 +55,7 @@ export function updateSpacePage(
           Installed programs and other files outside volumes are lost. If the new container fails to start, the space
           keeps the old one.
         </p>
-        <Volumes site={site} view={view} stay="are kept" />
+        <Volumes site={site} view={view} fate="are kept" />
         {isStopped && view.isOutdated && (
           <CheckField
             name="keep_stopped"
@@ -78,12 +78,12 @@ function serverOf({ server }: SpaceView): string {
 }
 
 /** Only the space's host knows the names of its volumes. */
-function Volumes({ site, view, stay }: { site: Site; view: SpaceView; stay: string }): Child {
+function Volumes({ site, view, fate }: { site: Site; view: SpaceView; fate: string }): Child {
   const { space_id: id } = view.space;
   const kept = site.spaces.ledger.get(id);
   return (
     <>
-      <p>{`Its volumes ${stay}.`}</p>
+      <p>{`Its volumes ${fate}.`}</p>
       {kept === undefined ? null : <Tags words={Object.keys(kept.volumes).map((name) => name.replace(`${id}-`, ""))} />}
     </>
   );

@@ -57,6 +57,14 @@ Deno.test("the form saves a prebuild, keeps a rejected one, and shows a value wi
   assert.deepEqual(templates.get(OPERATOR, id)!.prebuilds, [{ ...entry, custom_fields, branch: "next" }]);
 });
 
+Deno.test("the confirmation for deleting a prebuild promises no undelete", async () => {
+  await using fixture = await uiFixture();
+  const { failedId } = await addPrebuilds(fixture), root = await fixture.visitor("root");
+  const html = await (await root.get(`/spaces/${failedId}/delete`)).text();
+  assert.match(html, /Its volumes are deleted too, because a prebuild cannot be undeleted/);
+  assert.doesNotMatch(html, /for a week/);
+});
+
 Deno.test("lists mark prebuilds, and a new space can opt out of them", async () => {
   await using fixture = await uiFixture();
   const { templateId: template_id } = await addPrebuilds(fixture), root = await fixture.visitor("root");
