@@ -22,7 +22,7 @@ addEventListener("toggle", ({ target }) => target.matches(".more") && setMenuShi
 
 /**
  * Runs `change` without moving the open menu, so that a click does not land on another item. For example, a row above
- * the menu loses a line when its image pull ends. The browser's scroll anchoring does not help, because it only holds
+ * the menu changes height when its space starts. The browser's scroll anchoring does not help, because it only holds
  * the top of the window in place. Where the page cannot scroll far enough, it is shifted until the menu closes.
  */
 function keepMenuInPlace(change) {
@@ -71,7 +71,15 @@ async function refresh() {
     const response = await fetch(url);
     if (requestId !== latest) return;
     // The session ended, the record was deleted or access was revoked. The reloaded page explains which.
-    if (response.redirected || response.status === 403 || response.status === 404) return location.reload();
+    if (response.redirected || response.status === 403 || response.status === 404) {
+      // A reload would discard the input of an edit form, which keeps it through a sign-in when it is submitted.
+      if (document.querySelector("[data-changes]") === null) return location.reload();
+      connectionStatus.textContent = response.redirected
+        ? "Updates are paused, because your session has ended. Saving asks you to sign in, and keeps your input."
+        : "Updates are paused, because this page is no longer available.";
+      timer = setTimeout(refresh, retryDelayMs);
+      return;
+    }
     if (!response.ok) throw new Error(response.statusText);
     const next = liveRegions(parse(await response.text()));
     if (requestId !== latest) return;

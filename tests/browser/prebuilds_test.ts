@@ -27,4 +27,11 @@ Deno.test("a template's prebuilds are accessible, and can be built and added by 
     "main",
     "",
   ]);
+
+  await page.goto(`${server.url}/templates/${templateId}/edit`);
+  await page.locator("#job").fill("image: unsaved");
+  await page.context().clearCookies();
+  await build("lon1", { commit: "12345678" });
+  await page.getByText("Updates are paused, because your session has ended").waitFor();
+  assert.equal(await page.locator("#job").inputValue(), "image: unsaved");
 });
