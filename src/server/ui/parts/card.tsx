@@ -16,7 +16,9 @@ export const Card: FC<{ id: string; title: string; more?: Child; live?: boolean;
 /** A shell command with a button that copies it. The page must load `copy.js`. `label` names a secret for screen readers. */
 export const CommandLine: FC<{ command: string; label?: string }> = ({ command, label = command }) => (
   <div class="row">
-    <code class="secret grow">{command}</code>
+    <code class="secret grow">
+      {command.split(/(?<= )(--\S+)/).map((part, index) => index % 2 === 1 ? <span>{part}</span> : part)}
+    </code>
     <button class="button scripted" type="button" data-copy="" aria-label={`Copy ${label}`}>Copy</button>
   </div>
 );

@@ -17,13 +17,18 @@ export function summarize(message: string): string {
     `${[...message.replace(/\s+/g, " ")].slice(0, SUMMARY_CHARACTERS_MAX).join("")}…`;
 }
 
+/** Returns the {@link summarize summary} of an error message as a sentence. */
+export function briefCause(message: string): string {
+  const summary = summarize(message);
+  return summary.endsWith("…") ? summary : asSentence(summary);
+}
+
 /** The cause of a problem, followed by the children. With `isBrief`, a long message appears in full only on request. */
 export const Cause: FC<{ message: string; isBrief?: boolean; children?: Child }> = ({ message, isBrief, children }) => {
-  const summary = isBrief ? summarize(message) : message;
   return (
     <>
-      <span>{summary.endsWith("…") ? summary : asSentence(summary)}</span> {children}
-      {summary !== message && (
+      <span>{isBrief ? briefCause(message) : asSentence(message)}</span> {children}
+      {isBrief && summarize(message) !== message && (
         <details class="cause">
           <summary>Details</summary>
           <pre>{message}</pre>

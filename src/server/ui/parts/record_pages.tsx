@@ -106,20 +106,22 @@ export async function editPage<Item extends ResourceMetadata>(
       <WithheldNotice grants={item.withheld_grants} />
       {own.notice?.(item, principal) ?? null}
       <Summary pages={pages} formErrors={formErrors} />
-      <form method="post" class="card" action={`${address}/edit`} enctype={enctypeOf(pages)}>
-        <input type="hidden" name="base" value={state.base} />
-        {form}
-        <div class="row">
-          <button class="button primary" type="submit">Save</button>
-          <CheckButton pages={pages} />
-          <a class="button" href={path}>Cancel</a>
-          <Changes values={state.values} base={state.base ?? ""} />
-          {own.keepReason?.(item, principal) === undefined
-            ? <a class="button bad end" href={`${address}/delete`}>Delete…</a>
-            : null}
-        </div>
-      </form>
-      {own.extras?.(item, principal) ?? null}
+      <div class="stack with-aside">
+        <form method="post" class="card" action={`${address}/edit`} enctype={enctypeOf(pages)}>
+          <input type="hidden" name="base" value={state.base} />
+          {form}
+          <div class="row">
+            <button class="button primary" type="submit">Save</button>
+            <CheckButton pages={pages} />
+            <a class="button" href={path}>Cancel</a>
+            <Changes values={state.values} base={state.base ?? ""} />
+            {own.keepReason?.(item, principal) === undefined
+              ? <a class="button bad end" href={`${address}/delete`}>Delete…</a>
+              : null}
+          </div>
+        </form>
+        {own.extras?.(item, principal) ?? null}
+      </div>
     </>
   );
   return await page(

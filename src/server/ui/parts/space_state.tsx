@@ -1,4 +1,5 @@
 import type { Child, FC } from "hono/jsx";
+import { formatBytes } from "../../../base/mod.ts";
 import type { DerivedStatus } from "../../../model/spaces/mod.ts";
 import type { ServerView, SpaceView } from "../space_view.ts";
 import type { IconName } from "./icon.tsx";
@@ -77,13 +78,12 @@ export function distanceText({ isHere = false, reach = "reached", roundTripMs }:
 export const ImageProgress: FC<{ view: SpaceView }> = ({ view: { progress } }) => {
   if (progress === undefined || progress.totalBytes === 0) return null;
   const percent = Math.floor(100 * progress.doneBytes / progress.totalBytes);
-  const megabytes = (bytes: number) => Math.round(bytes / 1_000_000);
   return (
     <div class="grow">
       <svg class="bar busy" role="img" aria-label={`${percent} % of the image`}>
         <rect width={`${percent}%`} />
       </svg>
-      <small>{`${percent} % · ${megabytes(progress.doneBytes)} of ${megabytes(progress.totalBytes)} MB`}</small>
+      <small>{`${percent} % · ${formatBytes(progress.doneBytes)} of ${formatBytes(progress.totalBytes)}`}</small>
     </div>
   );
 };

@@ -186,7 +186,7 @@ const FoundTable: FC<
             Browse
           </a>
         )}
-        <a class="button" href={`${base}/delete?snapshot_id=${id}`} aria-label={`Delete ${id}`}>Delete</a>
+        <a class="button" href={`${base}/delete?snapshot_id=${id}`} aria-label={`Delete ${id}`}>Delete…</a>
       </div>
     );
   };

@@ -54,10 +54,11 @@ export const restorePage: FormPage = async (c, site, state) => {
       </>
     )
     : (
-      <p>
-        <code>{path}</code> is overwritten from{" "}
-        {source}. Files that were added since then stay. A snapshot is taken first, so you can undo this.
-      </p>
+      <>
+        <code class="secret">{path}</code>
+        <p>This path is overwritten from {source}.</p>
+        <p>Files that were added since then stay. A snapshot is taken first, so you can undo this.</p>
+      </>
     );
   return await formPage(c, site, state, {
     title: `Restore ${path === undefined ? "" : "a path in "}${state.space.name}?`,
