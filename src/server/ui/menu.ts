@@ -16,8 +16,8 @@ interface MenuRule extends MenuItem {
   /** Permission required to see the entry, if any. */
   readonly permission?: PermissionNumber;
   readonly isFor?: (principal: Principal) => boolean;
-  /** Shown only in cluster mode. */
-  readonly clusteredOnly?: boolean;
+  /** Shown only if the server is in a cluster (true), or only if it is standalone (false). */
+  readonly clustered?: boolean;
 }
 
 /** A section of the navigation menu. */
@@ -49,6 +49,11 @@ export function usesSpaces(principal: Principal): boolean {
   return principal.can(Permission.UseSpaces) || principal.can(Permission.ManageSpaces);
 }
 
+/** Checks whether the user can open the page of a server. */
+export function seesServers(principal: Principal): boolean {
+  return principal.can(ViewClusterInfo) && principal.can(Permission.ManageSpaces);
+}
+
 /** Checks whether the home page is the space list rather than the dashboard. */
 export function beginsWithSpaces(principal: Principal): boolean {
   return usesSpaces(principal) && !MANAGING.some((permission) => principal.can(permission));
@@ -73,8 +78,9 @@ const MENU: ReadonlyArray<{ readonly title?: string; readonly items: readonly Me
         label: "Cluster Info",
         icon: "waypoints",
         permission: ViewClusterInfo,
-        clusteredOnly: true,
+        clustered: true,
       },
+      { path: "/server", label: "Server", icon: "waypoints", isFor: seesServers, clustered: false },
       { path: "/audit-log", label: "Audit Log", icon: "scroll-text", permission: ViewAuditLogs },
     ],
   },
@@ -82,8 +88,8 @@ const MENU: ReadonlyArray<{ readonly title?: string; readonly items: readonly Me
 
 /** Returns the menu sections that the user may access. */
 export function menuSections(principal: Principal, { clustered }: { clustered: boolean }): MenuSection[] {
-  const isShown = ({ permission, isFor, clusteredOnly }: MenuRule) =>
+  const isShown = ({ permission, isFor, clustered: required = clustered }: MenuRule) =>
     (permission === undefined || principal.can(permission)) && isFor?.(principal) !== false &&
-    (clustered || clusteredOnly !== true);
+    required === clustered;
   return MENU.map((part) => ({ ...part, items: part.items.filter(isShown) })).filter(({ items }) => items.length > 0);
 }

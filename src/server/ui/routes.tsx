@@ -24,12 +24,14 @@ import { searchPage } from "./pages/search.tsx";
 import { serverRoutes } from "./pages/server.tsx";
 import { setupRoutes } from "./pages/setup.tsx";
 import { signInRoutes } from "./pages/sign_in.tsx";
+import { SNAPSHOT_STORAGE_PATH, snapshotStoragePage } from "./pages/snapshot_storage.tsx";
 import { requestPrebuilds } from "./pages/template_prebuilds.tsx";
 import { templatePages } from "./pages/templates.tsx";
 import { terminalPage } from "./pages/terminal.tsx";
 import { accessRoutes, userPages } from "./pages/users.tsx";
 import { variablePages } from "./pages/variables.tsx";
 import { unusedVolumeRoutes } from "./pages/unused_volumes.tsx";
+import { serverPath } from "./parts/cluster_table.tsx";
 import { PeerViewWatch } from "./peer_view_watch.ts";
 import { rejectionText } from "./form_errors.ts";
 import { addStarterTemplate } from "./pages/starter_templates.tsx";
@@ -160,13 +162,16 @@ function pagesBehindSignIn(site: Site, events: ReturnType<typeof clusterEvents>)
   }
   app.get("/spaces/:id/terminal", guard, (c) => terminalPage(c, site));
   app.get("/audit-log", guard, permit(site, Permission.ViewAuditLogs), (c) => auditLogPage(c, site));
-  app.use("/cluster-info/*", guard, permit(site, Permission.ViewClusterInfo), async (c, next) => {
+  app.get(SNAPSHOT_STORAGE_PATH, guard, permit(site, Permission.ViewClusterInfo), (c) => snapshotStoragePage(c, site));
+  app.get("/server", guard, (c) => c.redirect(serverPath(site.node.status().nodeId), 303));
+  app.use("/cluster-info/*", guard, permit(site, Permission.ViewClusterInfo));
+  app.route("/cluster-info/servers", serverRoutes(site)); // A standalone server has this page, but not those below.
+  app.use("/cluster-info/*", async (c, next) => {
     if (!site.node.status().clustered) return await notFoundPage(c, site, "This server is not part of a cluster.");
     await next();
   });
   app.get("/cluster-info", (c) => clusterInfoPage(c, site));
   app.get("/cluster-info/opinions", (c) => peerViewsPage(c, site));
-  app.route("/cluster-info/servers", serverRoutes(site));
   app.get("/cluster-info/events", (c) => events.open(c));
   return app;
 }

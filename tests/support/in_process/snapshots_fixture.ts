@@ -1,5 +1,6 @@
 import { formatRfc3339 } from "../../../src/base/mod.ts";
 import type { SnapshotFile, SnapshotInfo } from "../../../src/runtime/snapshots/mod.ts";
+import { REPOSITORY_KIND } from "../../../src/runtime/snapshots/repository.ts";
 import type { UiFixture } from "./ui_fixture.ts";
 
 const MINUTE_MS = 60_000;
@@ -55,4 +56,11 @@ export async function addSnapshots({ node, clock, spaces }: UiFixture, spaceId: 
   const fields = { restore: { id: "1", action }, restore_state: { id: "1", phase: "done", reason: "" } };
   await node.write([{ op: "update", kind: "space", id: spaceId, fields }]);
   return snapshots;
+}
+
+/** Records a damaged repository on this server, whose password is in no backup. */
+export async function addDamagedRepository({ node }: UiFixture): Promise<void> {
+  const id = crypto.randomUUID(), damage = "the pack 5c1f09ab does not match its checksum";
+  const fields = { name: "web-shop", server_id: node.status().nodeId, location: `/srv/snapshots/${id}`, damage };
+  await node.write([{ op: "create", kind: REPOSITORY_KIND, id, fields }]);
 }

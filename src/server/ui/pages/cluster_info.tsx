@@ -4,7 +4,7 @@ import type { NodeStatus } from "../../../cluster/node/mod.ts";
 import { Permission } from "../../../model/accounts/mod.ts";
 import { cordonedServers } from "../../../model/spaces/mod.ts";
 import { clusterSummary, spacesByServer } from "../cluster_summary.ts";
-import { Card, CommandLine } from "../parts/card.tsx";
+import { AddServer } from "../parts/add_server.tsx";
 import { ClusterTable } from "../parts/cluster_table.tsx";
 import { ClusterZones } from "../parts/cluster_zones.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
@@ -60,21 +60,6 @@ export function clusterInfoPage(c: Context<SignedIn>, site: Site): Response | Pr
   );
   return page(c, site, head, content);
 }
-
-const AddServer: FC = () => (
-  <Card id="add-server" title="Add a server">
-    <div class="body stack tight">
-      <p>1. On any server of this cluster, create an invitation. It prints a token that expires and works once.</p>
-      <CommandLine command="sudo knot cluster invite" />
-      <p>2. Install the package on the new machine. Run this there with its own values, and paste the token.</p>
-      <CommandLine command="sudo knot cluster join --zone ZONE --url https://HOSTNAME --cert-file FILE --key-file FILE --engine docker" />
-      <p class="quiet">
-        The server then appears on this page. This also works from behind NAT. A container takes the token from{" "}
-        <code>KNOT_JOIN_TOKEN</code>.
-      </p>
-    </div>
-  </Card>
-);
 
 /** The cluster's health and member counts. */
 export const ClusterSummaryFacts: FC<{ status: NodeStatus }> = ({ status }) => {

@@ -4,8 +4,9 @@ import type { NodeStatus } from "../../../cluster/node/mod.ts";
 import { OPERATOR, Permission, type Principal } from "../../../model/accounts/mod.ts";
 import type { Collection } from "../../../model/resources/mod.ts";
 import { type DerivedStatus, isProblem, statusReader } from "../../../model/spaces/mod.ts";
-import { beginsWithSpaces, usesSpaces } from "../menu.ts";
+import { beginsWithSpaces, seesServers, usesSpaces } from "../menu.ts";
 import { CommandLine } from "../parts/card.tsx";
+import { briefCause } from "../parts/cause.tsx";
 import { serverPath } from "../parts/cluster_table.tsx";
 import { GettingStarted } from "../parts/getting_started.tsx";
 import { Icon, type IconName } from "../parts/icon.tsx";
@@ -13,9 +14,8 @@ import { page, PageTitle } from "../parts/layout.tsx";
 import { type Alert, clusterAlerts, clusterChecks, HealthCard } from "../parts/health_card.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import { type ClusterSummary, clusterSummary } from "../cluster_summary.ts";
-import { asSentence } from "../form_errors.ts";
 import { capitalised } from "../values.ts";
-import { snapshotAlerts } from "../parts/space_snapshots.tsx";
+import { snapshotAlerts } from "./snapshot_storage.tsx";
 
 interface Tile {
   readonly path: string;
@@ -89,6 +89,7 @@ export async function dashboardPage(c: Context<SignedIn>, site: Site): Promise<R
           <dt>Version</dt>
           <dd>{site.version}</dd>
         </dl>
+        {seesServers(principal) && <a class="button" href="/server">Show details</a>}
       </section>
     </>
   );
@@ -137,7 +138,7 @@ function problemsFor(principal: Principal, status: NodeStatus): Alert[] {
   if (principal.can(Permission.ViewClusterInfo)) {
     return status.problems.flatMap((problem) => {
       const label = problem.code === "member_dead" ? "Recover or forget" : "View server";
-      const step = status.clustered ? { label, path: serverPath(problem.nodeId) } : undefined;
+      const step = seesServers(principal) ? { label, path: serverPath(problem.nodeId) } : undefined;
       return clusterAlerts({ ...status, problems: [problem] }).map((alert) => ({ ...alert, step }));
     });
   }
@@ -145,16 +146,14 @@ function problemsFor(principal: Principal, status: NodeStatus): Alert[] {
   return status.problems.length === 0 ? [] : [{ tone: "warn", title: "A server has a problem", detail }];
 }
 
-/** Returns one alert for each status that needs attention, with the reason of its first space. */
+/** Returns one alert for each status that needs attention, with the short cause of its first space. */
 function spaceAlerts({ path, statuses }: SpaceStatuses): Alert[] {
   return [...Map.groupBy(statuses.filter(isProblem), ({ code }) => code).values()].map((same) => {
-    const [{ code, label, severity, reason, id, name }] = same;
+    const [{ code, label, severity, reason, id, name }] = same, cause = briefCause(reason);
     return {
       tone: severity === "error" ? "bad" : "warn",
       title: `${label}: ${same.length === 1 ? `space “${name}”` : `${same.length} spaces`}`,
-      detail: same.every((other) => other.reason === reason)
-        ? asSentence(reason)
-        : `For example: ${asSentence(reason)}`,
+      detail: same.every((other) => other.reason === reason) ? cause : `For example: ${cause}`,
       step: same.length === 1
         ? { label: "View space", path: `/spaces/${id}` }
         : { label: "View spaces", path: `${path}${path.includes("?") ? "&" : "?"}status=${code}` },

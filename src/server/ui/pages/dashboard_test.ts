@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { ADMIN_ROLE_ID } from "../../../cluster/records/mod.ts";
 import { OPERATOR, Permission } from "../../../model/accounts/mod.ts";
+import { addDamagedRepository } from "../../../../tests/support/in_process/snapshots_fixture.ts";
 import { memberStatus, uiFixture } from "../../../../tests/support/in_process/ui_fixture.ts";
 
 Deno.test("name conflicts are shown to users who can fix them, and disambiguated in selectors", async () => {
@@ -32,6 +33,17 @@ Deno.test("the dashboard of a single server with a full disk names the problem a
   const html = await (await root.get("/")).text();
   assert.match(html, /knot-au has a full disk.*The disk that holds \/var\/lib\/docker is full\. Delete files/s);
   assert.doesNotMatch(html, /Healthy/);
+});
+
+Deno.test("the alerts about snapshot repositories link to their remedies, which only operators may read", async () => {
+  await using fixture = await uiFixture();
+  const root = await fixture.visitor("root"), text = async (path: string) => await (await root.get(path)).text();
+  assert.match(await text("/snapshot-storage"), /No repository is marked as damaged.*No password is missing/s);
+  await addDamagedRepository(fixture);
+  assert.match(await text("/"), /is damaged.*"\/snapshot-storage#damaged".*no backup.*"\/snapshot-storage#passwords"/s);
+  assert.match(await text("/snapshot-storage"), /id="damaged".*\/srv\/snapshots.*id="passwords".*knot admin backup/s);
+  await fixture.user("ann");
+  assert.equal((await (await fixture.visitor("ann")).get("/snapshot-storage")).status, 403);
 });
 
 Deno.test("the checklist follows the records, and disappears when it is done or dismissed", async () => {

@@ -7,6 +7,7 @@ import { permit } from "../auth_middleware.ts";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { asSentence, type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
+import { AddServer } from "../parts/add_server.tsx";
 import { Card } from "../parts/card.tsx";
 import { serverPath } from "../parts/cluster_table.tsx";
 import { confirmationPage } from "../parts/confirmation_page.tsx";
@@ -77,7 +78,7 @@ export function serverRoutes(site: Site): Hono<SignedIn> {
 }
 
 async function serverPage(c: Context<SignedIn>, site: Site, server: ServerReport): Promise<Response> {
-  const { principal } = c.var, { members, problems } = site.node.status(), nowMs = site.clock.wallMs();
+  const { principal } = c.var, { members, problems, clustered } = site.node.status(), nowMs = site.clock.wallMs();
   const member = members.find(({ id }) => id === server.node_id)!;
   const [status, facts] = await Promise.all([
     site.spaces.maintenance.drainStatus(principal, server.node_id),
@@ -98,6 +99,7 @@ async function serverPage(c: Context<SignedIn>, site: Site, server: ServerReport
           ? (
             <Controls
               server={server}
+              isStandalone={!clustered}
               isDraining={isDraining}
               hasEngine={facts.kind === "unknown" || facts.facts.drivers.length > 0}
               problems={problems.filter(({ nodeId }) => nodeId === member.id)}
@@ -107,30 +109,34 @@ async function serverPage(c: Context<SignedIn>, site: Site, server: ServerReport
         {drain && <Drain report={drain} />}
         <Spaces server={server} view={viewOf} nowMs={nowMs} />
       </div>
-      <FactCards member={member} outcome={facts} nowMs={nowMs} />
+      <FactCards member={member} isStandalone={!clustered} outcome={facts} nowMs={nowMs} />
     </div>
   );
   if (isPartWanted(c)) return await c.html(live);
   const content = (
     <>
-      <PageTitle title={server.hostname} up={CLUSTER_INFO}>
+      <PageTitle title={server.hostname} up={clustered ? CLUSTER_INFO : undefined}>
         <LiveNews />
       </PageTitle>
       {live}
+      {!clustered && <AddServer isStandalone />}
     </>
   );
-  return await page(
-    c,
-    site,
-    { title: server.hostname, active: CLUSTER_INFO.path, scripts: ["live.js", "moments.js"] },
-    content,
-  );
+  const active = clustered ? CLUSTER_INFO.path : "/server", scripts = ["live.js", "moments.js", "copy.js"];
+  return await page(c, site, { title: server.hostname, active, scripts }, content);
 }
 
-const Controls: FC<
-  { server: ServerReport; isDraining: boolean; hasEngine: boolean; problems: readonly ClusterProblem[] }
-> = (
-  { server: { node_id, is_cordoned, full_disk }, isDraining, hasEngine, problems },
+interface ControlsProps {
+  readonly server: ServerReport;
+  /** A standalone server cannot be drained, because its spaces have nowhere to go. */
+  readonly isStandalone: boolean;
+  readonly isDraining: boolean;
+  readonly hasEngine: boolean;
+  readonly problems: readonly ClusterProblem[];
+}
+
+const Controls: FC<ControlsProps> = (
+  { server: { node_id, is_cordoned, full_disk }, isStandalone, isDraining, hasEngine, problems },
 ) => {
   const path = serverPath(node_id);
   const state = is_cordoned
@@ -147,8 +153,8 @@ const Controls: FC<
         </p>
       ))}
       <p class="quiet">
-        A cordon keeps new, moved, forked and recovered spaces off this server, while its own keep running. A drain also
-        moves those to other servers.
+        A cordon keeps new, moved, forked and recovered spaces off this server, while its own keep running.
+        {!isStandalone && " A drain also moves those to other servers."}
       </p>
       <div class="row">
         <button class="button" id="cordon" type="submit">{is_cordoned ? "Uncordon" : "Cordon"}</button>
@@ -158,7 +164,7 @@ const Controls: FC<
               Cancel drain
             </button>
           )
-          : <a class="button" href={`${path}/drain`}>Drain…</a>}
+          : !isStandalone && <a class="button" href={`${path}/drain`}>Drain…</a>}
       </div>
     </form>
   );

@@ -15,8 +15,8 @@ const CROWDED_PERCENT = 90;
 const UNKNOWN = <span class="quiet">Unknown</span>;
 
 /** A server's details and disks. What the server did not report is shown as unknown, with the reason. */
-export const FactCards: FC<{ member: MemberStatus; outcome: FactsOutcome; nowMs: number }> = (
-  { member, outcome, nowMs },
+export const FactCards: FC<{ member: MemberStatus; isStandalone: boolean; outcome: FactsOutcome; nowMs: number }> = (
+  { member, isStandalone, outcome, nowMs },
 ) => {
   const { metadata, freeMemoryMib } = member, facts = outcome.kind === "known" ? outcome.facts : undefined;
   const ago = (atMs: number | undefined) =>
@@ -27,7 +27,7 @@ export const FactCards: FC<{ member: MemberStatus; outcome: FactsOutcome; nowMs:
     "Version": metadata?.version,
     "Zone": metadata?.zone,
     "URL": metadata?.apiEndpoint,
-    "Address": metadata && (
+    "Address": isStandalone ? "None (standalone)" : metadata && (
       <>
         {metadata.address}
         <small>{memberPath(member)}</small>

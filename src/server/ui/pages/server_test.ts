@@ -21,6 +21,20 @@ Deno.test("Cluster Info leads to a server's page, where an admin cordons, drains
   assert.equal((await root.get("/cluster-info/servers/nowhere")).status, 404);
 });
 
+Deno.test("a standalone server has its page in the menu, without a drain, and explains how to add a server", async () => {
+  await using fixture = await uiFixture({ runsSpaces: true });
+  fixture.node.setStatus({ clustered: false });
+  const root = await fixture.visitor("root");
+  assert.match(await (await root.get("/")).text(), /href="\/server"/);
+  const html = await (await root.get((await root.get("/server")).headers.get("Location")!)).text();
+  assert.match(html, /Takes new spaces.*Last backup.*30 GB of 80 GB free.*knot init.*knot cluster invite/s);
+  assert.doesNotMatch(html, /Drain…|href="\/cluster-info"/);
+  assert.equal((await root.get("/cluster-info")).status, 404);
+  await fixture.user("ann");
+  const ann = await fixture.visitor("ann");
+  assert.equal((await ann.get((await ann.get("/server")).headers.get("Location")!)).status, 403);
+});
+
 Deno.test("a user who may only view Cluster Info cannot cordon a server", async () => {
   await using fixture = await uiFixture({ runsSpaces: true });
   const { resources: { roles }, node } = fixture, { nodeId } = node.status();

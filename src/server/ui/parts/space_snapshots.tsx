@@ -4,9 +4,6 @@ import { asSentence } from "../form_errors.ts";
 import type { SpaceProps, SpaceView } from "../space_view.ts";
 import { Card } from "./card.tsx";
 import { Moment } from "./moment.tsx";
-import type { Node } from "../../../cluster/node/mod.ts";
-import { listRepositories, needsRepair, repositoriesWithoutBackup } from "../../../runtime/snapshots/mod.ts";
-import type { Alert } from "./health_card.tsx";
 
 /** Returns the path of a space's list of snapshots. */
 export function snapshotsPath({ space_id }: Pick<Space, "space_id">): string {
@@ -45,21 +42,3 @@ export const RecoveryNotice: FC<{ view: SpaceView }> = ({ view: { space, snapsho
       {asSentence(snapshots.recovery_notice)} {can("history") && <a href={snapshotsPath(space)}>Open its snapshots</a>}
     </p>
   );
-
-/** Returns the alerts about snapshot repositories, for operators. */
-export function snapshotAlerts(node: Node): Alert[] {
-  const alerts = listRepositories(node).filter(needsRepair).map(({ name, location }): Alert => (
-    {
-      tone: "bad",
-      title: `A snapshot repository of “${name}” is damaged`,
-      detail: `It is at ${location}. See docs/snapshot-storage.md.`,
-    }
-  ));
-  const count = repositoriesWithoutBackup(node).length;
-  if (count === 0) return alerts;
-  return [...alerts, {
-    tone: "warn",
-    title: count === 1 ? "A snapshot password is in no backup" : `${count} snapshot passwords are in no backup`,
-    detail: "If all servers are lost, those snapshots cannot be decrypted. Run “knot admin backup”.",
-  }];
-}
