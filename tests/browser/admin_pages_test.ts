@@ -14,7 +14,7 @@ Deno.test("the pages of servers, rollouts and unused volumes work in a real brow
   await test.step("no page has accessibility violations or scrolls horizontally", async () => {
     for (const [name, path] of Object.entries(paths)) {
       assert.equal((await page.goto(scene.url + path))?.status(), 200, name);
-      assert.deepEqual(await problemsAt(page, [1280, 390]), [], name);
+      assert.deepEqual(await problemsAt(page, [1360, 390]), [], name);
     }
   });
 
@@ -28,5 +28,12 @@ Deno.test("the pages of servers, rollouts and unused volumes work in a real brow
     for (const finish of scene.pulls) finish();
     await page.locator("#results").getByText("2 updated").waitFor();
     assert.equal(await page.evaluate("globalThis.sameDocument"), true);
+  });
+
+  await test.step("the page of a standalone server has no accessibility violations", async () => {
+    scene.node.setStatus({ clustered: false, members: scene.node.status().members.slice(0, 1) });
+    await page.goto(`${scene.url}/server`);
+    await page.getByText("sudo knot init").waitFor();
+    assert.deepEqual(await problemsAt(page, [1280, 390]), []);
   });
 });

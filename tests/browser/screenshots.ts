@@ -1,10 +1,11 @@
 /**
- * Takes light, dark and mobile screenshots of each page, for visual review: `deno task screenshots [word…]`. The words
+ * Takes screenshots of each page, light and dark, wide and on a phone, for visual review: `deno task screenshots [word…]`. The words
  * filter pages by name.
  */
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { SESSION_COOKIE } from "../../src/server/http/mod.ts";
 import { ADMIN, type ApiClient, Cluster, until } from "../support/mod.ts";
+import { adminPages } from "../support/browser/admin_scene.ts";
 import { openBrowser } from "../support/browser/browser.ts";
 import { newSender, signInAs } from "./forms.ts";
 import { visitSignedOutPages } from "../support/browser/signed_out_pages.ts";
@@ -13,20 +14,18 @@ import { loseEdit } from "../support/in_process/concurrent_edit.ts";
 import { addPrebuilds } from "../support/in_process/prebuilds_fixture.ts";
 import { addSnapshots } from "../support/in_process/snapshots_fixture.ts";
 import { addOperations, spaceScene } from "../support/browser/space_scene.ts";
+import { readmeScene } from "../support/browser/readme_scene.ts";
 import { serveUi } from "../support/browser/ui_server.ts";
 
 const OUTPUT_DIRECTORY = new URL("../../screenshots/", import.meta.url).pathname;
 
+const WIDE = { viewport: { width: 1440, height: 900 }, reducedMotion: "reduce" } as const;
+const PHONE = { ...WIDE, viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true } as const;
 const VARIANTS: Readonly<Record<string, BrowserContextOptions>> = {
-  light: { viewport: { width: 1440, height: 900 }, colorScheme: "light", reducedMotion: "reduce" },
-  dark: { viewport: { width: 1440, height: 900 }, colorScheme: "dark", reducedMotion: "reduce" },
-  phone: {
-    viewport: { width: 390, height: 844 },
-    colorScheme: "light",
-    reducedMotion: "reduce",
-    hasTouch: true,
-    isMobile: true,
-  },
+  "light": { ...WIDE, colorScheme: "light" },
+  "dark": { ...WIDE, colorScheme: "dark" },
+  "phone": { ...PHONE, colorScheme: "light" },
+  "phone-dark": { ...PHONE, colorScheme: "dark" },
 };
 
 /** Time limit for a stopped server to be declared dead. */
@@ -116,14 +115,17 @@ async function take({ variant, page }: VariantPage, name: string): Promise<void>
   await page.setViewportSize(VARIANTS[variant].viewport!);
 }
 
+/** Captures the selected pages of `shown`, which maps names to paths. `prepare` uses each page first. */
 async function capture(
   variantPages: readonly VariantPage[],
   url: string,
   shown: Record<string, string>,
+  prepare?: (page: Page) => Promise<void>,
 ): Promise<void> {
   for (const variantPage of variantPages) {
     for (const [name, path] of Object.entries(shown).filter(([name]) => isSelected(name))) {
       await variantPage.page.goto(url + path, { waitUntil: "load" });
+      await prepare?.(variantPage.page);
       await take(variantPage, name);
     }
   }
@@ -169,6 +171,8 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
   };
   const all = {
     ...busy,
+    "spaces-selection": "/spaces",
+    "spaces-filters": "/spaces",
     "spaces-empty": "/spaces",
     "templates-empty": "/templates",
     ...pages,
@@ -176,7 +180,7 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
     ...stopped,
   };
   if (!Object.keys(all).some(isSelected)) return;
-  await using scene = await spaceScene();
+  await using scene = await spaceScene({ wildcardDomain: ".spaces.example.com" });
   await addSnapshots(scene, scene.ids["web-shop"]);
   await using bare = await serveUi({ runsSpaces: true });
   for (const { page } of variantPages) await signInAs(page, await newSender(bare));
@@ -187,6 +191,11 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
     await page.context().addCookies([{ name: SESSION_COOKIE, value: sessionToken, url: scene.url }]);
   }
   await capture(variantPages, scene.url, pages);
+  await capture(variantPages, scene.url, { "spaces-selection": "/spaces" }, async (page) => {
+    for (const name of ["notebook", "web-shop"]) await page.getByLabel(`Select ${name}`).check();
+  });
+  const filtered = { "spaces-filters": "/spaces?outdated=true" };
+  await capture(variantPages, scene.url, filtered, (page) => page.getByText("Filters").click());
   for (const { page } of variantPages) await signInAs(page, await newSender(scene));
   await capture(variantPages, scene.url, administered);
   await addOperations(scene);
@@ -197,6 +206,23 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
     return scene.spaces.service.get(scene.ana, scene.ids.notebook)?.state?.phase === "stopped";
   });
   await capture(variantPages, scene.url, stopped);
+}
+
+/** Captures an administrator's pages, such as those of servers and rollouts. */
+export async function captureAdministration(variantPages: readonly VariantPage[]): Promise<void> {
+  await using scene = await spaceScene();
+  const paths = await adminPages(scene), sender = await newSender(scene);
+  for (const { page } of variantPages) await signInAs(page, sender);
+  await capture(variantPages, scene.url, paths);
+  if (isSelected("rollout-results")) {
+    const [{ page }] = variantPages;
+    await page.goto(scene.url + paths.rollout);
+    await page.getByRole("button", { name: "Update selected spaces" }).click();
+    await page.getByText("2 updating").waitFor();
+    await capture(variantPages, "", { "rollout-results": page.url() });
+  }
+  scene.node.setStatus({ clustered: false, members: scene.node.status().members.slice(0, 1) });
+  await capture(variantPages, scene.url, { "server-standalone": "/server" });
 }
 
 /** Captures the pages of a template that lost an edit, and of a deleted group. */
@@ -245,6 +271,18 @@ export async function capturePrebuilds(variantPages: readonly VariantPage[]): Pr
   await capture(variantPages, server.url, pages);
 }
 
+/** Takes `readme.png`, which is meant to be copied to `static/readme/space.png`. */
+export async function captureReadme(browser: Browser): Promise<void> {
+  if (!isSelected("readme")) return;
+  await using scene = await readmeScene();
+  await using page = await browser.newPage({ ...VARIANTS.light, viewport: { width: 1360, height: 1040 } });
+  const { sessionToken } = await scene.signIn("ana");
+  await page.context().addCookies([{ name: SESSION_COOKIE, value: sessionToken, url: scene.url }]);
+  await page.goto(`${scene.url}/spaces/web-shop`);
+  await page.getByText("of one core").waitFor();
+  await page.screenshot({ path: `${OUTPUT_DIRECTORY}readme.png` });
+}
+
 if (import.meta.main) {
   await using cluster = await Cluster.start({ servers: 3, transport: "udp" });
   await using browser = await openBrowser();
@@ -276,6 +314,8 @@ if (import.meta.main) {
   await Deno.mkdir(OUTPUT_DIRECTORY, { recursive: true });
   const variantPages = await openCameras(browser);
   await captureSpaces(variantPages);
+  await captureAdministration(variantPages);
+  await captureReadme(browser);
   await captureHistory(variantPages);
   await capturePrebuilds(variantPages);
   for (const variantPage of variantPages) {

@@ -21,6 +21,7 @@ const PATHS = [
   "/spaces/web-shop/snapshots",
   "/spaces/web-shop/snapshots/3fa85f64?path=/home/dev/shop",
   "/spaces/web-shop/snapshots/search?path=/home/dev/.env",
+  "/spaces/web-shop/restore?snapshot_id=3fa85f64&path=/home/dev/.env",
   "/templates",
   "/volumes",
 ];
@@ -29,7 +30,7 @@ const PATHS = [
 const UPDATE_MS = 300;
 
 Deno.test("the space pages work in a real browser", async (test) => {
-  await using scene = await spaceScene();
+  await using scene = await spaceScene({ wildcardDomain: ".spaces.example.com" });
   await addSnapshots(scene, scene.ids["web-shop"]);
   await using browser = await openBrowser();
   const context = await browser.newContext({ viewport: { width: 1280, height: 700 }, reducedMotion: "reduce" });
@@ -50,7 +51,7 @@ Deno.test("the space pages work in a real browser", async (test) => {
     assert.equal(await focusIsIn(page, "playground"), true);
     assert.equal(await page.evaluate("scrollY"), scrolled);
     await rowOf(page, "notebook").getByTitle("More").click();
-    // The row of api-tests, above this one, loses its progress bar.
+    // The row of api-tests, above this one, changes height when its image pull ends.
     const top = await topOf(page, "notebook");
     await finishPull(scene);
     await rowOf(page, "api-tests").getByText("Running").waitFor();
@@ -177,6 +178,7 @@ Deno.test("the space pages work in a real browser", async (test) => {
       await page.getByText(label).click();
       const { x, width } = (await page.locator("[open] > .menu-list").boundingBox())!;
       assert.ok(x >= 0 && x + width <= 390, `The menu "${label}" starts at ${x}`);
+      assert.deepEqual(await accessibilityProblems(page), [], label);
       await page.keyboard.press("Escape");
     }
     await page.goto(`${scene.url}/spaces/web-shop`);

@@ -27,8 +27,8 @@ export interface SpaceScene extends UiServer {
 }
 
 /** Serves the scene, with a simulated engine and fake peers. */
-export async function spaceScene(): Promise<SpaceScene> {
-  const server = await serveUi({ runsSpaces: true, url: "http://127.0.0.1:3000" });
+export async function spaceScene(options: Parameters<typeof serveUi>[0] = {}): Promise<SpaceScene> {
+  const server = await serveUi({ runsSpaces: true, url: "http://127.0.0.1:3000", ...options });
   const { node, clock, engine, spaces, resources: { templates } } = server;
   const { UseSpaces, UseWebTerminal, ViewLogs, ViewAuditLogs } = Permission;
   const access = [Permission.UseSSH, Permission.UseCodeServer, Permission.ShareSpaces, Permission.TransferSpaces];

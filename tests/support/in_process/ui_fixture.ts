@@ -46,7 +46,7 @@ export interface Visitor {
 
 /** Creates the fixture with the administrator `root`, unless the node is empty. */
 export async function uiFixture(
-  { config, oidc, links: otherLinks, ready = true, runsSpaces = false, url = "http://knot.example:3000" }: {
+  { config, oidc, links: otherLinks, ready = true, runsSpaces = false, url = "http://knot.example:3000", ...site }: {
     config?: Partial<AccountsConfig>;
     /** Enables single sign-on. */
     oidc?: OidcConfig;
@@ -56,6 +56,9 @@ export async function uiFixture(
     runsSpaces?: boolean;
     ready?: boolean;
     url?: string;
+    version?: string;
+    /** Enables the links to web ports and the browser editor. For example, `.spaces.example.com`. */
+    wildcardDomain?: string;
   } = {},
 ): Promise<UiFixture> {
   const fixture = await accountsFixture({ config: { oidc, ...config }, ready });
@@ -79,7 +82,8 @@ export async function uiFixture(
     spaces.start();
     while (spaces.drivers.available.length === 0) await Promise.resolve();
   }
-  const webProxy = createWebProxy({ ...fixture, ...spaces, url, entropy: systemEntropy }, { wildcardDomain: "" });
+  const { version = "1.2.3", wildcardDomain = "" } = site;
+  const webProxy = createWebProxy({ ...fixture, ...spaces, url, entropy: systemEntropy }, { wildcardDomain });
   const sso = oidc &&
     new SingleSignOn({ ...fixture, config: oidc, url, caCerts: [], timezone: "UTC", entropy: systemEntropy });
   const serverFacts = new FactsReader({
@@ -105,7 +109,7 @@ export async function uiFixture(
     resources: fixture.resources,
     spaces,
     cli: { executable: Deno.execPath() },
-    version: "1.2.3",
+    version,
     zone: "au",
     url,
     clock: fixture.clock,
