@@ -70,6 +70,51 @@ export interface Driver {
   readonly volumes: DriverVolumes;
   /** Present if the runtime is shared. */
   readonly claims?: ClaimStore;
+  /** Present if the driver enforces egress lists. */
+  readonly gateways?: DriverGateways;
+}
+
+/**
+ * Connects restricted instances to the network. Such an instance has no network of its own. Its only link leads to a
+ * gateway, which passes what the space's egress list allows, so every failure leaves the space offline.
+ *
+ * `Driver.start()` connects the instance that it starts. These methods are for an instance that is already running.
+ *
+ * @example
+ * ```ts
+ * if ((await gateways.observe(instance, space)).kind !== "current") await gateways.connect(instance, space, options);
+ * ```
+ */
+export interface DriverGateways {
+  /** Compares the gateway of a running, restricted instance with `space.egress`. Changes nothing. */
+  observe(instance: InstanceRef, space: SpaceIdentity): Promise<GatewayStatus>;
+  /**
+   * Makes the gateway of a running, restricted instance enforce `space.egress`. Idempotent: a current gateway keeps its
+   * connections. Any other is removed first, so the space is offline if this throws. May have to build the gateway's
+   * image, which can take minutes and is announced through `onProgress`.
+   */
+  connect(instance: InstanceRef, space: SpaceIdentity, options: PrepareOptions): Promise<void>;
+  /** Lists up to 100 destinations that the present gateway has denied, the latest first. Empty without a gateway. */
+  denials(instance: InstanceRef): Promise<EgressDenial[]>;
+}
+
+/**
+ * The state of a restricted instance's connection. `current`: the list is enforced, or it is empty and there is no
+ * gateway. `outdated`: the gateway enforces other rules. `offline`: no gateway serves the instance, and `reason` is a
+ * phrase such as "the gateway exited with code 137".
+ */
+export type GatewayStatus =
+  | { readonly kind: "current" | "outdated" }
+  | { readonly kind: "offline"; readonly reason: string };
+
+/** A destination that a gateway has denied, such as `{ host: "pypi.org", protocol: "dns", count: 2 }`. */
+export interface EgressDenial {
+  /** A lowercase DNS name or an IPv4 address. The space chose it, but it has only letters, digits, `.`, `-` and `_`. */
+  readonly host: string;
+  /** `dns` is a denied lookup, which has no port. */
+  readonly protocol: "dns" | "tcp" | "udp";
+  readonly port?: number;
+  readonly count: number;
 }
 
 /** Files to install under `/.knot`. */
@@ -90,6 +135,11 @@ export interface DriverCapabilities {
   readonly keepsRootFilesystem: boolean;
   /** Several servers reach the same runtime, so a workload keeps running when its host server changes. */
   readonly shared: boolean;
+  /**
+   * The egress restrictions that `create()` accepts. `lists`: all of them. `none_only`: only the empty list, and only for
+   * a job in the container format. `unsupported`: only open spaces.
+   */
+  readonly egress: "lists" | "none_only" | "unsupported";
 }
 
 /** Address of a space's container, allocation or pod. A space has two only during an update. */
@@ -121,6 +171,8 @@ export interface Instance extends InstanceRef {
   readonly volumes?: readonly MountedVolume[];
   /** It runs a dev container, which receives its commands and file copies. */
   readonly isRunner?: true;
+  /** It was created with an egress list, and has no network of its own. Without this mark, it reaches everything. */
+  readonly isRestricted?: true;
   /** Its published ports, with the host ports actually assigned. */
   readonly ports?: readonly PublishedPort[];
   /** Absent if its job has no services. */
@@ -148,11 +200,16 @@ export interface MountedVolume {
   readonly fromImage?: boolean;
 }
 
-/** The current name and owner of a space, which determine its network. */
+/** The current name, owner and egress list of a space, which determine its network. */
 export interface SpaceIdentity {
   readonly spaceId: string;
   readonly spaceName: string;
   readonly userId: string;
+  /**
+   * The only destinations that the space may reach: none if the list is empty, and all if it is absent. It is not part
+   * of the job. One list can replace another in the same instance, but a change from or to open needs a new instance.
+   */
+  readonly egress?: readonly EgressEntry[];
   /** The container and volumes that the space had in upstream knot, which must not be in use at a start. */
   readonly predecessor?: { readonly containerId: string; readonly volumes: readonly string[] };
 }
@@ -170,11 +227,6 @@ export interface Workload extends SpaceIdentity {
   readonly job: Job;
   /** Not part of the job, so changing them offers no update. */
   readonly defaultLimits?: DefaultLimits;
-  /**
-   * The only destinations that the workload may reach: none if it is empty, and all if it is absent. Not part of the
-   * job, so changing them offers no update.
-   */
-  readonly egress?: readonly EgressEntry[];
   /** For a temporary workload: the job of the space that it serves, and that space's ID if it must share its node. */
   readonly temporaryFor?: { readonly job: Job; readonly runningSpaceId?: string };
 }

@@ -54,7 +54,7 @@ export interface DockerDriverDeps extends Ownership {
 /** Runs each space as a container in Docker, or in Podman through the same API. */
 export class DockerDriver implements Driver {
   readonly name: EngineName;
-  readonly capabilities = { keepsRootFilesystem: true, shared: false };
+  readonly capabilities = { keepsRootFilesystem: true, shared: false, egress: "lists" } as const;
   readonly files: DriverFiles;
   readonly volumes: DockerVolumes;
   storageDirectory: string | undefined;

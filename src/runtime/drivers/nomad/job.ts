@@ -18,6 +18,7 @@ export const META = {
   task: "knot_task",
   mounts: "knot_mounts",
   services: "knot_services",
+  restricted: "knot_restricted",
 } as const;
 
 /** A task in Nomad's JSON format. Only the fields that knot reads are typed. */
@@ -100,6 +101,7 @@ export function managedJob(source: JobSpec, workload: Workload, clusterId: strin
       [META.group]: group.Name,
       [META.task]: task.Name,
       [META.mounts]: JSON.stringify(mounts),
+      ...workload.egress && { [META.restricted]: "true" },
     },
   };
 }

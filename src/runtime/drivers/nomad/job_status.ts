@@ -86,6 +86,7 @@ export function jobInstance(job: JobStub, allocation: Allocation | undefined): I
     specHash: meta[META.specHash] ?? "",
     templateId: meta[META.template] ?? "",
     volumes: parseMounts(meta[META.mounts]),
+    ...META.restricted in meta && { isRestricted: true },
     ports: (allocation?.AllocatedResources?.Shared?.Ports ?? []).map(({ Label, Value, To }) => ({
       hostPort: Value,
       containerPort: To > 0 ? To : Value,

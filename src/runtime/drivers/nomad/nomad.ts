@@ -19,6 +19,7 @@ import {
   WATCH_RENEWAL_MS,
   workloadName,
 } from "../scheduler/scheduler.ts";
+import { withoutNetwork } from "../without_network.ts";
 import { nomadApi, type NomadSettings } from "./api.ts";
 import { containerJobSpec } from "./container_job.ts";
 import { execChannel } from "./exec_channel.ts";
@@ -109,7 +110,11 @@ export class Nomad implements Scheduler {
     const parse = (JobHCL: string) =>
       this.#api.json<JobSpec>({ operation: "parse the job", method: "PUT", path: "/jobs/parse", body: { JobHCL } });
     const source = workload.job.kind === "container"
-      ? containerJobSpec(workload.job, this.#settings.dc, workload.defaultLimits)
+      ? containerJobSpec(
+        workload.egress ? withoutNetwork(workload.job) : workload.job,
+        this.#settings.dc,
+        workload.defaultLimits,
+      )
       : await hclJobSpec(workload.job, parse);
     const job = managedJob(source, workload, this.#clusterId());
     await this.#validate(job);

@@ -30,7 +30,7 @@ const STOP_RETRY_TIMEOUT_MS = 500;
 /** The driver for Nomad and Kubernetes. Stopping an instance removes it, so only volumes persist. */
 export class SchedulerDriver implements Driver, Disposable {
   readonly name: Scheduler["name"];
-  readonly capabilities: DriverCapabilities = { keepsRootFilesystem: false, shared: true };
+  readonly capabilities: DriverCapabilities;
   readonly claims: ClaimStore;
   readonly files: DriverFiles;
   readonly volumes: DriverVolumes;
@@ -45,6 +45,8 @@ export class SchedulerDriver implements Driver, Disposable {
     this.#clock = clock;
     this.#exec = new ReliableExec(scheduler, clock);
     this.name = scheduler.name;
+    const egress = scheduler.name === "nomad" ? "none_only" : "unsupported";
+    this.capabilities = { keepsRootFilesystem: false, shared: true, egress };
     this.claims = scheduler.claims;
     this.files = filesOverExec(this.exec.bind(this));
     const helpers = new VolumeHelpers(scheduler, this, clock);
@@ -75,6 +77,7 @@ export class SchedulerDriver implements Driver, Disposable {
   }
 
   async create(workload: Workload, { replaces, beforeReplace, signal }: CreateOptions): Promise<void> {
+    this.#rejectUnenforceableEgress(workload);
     const unsupported = workload.job.kind === "container" ? unsupportedKeys(this.name, workload.job) : [];
     if (unsupported.length > 0) {
       throw new DriverError(
@@ -132,5 +135,15 @@ export class SchedulerDriver implements Driver, Disposable {
   [Symbol.dispose](): void {
     this.#exec[Symbol.dispose]();
     this.#scheduler[Symbol.dispose]();
+  }
+
+  #rejectUnenforceableEgress({ egress, job }: Workload): void {
+    const enforcesNone = this.capabilities.egress === "none_only" && job.kind === "container";
+    if (egress === undefined || (enforcesNone && egress.length === 0)) return;
+    throw new DriverError(
+      "rejected",
+      `${DRIVER_TITLES[this.name]} cannot enforce the space's egress restriction. ` +
+        `Set egress to "open"${enforcesNone ? ' or "none"' : ""}, or run the template on Docker or Podman`,
+    );
   }
 }
