@@ -46,7 +46,7 @@ import {
   TemplateValues,
   Workloads,
 } from "../runtime/reconciler/mod.ts";
-import { Environments, Provisioner } from "../runtime/provisioning/mod.ts";
+import { Environments, Provisioner, SecretDelivery } from "../runtime/provisioning/mod.ts";
 import { PrebuildBuilder, PrebuildCache } from "../runtime/prebuilds/mod.ts";
 import type { Resources } from "../model/resources/mod.ts";
 import {
@@ -95,7 +95,9 @@ export interface HostedSpaces extends Spaces {
 /** Creates the subsystem without starting it. */
 export function createSpaces(deps: SpacesDeps): HostedSpaces {
   const { node, nodeId, resources, accounts, links, agents, clock, entropy, log, server, requiresServerSsh } = deps;
-  const { audit, sealer } = accounts, { gitKeys, gitCredentials } = resources, { zone, timezone } = server;
+  const { audit, sealer } = accounts,
+    { gitKeys, gitCredentials, personalSecrets } = resources,
+    { zone, timezone } = server;
   // The components below report changes to the reconciler, which is created from them later.
   const enqueue = (spaceId: string) => reconciler.enqueue(spaceId);
 
@@ -116,6 +118,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     entropy,
     zone,
   });
+  const secrets = new SecretDelivery(personalSecrets);
   const isMember = (serverId: string) => node.status().members.some(({ id }) => id === serverId);
   const drivers: DriverRegistry = new DriverRegistry({
     drivers: [
@@ -128,6 +131,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     onConnect: () => reconciler.resync(),
     onInstanceChange(spaceId) {
       enqueue(spaceId);
+      secrets.invalidate(spaceId);
       volumes.collector.recheck();
     },
   });
@@ -141,6 +145,7 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
     node,
     gitKeys,
     gitCredentials,
+    secrets,
     directoriesOf: (space) => workloads.directoriesOf(space),
     portVariablesOf: (space) => portEnvironment({ node, resources, server }, space, { isPermanent: false }),
   });
@@ -249,7 +254,18 @@ export function createSpaces(deps: SpacesDeps): HostedSpaces {
   );
 
   // Long-running operations.
-  const provisioner = new Provisioner({ node, nodeId, localSpaces, environments, gitKeys, idle, clock, log });
+  const provisioner = new Provisioner({
+    node,
+    nodeId,
+    localSpaces,
+    environments,
+    secrets,
+    personalSecrets,
+    gitKeys,
+    idle,
+    clock,
+    log,
+  });
   const moves = createMoves({
     node,
     nodeId,

@@ -41,6 +41,7 @@ const LOADERS: Readonly<Record<string, CommandLoader>> = {
   "users groups roles templates variables tokens": async ({ io }) =>
     (await import("./records/commands.ts")).recordCommands(io),
   spaces: async ({ io }) => (await import("./spaces/commands.ts")).spacesCommand(io),
+  secrets: async ({ io }) => (await import("./records/secrets.ts")).secretsCommand(io),
   forward: async ({ io }) => (await import("./ssh/forward.ts")).forwardCommand(io),
   "ssh-config": async ({ io }) => (await import("./ssh/ssh_config.ts")).sshConfigCommand(io),
   mcp: async ({ io }) => (await import("./mcp/command.ts")).mcpCommand(io),

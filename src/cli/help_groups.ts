@@ -7,7 +7,7 @@ type Groups = Readonly<Record<string, string>>;
 const GROUPS: Readonly<Record<string, Groups>> = {
   knot: {
     "Sign in": "connect whoami logout",
-    "Work in spaces": "spaces ssh-config forward mcp",
+    "Work in spaces": "spaces secrets ssh-config forward mcp",
     "Manage resources": "templates variables users groups roles tokens",
     "Set up a server": "init server doctor validate scaffold genkey",
     "Operate a cluster": "cluster admin ping audit events",

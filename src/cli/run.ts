@@ -87,7 +87,8 @@ const HELP_WIDTH = 110;
 function adopt(parent: Command, path = "knot"): void {
   for (const command of parent.commands) {
     const own = `${path} ${command.name()}`;
-    command.copyInheritedSettings(parent).allowExcessArguments(false)
+    // "secrets set" rejects further arguments itself, because Commander's error would repeat a secret value.
+    command.copyInheritedSettings(parent).allowExcessArguments(own === "knot secrets set")
       .configureOutput({ outputError: (text, write) => write(oneLine(text, own)) });
     adopt(command, own);
   }

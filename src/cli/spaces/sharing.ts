@@ -12,8 +12,8 @@ import { confirm, type YesOption, yesOption } from "../io/confirm.ts";
 const SHARE_WARNING = "Warning: everyone this space is shared with can read all of its files and credentials, " +
   "including your generated Git SSH key, and can reach the ports of your other spaces.\n";
 const TRANSFER_WARNING = "The new owner gets all files in the space's volumes, including any credentials. Files " +
-  "outside volumes are lost, shares end, and ports become private. Custom fields are kept unless they look like " +
-  "credentials.\n";
+  "outside volumes are lost, shares end, ports become private, and personal secrets are removed. Custom fields " +
+  "are kept unless they look like credentials.\n";
 
 /** Builds `knot spaces share`. */
 export function shareCommand(io: Io): Command {

@@ -47,6 +47,8 @@ const CAPABILITIES = {
   snapshot_deletion: SINCE_0_5,
   /** Builds and uses prebuilds, and neither moves nor transfers them. */
   prebuilds: SINCE_0_5,
+  /** Delivers personal secrets to its spaces. */
+  personal_secrets: SINCE_0_5,
   /** Mounts a volume at the home directory of a dev container's runner. */
   runner_home: SINCE_0_5,
 } as const;

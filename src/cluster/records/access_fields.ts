@@ -89,6 +89,7 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
       snapshot_request snapshot_state snapshot_cancelled snapshot_excludes restore restore_cancelled
       restore_state seed is_seeded recovered_as`,
   },
+  personal_secret: { sets: "scope", values: "user_id value", other: "name file" },
   lost_edit: { other: "record_id fields" },
   snapshot_repository: {
     values: "user_id password",

@@ -62,6 +62,7 @@ const KINDS: ReadonlyMap<RecordKind, KindDefinition> = new Map<RecordKind, KindD
   ["space", { number: 8, sets: ["shares"], uniqueNames: { name: { anyCase: true, within: "user_id" } } }],
   ["snapshot_repository", { number: 9, sets: [], uniqueNames: {} }],
   ["lost_edit", { number: 10, sets: [], uniqueNames: {} }],
+  ["personal_secret", { number: 11, sets: ["scope"], uniqueNames: {} }],
   ["setup_log", { sets: [], uniqueNames: {} }],
   ["kept_volume", { sets: [], uniqueNames: {} }],
   ["volume_copy", { sets: [], uniqueNames: {} }],

@@ -5,12 +5,18 @@ import type { RecordKind, RecordView } from "../../cluster/records/mod.ts";
 export class OwnerIndex {
   readonly #byOwner = new Map<string, Set<string>>();
   readonly #ownersOf = new Map<string, readonly string[]>();
+  readonly #listeners = new Set<(owner: string) => void>();
   readonly #unsubscribe: () => void;
 
   /** @param ownersOf returns a record's owner IDs; defaults to its `user_id` field */
   constructor(node: Node, kind: RecordKind, ownersOf: (record: RecordView) => readonly unknown[] = userOf) {
     this.#unsubscribe = node.onChange((change) => {
-      if (change.kind === kind) this.#set(change.id, node.get(kind, change.id), ownersOf);
+      if (change.kind !== kind) return;
+      const before = this.#ownersOf.get(change.id) ?? [];
+      this.#set(change.id, node.get(kind, change.id), ownersOf);
+      for (const listener of this.#listeners) {
+        for (const owner of new Set([...before, ...this.#ownersOf.get(change.id) ?? []])) listener(owner);
+      }
     });
     for (const record of node.list(kind)) this.#set(record.id, record, ownersOf);
   }
@@ -23,6 +29,12 @@ export class OwnerIndex {
   /** Counts the owner's records. */
   countOf(owner: string): number {
     return this.#byOwner.get(owner)?.size ?? 0;
+  }
+
+  /** Calls `listener` with the previous and current owners of each changed record. Returns an unsubscribe function. */
+  onChange(listener: (owner: string) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
   }
 
   close(): void {

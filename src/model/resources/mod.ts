@@ -43,5 +43,12 @@ export {
   repositoryUrl,
   splitRepositoryUrl,
 } from "./repository.ts";
+export { PersonalSecretInput, SECRET_BYTES_MAX } from "./personal_secret_input.ts";
+export {
+  describeSecretScope,
+  type OpenedSecret,
+  type PersonalSecrets,
+  PersonalSecretSummary,
+} from "./personal_secrets.ts";
 export { GitCredentialInput, type GitCredentials, GitCredentialSummary } from "./git_credentials.ts";
 export { isPrebuildRecord, PREBUILD_PASSWORD, type PrebuildEntry, prebuildTarget } from "./template_prebuilds.ts";

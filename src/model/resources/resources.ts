@@ -1,4 +1,4 @@
-import { ClusterSecret } from "../accounts/mod.ts";
+import { ClusterSecret, type Principal } from "../accounts/mod.ts";
 import type { Logger } from "../../base/mod.ts";
 import { type JobValues, renderJob, renderNomadJob, YamlReader } from "../templates/mod.ts";
 import { Collection } from "./collection.ts";
@@ -17,6 +17,7 @@ import type { ResourceDeps } from "./deps.ts";
 import { TemplateFiles } from "./template_files.ts";
 import { variableValues } from "./variable_values.ts";
 import { GitCredentials } from "./git_credentials.ts";
+import { PersonalSecrets } from "./personal_secrets.ts";
 
 /** All resource kinds, in menu order. */
 export const KINDS = {
@@ -49,6 +50,9 @@ export function createResources(
   const variables = () => variableValues({ ...deps, sealer: deps.accounts.sealer });
   const all = Object.values<Collection>(collections);
   const stopWatching = watchConflicts({ ...given, kinds: all.map(({ kind }) => kind) });
+  const { node, clock, entropy, accounts, log } = given;
+  const findTemplate = (principal: Principal, name: string) => collections.templates.get(principal, name)?.id;
+  const personalSecrets = new PersonalSecrets({ node, clock, entropy, accounts, log, findTemplate });
   return {
     ...collections,
     /** All collections, for generic code. */
@@ -66,6 +70,7 @@ export function createResources(
       renderNomadJob(template, values, deps.yaml),
     gitKeys: new GitKeys(deps),
     gitCredentials: new GitCredentials(deps),
+    personalSecrets,
     templateFiles: new TemplateFiles({
       ...collections,
       yaml: deps.yaml,
@@ -75,6 +80,7 @@ export function createResources(
     close(): void {
       stopWatching();
       lostEdits.close();
+      personalSecrets.close();
       for (const collection of all) collection.close();
     },
   };

@@ -29,6 +29,18 @@ export const SHARE_WARNINGS: readonly string[] = [
   "From inside this space they can also reach the ports of your other spaces, including those that you have not shared.",
 ];
 
+/** Keeps a warning short enough for a response header. */
+const NAMED_SECRETS_MAX = 10;
+
+/** Warns that a share exposes the personal secrets with these names, and any that the space receives later. */
+export function secretsWarning(names: readonly string[]): string {
+  const more = names.length > NAMED_SECRETS_MAX ? ` and ${names.length - NAMED_SECRETS_MAX} more` : "";
+  const current = names.length === 0
+    ? "It has none now"
+    : `It has ${names.slice(0, NAMED_SECRETS_MAX).join(", ")}${more}`;
+  return `Guests can read every personal secret that this space receives. ${current}.`;
+}
+
 const names = z.array(z.string()).max(SHARES_MAX).nullish();
 
 /** Users by ID, username or email, and groups by ID or name. Older upstream clients send a single `user_id`. */

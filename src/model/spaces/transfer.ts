@@ -71,8 +71,9 @@ async function changeOwner(
     fields: { user_id: recipient.id, name, ...handoverFields(node, space, { recipientId: recipient.id, volumes }) },
     sets: { shares: [] },
   };
+  const exclusions = resources.personalSecrets.writesToExclude(id);
   const outcome = updated(
-    await node.write([{ op: "update", kind: "space", id, version: space.version, ...change }], write),
+    await node.write([{ op: "update", kind: "space", id, version: space.version, ...change }, ...exclusions], write),
   );
   if (outcome.kind === "updated") {
     const details = `Transferred space ${space.name} to ${recipient.fields.username}`;

@@ -13,6 +13,7 @@ import changeDirectoryScript from "./scripts/change_directory.sh" with { type: "
 import runProgramScript from "./scripts/run_program.sh" with { type: "text" };
 import greetLoginScript from "./scripts/greet_login.sh" with { type: "text" };
 import bashStartupScript from "./scripts/bash_startup.sh" with { type: "text" };
+import loadSecretsScript from "./scripts/load_secrets.sh" with { type: "text" };
 import loginShellScript from "./scripts/login_shell.sh" with { type: "text" };
 
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -28,6 +29,8 @@ const PRINT_BANNER = `printf '\\033]knot;%s;%s\\007' $$ "\${knot_shells% }" >&2`
 
 /** A runner sets this variable if it runs a command in place of its dev container. */
 const PRINT_WARNING = `[ -z "$KNOT_COMMAND_WARNING" ] || echo "knot: $KNOT_COMMAND_WARNING" >&2`;
+
+const LOAD_SECRETS = shellScript(loadSecretsScript);
 
 const RUN_COMMAND_LINE = 'exec "$SHELL" -c "$1"';
 
@@ -58,6 +61,7 @@ export const AGENT_LOGIN_SCRIPT: string = [
   CHOOSE_SHELL,
   'echo "$knot_shells" >&3; exec 3>&-',
   shellScript(greetLoginScript),
+  LOAD_SECRETS,
   `if [ $# = 1 ]; then set -- "" ""; ${PREFER_IMAGE_WORKDIR}; else set -- "" "~" "$2"; fi`,
   CHANGE_DIRECTORY,
   "unset OLDPWD",
@@ -77,6 +81,7 @@ export function driverScript({ command, terminal, environment = [] }: ExecReques
     CHOOSE_SHELL,
     PRINT_BANNER,
     ...terminal ? [PREPARE_TERMINAL] : [],
+    LOAD_SECRETS,
     ...isShell ? [PREFER_IMAGE_WORKDIR, CHANGE_DIRECTORY, LOGIN_SHELL] : [PRINT_WARNING, CHANGE_DIRECTORY, run],
   ].join("\n");
 }

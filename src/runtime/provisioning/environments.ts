@@ -4,6 +4,7 @@ import type { PersistentDirectories } from "../reconciler/mod.ts";
 import { repositoryName, splitRepositoryUrl } from "../../model/resources/mod.ts";
 import { devContainerOf, shortHash, type Space, startId } from "../../model/spaces/mod.ts";
 import { type GitFiles, type GitFilesDeps, gitFilesOf } from "./git_files.ts";
+import type { SecretDelivery } from "./secret_delivery.ts";
 import { chooseDirectory, hasClone, installGitFiles, outerShell, removeFormerOwners } from "./shell.ts";
 
 /** The environment that every shell and command of a space starts with. */
@@ -18,11 +19,12 @@ export interface SpaceEnvironment {
 
 /** Dependencies of {@link Environments}. */
 export interface EnvironmentsDeps extends GitFilesDeps {
+  readonly secrets: SecretDelivery;
   readonly portVariablesOf: (space: Space) => readonly string[];
   readonly directoriesOf: (space: Space) => Promise<PersistentDirectories>;
 }
 
-/** Installs the owner's Git identity and secrets before a space's first process, and again when they change. */
+/** Installs the owner's Git identity and credentials before a space's first process, and again when they change. */
 export class Environments {
   readonly #deps: EnvironmentsDeps;
   readonly #prepared = new Map<string, { readonly inputs: string; readonly result: Promise<SpaceEnvironment> }>();
@@ -52,7 +54,13 @@ export class Environments {
 
   /** Returns the variables of the user's shells and commands. Later entries override earlier ones. */
   async variablesOf(local: LocalSpace): Promise<readonly string[]> {
-    const { variables } = await this.of(local), devcontainer = devContainerOf(local.space);
+    const [environment, { script, error }] = await Promise.all([this.of(local), this.#deps.secrets.of(local)]);
+    const variables = [
+      ...environment.variables,
+      ...script ? [`KNOT_SECRETS=${script}`] : [],
+      ...error ? [`KNOT_SECRETS_ERROR=${error}`] : [],
+    ];
+    const devcontainer = devContainerOf(local.space);
     if (devcontainer === undefined) return variables;
     const { directory, extensions } = devcontainer;
     return [

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { formatRfc3339, pause } from "../../base/mod.ts";
-import type { LogLine, LogOptions } from "../drivers/mod.ts";
+import { type LogLine, type LogOptions, scriptOutput } from "../drivers/mod.ts";
 import type { Value } from "../../cluster/node/mod.ts";
-import { maskRepositoryUrl } from "../../model/resources/mod.ts";
+import { maskRepositoryUrl, type PersonalSecrets } from "../../model/resources/mod.ts";
 import {
   devContainerOf,
   encodeSetup,
@@ -25,12 +25,15 @@ const DEVCONTAINER_POLL_MS = 60_000;
 const FOLLOW_INTERVAL_MS = 200;
 /** Shorter than a page waits for the whole setup output. */
 const BACKGROUND_TIMEOUT_MS = 1_500;
+/** Longer lines of background output are cut off, after they have been masked. */
+const BACKGROUND_LINE_LENGTH_MAX = 500;
 /** Delay before another attempt to store a status, for example on a full disk. */
 const WRITE_RETRY_MS = 5_000;
 
 /** Dependencies of {@link Provisioner}. */
 export interface ProvisionerDeps extends Omit<SetupRunDeps, "logs" | "store" | "signal" | "halt"> {
   readonly nodeId: string;
+  readonly personalSecrets: Pick<PersonalSecrets, "onChange">;
   readonly idle: { touch(spaceId: string): void };
 }
 
@@ -63,7 +66,8 @@ export class Provisioner {
   }
 
   start(): void {
-    const { node } = this.#deps;
+    const { node, personalSecrets } = this.#deps;
+    this.#closing.signal.addEventListener("abort", personalSecrets.onChange((userId) => this.#refreshSecrets(userId)));
     this.#unsubscribe = node.onChange(({ kind, id }) => {
       if (kind === "space") this.#check(id);
       if (kind === "user") this.#refreshGitFiles(id);
@@ -102,24 +106,30 @@ export class Provisioner {
 
   /** Returns at most `tail` lines. A failure becomes a line, because the kept output is still worth showing. */
   async #backgroundOutput(spaceId: string, { tail = Infinity, follow, signal }: LogOptions): Promise<LogLine[]> {
-    const { node, localSpaces, clock } = this.#deps, space = findSpace(node, spaceId);
+    const { node, localSpaces, secrets, clock } = this.#deps, space = findSpace(node, spaceId);
     if (!space || !devContainerOf(space) || statusOf(space) !== "running" || this.#runs.has(spaceId)) return [];
     const limits = { signal, timeoutMs: follow ? undefined : BACKGROUND_TIMEOUT_MS };
     const lines = await Promise.try(() => readBackgroundOutput(outerShell(localSpaces.running(spaceId)), limits))
       .catch(({ message }: Error) => [{ time: formatRfc3339(clock.wallMs()), text: message }]);
     if (lines.length === 0 || tail === 0) return [];
+    const mask = secrets.maskOf(spaceId);
+    const shown = (text: string) =>
+      maskRepositoryUrl(mask.apply(text)).slice(0, BACKGROUND_LINE_LENGTH_MAX).toWellFormed();
     return [{ time: lines[0].time, text: "==> Start commands in the background" }, ...lines].slice(-tail)
-      .map(({ time, text }) => ({ stream: "stdout", time, text: maskRepositoryUrl(text) }));
+      .map(({ time, text }) => ({ stream: "stdout", time, text: shown(text) }));
   }
 
   #check(spaceId: string): void {
-    const { node, nodeId, environments, log } = this.#deps;
+    const { node, nodeId, environments, secrets, log } = this.#deps;
     if (this.#unsubscribe === undefined) return;
     const space = findSpace(node, spaceId), active = this.#runs.get(spaceId);
     const start = space?.node_id === nodeId && statusOf(space) === "running" ? startId(space) : undefined;
     if (active !== undefined) return interruptIfDue(active, space, start);
     const report = (error: unknown) => log.error("Space setup failed unexpectedly", { spaceId, error });
-    if (start === undefined) environments.forget(spaceId);
+    if (start === undefined) {
+      environments.forget(spaceId);
+      secrets.forget(spaceId);
+    }
     if (space === undefined) return void this.#logs.delete(spaceId).catch(report);
     this.#logs.assignToOwner(space).catch(report);
     const isDue = start !== undefined && isSetupDue(space);
@@ -175,6 +185,18 @@ export class Provisioner {
       Promise.try(() => environments.of(localSpaces.running(spaceId)))
         .then(({ error }) => error && Promise.reject(new Error(error)))
         .catch((error) => log.warn("Cannot update the Git credentials in a space", { spaceId, error }));
+    }
+  }
+
+  /** Starts an empty command in a user's running spaces, so that open terminals gain and lose file secrets immediately. */
+  #refreshSecrets(userId: string): void {
+    const { node, nodeId, localSpaces, log } = this.#deps, { signal } = this.#closing;
+    for (const { id: spaceId, fields } of node.list("space")) {
+      const space = fields.user_id === userId && fields.node_id === nodeId ? findSpace(node, spaceId) : undefined;
+      if (space === undefined || statusOf(space) !== "running") continue;
+      localSpaces.whenRunning(spaceId, signal)
+        .then((local) => scriptOutput(local.exec, ":", { operation: "link the secrets", signal }))
+        .catch((error) => signal.aborted || log.warn("Cannot update the secrets in a space", { spaceId, error }));
     }
   }
 

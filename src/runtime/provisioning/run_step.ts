@@ -12,6 +12,7 @@ import {
 import { isDevContainerSpace, type SetupStep } from "../../model/spaces/mod.ts";
 import { splitRepositoryUrl } from "../../model/resources/mod.ts";
 import { CLONE_REPOSITORY, INSTALL_DOTFILES, INSTALL_GIT, KILL_STEP, RUN_STEP } from "./scripts.ts";
+import type { SecretMask } from "./secret_mask.ts";
 import type { StepOutput } from "./setup_logs.ts";
 import { HELPER_TIMEOUT_MS, manageDevContainer, outerShell, type Shell } from "./shell.ts";
 
@@ -28,6 +29,7 @@ export interface StepRun {
   readonly input: string;
   readonly shell: Shell;
   readonly output: StepOutput;
+  readonly mask: SecretMask;
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -40,7 +42,7 @@ export interface StepRun {
  */
 export async function runStep(
   local: LocalSpace,
-  { step, input, shell, output, clock, timeoutMs, signal }: StepRun,
+  { step, input, shell, output, mask, clock, timeoutMs, signal }: StepRun,
 ): Promise<number> {
   signal.throwIfAborted();
   const script = scriptOf(step, input);
@@ -52,7 +54,7 @@ export async function runStep(
   ];
   const process = await shell({ command: ["sh", "-c", RUN_STEP, "knot-setup", step], environment });
   void feedInput(process, [new TextEncoder().encode(`${script}\n`)]);
-  const exitCode = await awaitExit(process, { clock, timeoutMs, signal }, (chunks) => output.capture(chunks));
+  const exitCode = await awaitExit(process, { clock, timeoutMs, signal }, (chunks) => output.capture(chunks, mask));
   if (wasKilled(exitCode)) throw new NoAnswerError("killed", describeExit(exitCode));
   return exitCode;
 }

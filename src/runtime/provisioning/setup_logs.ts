@@ -4,6 +4,7 @@ import type { LogLine, OutputChunk } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import { findSpace, SETUP_STEPS, type SetupStep, type Space } from "../../model/spaces/mod.ts";
 import { timestampMs } from "../../cluster/records/mod.ts";
+import { SecretMask } from "./secret_mask.ts";
 
 /** The end of each step's output that is kept. Records are held in memory. */
 const STEP_CHARACTERS_MAX = 64 * 1024, STEP_LINES_MAX = 1_000;
@@ -63,9 +64,10 @@ export class StepOutput {
     }
   }
 
-  /** Adds the lines of a process until its output ends. */
-  async capture(output: AsyncIterable<OutputChunk>): Promise<void> {
+  /** Adds the lines of a process until its output ends. Secrets are masked before long lines are wrapped. */
+  async capture(output: AsyncIterable<OutputChunk>, secrets: SecretMask = new SecretMask()): Promise<void> {
     const decoder = new TextDecoder(),
+      mask = secrets.stream(),
       line = new RegExp(
         `([^\\r\\n]{0,${LINE_CHARACTERS_MAX}})(\\r?\\n|\\r(?!$))|([^\\r\\n]{${LINE_CHARACTERS_MAX}})`,
         "gy",
@@ -73,7 +75,7 @@ export class StepOutput {
     let pending = "", progressMs = this.#clock.monotonicMs();
     try {
       for await (const { bytes } of output) {
-        pending += decoder.decode(bytes, { stream: true });
+        pending += mask(decoder.decode(bytes, { stream: true }));
         let consumed = 0;
         for (const [whole, text, ending, wrapped] of pending.matchAll(line)) {
           consumed += whole.length;
@@ -86,6 +88,7 @@ export class StepOutput {
         pending = pending.slice(consumed);
       }
     } finally {
+      pending += mask("", { isLast: true });
       if (pending !== "") this.add(pending.trimEnd());
     }
   }

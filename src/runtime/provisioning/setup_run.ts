@@ -24,6 +24,7 @@ import { describeExit, DriverError, NoAnswerError } from "../drivers/mod.ts";
 import type { Environments } from "./environments.ts";
 import { type PlanInputs, planSetup } from "./plan.ts";
 import { BUILD_STEPS, cleanUpStep, runStep } from "./run_step.ts";
+import type { SecretDelivery } from "./secret_delivery.ts";
 import type { SetupLogs, StepOutput } from "./setup_logs.ts";
 import {
   hasClone,
@@ -58,6 +59,7 @@ export interface SetupRunDeps {
   readonly node: Node;
   readonly localSpaces: LocalSpaces;
   readonly environments: Environments;
+  readonly secrets: SecretDelivery;
   readonly gitKeys: GitKeys;
   readonly clock: Clock;
   readonly log: Logger;
@@ -136,13 +138,14 @@ export class SetupRun {
   }
 
   async #runAll(): Promise<void> {
-    const { localSpaces, environments, signal, halt } = this.#deps, inputs = this.#inputs;
+    const { localSpaces, environments, secrets, signal, halt } = this.#deps, inputs = this.#inputs;
     const { space_id, setup: previous } = this.#space;
     if (previous.start === this.#state.start && previous.step !== "") await this.#cleanUp(previous.step);
     const local = await localSpaces.whenRunning(space_id, halt), isNested = isDevContainerSpace(this.#space);
     if (signal.aborted && isNested) await this.#publishDevContainer(local);
     signal.throwIfAborted();
-    const { directory = "", error } = await environments.of(local);
+    const [environment, delivered] = await Promise.all([environments.of(local), secrets.of(local)]);
+    const { directory = "", error = delivered.error } = environment;
     if (error !== undefined) return this.#addError(error);
     if (inputs.clone !== "" && directory === "") {
       throw new Error(
@@ -230,11 +233,20 @@ export class SetupRun {
   }
 
   async #execute(step: SetupStep, input: string, output: StepOutput): Promise<number> {
-    const { node, localSpaces, clock, signal } = this.#deps, { space_id, template_id } = this.#space;
+    const { node, localSpaces, secrets, clock, signal } = this.#deps, { space_id, template_id } = this.#space;
     const timeoutMs = 1_000 *
       (Number(node.get("template", template_id)?.fields.setup_timeout_seconds) || DEFAULT_TIMEOUT_S);
     const local = localSpaces.get(space_id), shell = await this.#shellFor(local, step);
-    return await runStep(local, { step, input, shell, output, clock, timeoutMs, signal });
+    return await runStep(local, {
+      step,
+      input,
+      shell,
+      output,
+      mask: secrets.maskOf(space_id),
+      clock,
+      timeoutMs,
+      signal,
+    });
   }
 
   /**
@@ -299,7 +311,14 @@ export class SetupRun {
 
   async #shellFor(local: LocalSpace, step: SetupStep): Promise<Shell> {
     if (!isDevContainerSpace(local.space) || !RUNNER_STEPS.includes(step)) return local.exec;
-    return outerShell(local, (await this.#deps.environments.of(local)).variables);
+    // The runner's steps do not load the secrets, which "localEnv" in a configuration could copy into an image.
+    const { variables } = await this.#deps.environments.of(local);
+    const { script = "", names } = await this.#deps.secrets.of(local);
+    return outerShell(local, [
+      ...variables,
+      `KNOT_LIFECYCLE_SECRETS=${script}`,
+      `KNOT_SECRET_NAMES=${names.join(" ")}`,
+    ]);
   }
 
   async #explainAuthentication(output: StepOutput): Promise<void> {

@@ -16,6 +16,8 @@ import { CHOOSE_DIRECTORY, INSTALL_GIT_FILES, REMOVE_FORMER_OWNERS } from "./scr
 const PATH = /^\/\P{C}{1,1024}$/u;
 /** The first command in a runner waits for its engine. */
 export const HELPER_TIMEOUT_MS = 5 * 60_000;
+/** Fits 100 lines of 4,096 characters. */
+const BACKGROUND_BYTES_MAX = 2 * 1024 * 1024;
 
 /** Starts a process in a space. */
 export type Shell = LocalSpace["exec"];
@@ -111,6 +113,7 @@ export async function readBackgroundOutput(
   const output = await scriptOutput(runner, 'exec bash -ec "$1"', {
     operation: "read the output of the start commands",
     args: [devContainerScript("background_output")],
+    stdoutBytesMax: BACKGROUND_BYTES_MAX,
     ...limits,
   });
   return [...output.matchAll(/^([\d-]{10}T[\d:]{8}Z) ?(.*)/gm)].map(([, time, text]) => ({ time, text }));

@@ -18,6 +18,7 @@ const BODIES: Readonly<Record<string, unknown>> = {
   "PUT /api/users/whoami/ssh-public-key": { ssh_public_key: "" },
   "PUT /api/users/whoami/ssh-private-key": { ssh_private_key: "" },
   "POST /api/users/whoami/git-credentials": { host: "git.test", token: "secret" },
+  "POST /api/users/whoami/secrets": { name: "NAME", value: "secret", all_spaces: true },
   "PUT /api/users/preferences/nav": { starred: ["/users"] },
   "POST /api/users": { username: "NAME", email: "NAME@example.com", password: PASSWORD },
   "POST /api/groups": { name: "NAME" },
@@ -54,6 +55,10 @@ async function idIn(fixture: ApiFixture, path: string, by: "id" | "name"): Promi
   const name = `old${by}`;
   if (path.includes("/git-credentials/")) {
     await fixture.resources.gitCredentials.set(principal, { host: name, token: "secret" });
+    return name;
+  }
+  if (path.includes("/secrets/")) {
+    await fixture.resources.personalSecrets.set(principal, { name, value: "secret", all_spaces: true });
     return name;
   }
   if (path.endsWith("/undelete") && !isForEngines(path)) {
@@ -100,7 +105,7 @@ async function idIn(fixture: ApiFixture, path: string, by: "id" | "name"): Promi
 }
 
 Deno.test("every route handles authentication, permissions, names, MessagePack and invalid bodies", async () => {
-  await using fixture = await apiFixture({ config: { ipRateLimiting: false } });
+  await using fixture = await apiFixture({ config: { ipRateLimiting: false, encrypt: "k".repeat(32) } });
   await fixture.admin();
   await fixture.user("nobody");
   let number = 0, sentCount = 0;

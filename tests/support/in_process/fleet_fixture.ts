@@ -26,8 +26,8 @@ export function fleetJob(image = "box:1") {
  * One server with web UI, API and CLI, whose reconciler runs spaces on a simulated engine. It has the admin `root`, the
  * developers `ann` and `ben`, of whom `ann` is in the group `team`, and the template `box`.
  */
-export async function fleetFixture(template: Record<string, unknown> = {}) {
-  const fixture = await uiFixture({ runsSpaces: true });
+export async function fleetFixture(template: Record<string, unknown> = {}, config?: { encrypt: string }) {
+  const fixture = await uiFixture({ runsSpaces: true, config });
   const { node, clock, engine, resources, spaces: { service } } = fixture;
   const api = checkedApi({ ...fixture, version: "1.2.3", zone: "au", url: URL });
   const team = await fixture.group("team");

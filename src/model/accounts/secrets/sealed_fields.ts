@@ -23,6 +23,7 @@ export const SEALED_FIELDS: readonly SealedField[] = [
   { label: "service passwords", kind: "user", register: "service_password" },
   { label: "Git keys", kind: "user", register: "ssh_private_key" },
   { label: "Git credentials", kind: "user", register: "git_credential_*", property: "token" },
+  { label: "personal secrets", kind: "personal_secret", register: "value" },
   { label: "snapshot passwords", kind: "snapshot_repository", register: "password" },
   { label: "cluster key", kind: "cluster", register: "key" },
 ];

@@ -13,6 +13,7 @@ const CALLS: Record<string, string[][]> = {
   "model/accounts/sign_in/second_factor.ts": [["TOTP secrets"]],
   "model/resources/git_credentials.ts": [["Git credentials"]],
   "model/resources/git_keys.ts": [["Git keys"]],
+  "model/resources/personal_secrets.ts": [["personal secrets"]],
   "model/resources/kinds/user_rules.ts": [["service passwords", "Git keys"]],
   "model/resources/kinds/variable.ts": [["protected variables", "local variables"]],
   "model/sso/single_sign_on.ts": [[]], // A cookie, under another key.

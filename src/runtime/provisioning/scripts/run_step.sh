@@ -20,4 +20,6 @@ $interpreter "$file" </dev/null >>"$file.log" 2>&1
 code=$?
 touch "$file.done" 2>/dev/null || kill $!
 wait
+# The server has masked the secrets in its copy of the output, but this one is on a disk.
+[ -z "$KNOT_SECRETS$KNOT_LIFECYCLE_SECRETS" ] || : >"$file.log"
 exit $code

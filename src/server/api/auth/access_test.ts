@@ -47,6 +47,9 @@ const SIGNED_IN = [
   "GET /api/users/whoami/git-credentials",
   "POST /api/users/whoami/git-credentials",
   "DELETE /api/users/whoami/git-credentials/:id",
+  "GET /api/users/whoami/secrets",
+  "POST /api/users/whoami/secrets",
+  "DELETE /api/users/whoami/secrets/:id",
   "GET /api/tokens",
   "POST /api/tokens",
   "PUT /api/tokens/:id",
@@ -66,6 +69,7 @@ const WHOLE = [
   "GET /api/users/whoami/git-key",
   "GET /api/users/whoami/service-password",
   "GET /api/users/whoami/git-credentials",
+  "GET /api/users/whoami/secrets",
   "GET /api/spaces/:id/move/plan",
   "GET /proxy/spaces/:id/ssh",
   "GET /proxy/spaces/:id/ssh/",
@@ -281,7 +285,7 @@ Deno.test("a scoped token can access its scope and its owner's identity", async 
       const { name, method, path } = route;
       if (OPEN.includes(name) || method === "DELETE") continue; // The records are needed for the next scope.
       const isPart = new RegExp(`^${prefix}(/|$)`).test(path.replace("/proxy/", "/api/")) &&
-        !/\/whoami\/(git-|service-password)/.test(path);
+        !/\/whoami\/(git-|service-password|secrets)/.test(path);
       const { status, text } = await callRoute(fixture, token, route);
       assert.equal(status !== 403, isPart || everywhere.includes(name), `${name} with ${scope}: ${status} ${text}`);
     }

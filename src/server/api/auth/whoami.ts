@@ -10,6 +10,7 @@ import type { ApiDeps, SignedIn } from "../deps.ts";
 import { rejectionError } from "../response/rejection_error.ts";
 import { createSerializer, responseSchema } from "../response/serializer.ts";
 import { extraUserFields, extraUserSchema } from "../resources/users.ts";
+import { personalSecretRoutes } from "./personal_secrets.ts";
 import { gitCredentialRoutes } from "./git_credentials.ts";
 import { route } from "../route.ts";
 
@@ -107,6 +108,7 @@ export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       response: ServicePassword,
     }, servicePassword),
     ...gitCredentialRoutes(deps, auth),
+    ...personalSecretRoutes(deps, auth),
     route("GET /api/users/preferences/nav", {
       access,
       summary: "Get the current user's starred pages",

@@ -5,6 +5,7 @@ import { ConnectError } from "../../../runtime/connect/mod.ts";
 import { listPorts } from "../../proxy/mod.ts";
 import {
   PortRequest,
+  secretsWarning,
   SHARE_WARNINGS,
   ShareRequest,
   type Space,
@@ -51,9 +52,10 @@ export function sharingRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       query: WRITE_QUERY,
       body: ShareRequest,
     }, async (c) => {
-      const input = await readBody(c);
-      const outcome = await sharing.share(c.var.principal, spaceIn(c, deps), input, writeOptions(c));
-      if (outcome.kind === "updated") sendWarnings(c, SHARE_WARNINGS);
+      const input = await readBody(c), space = spaceIn(c, deps);
+      const outcome = await sharing.share(c.var.principal, space, input, writeOptions(c));
+      const secrets = deps.resources.personalSecrets.namesForSpace(space.space_id);
+      if (outcome.kind === "updated") sendWarnings(c, [...SHARE_WARNINGS, secretsWarning(secrets)]);
       return respondUpdated(c, outcome, "space");
     }),
     route("DELETE /api/spaces/:id/share", {

@@ -23,6 +23,7 @@ import { PREFERENCES, Preferences, readPreferences, USER_LABELS, userInput } fro
 import { authorizeCliRoutes } from "./authorize_cli.tsx";
 import { beginLinking } from "./sso.tsx";
 import { gitCredentialPages } from "./account_git_credentials.tsx";
+import { secretPages } from "./account_secrets.tsx";
 
 const SECURITY_PATH = "/account/security";
 
@@ -109,6 +110,7 @@ export function accountRoutes(site: Site): Hono<SignedIn> {
   routes.post("/sso", (c) => linkAccount(c, site));
   routes.route("/cli", authorizeCliRoutes(site));
   routes.route("/git-credentials", gitCredentialPages(site));
+  routes.route("/secrets", secretPages(site));
   routes.route("/git-key", gitKeyRoutes(site));
   routes.route("/service-password", servicePasswordRoutes(site));
   routes.route("/tokens", tokenRoutes(site));

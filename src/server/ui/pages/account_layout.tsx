@@ -36,6 +36,12 @@ export const ACCOUNT_SECTIONS = [
     icon: "scroll-text",
     keywords: "private repository https access token",
   },
+  {
+    path: "/account/secrets",
+    label: "Secrets",
+    icon: "shield",
+    keywords: "personal api key environment variable file",
+  },
   { path: "/account/service-password", label: "Service password", icon: "box", keywords: "database" },
 ] as const satisfies readonly AccountSection[];
 

@@ -1,6 +1,6 @@
 import type { Context } from "hono";
 import type { FC } from "hono/jsx";
-import type { NamedShare } from "../../../model/spaces/mod.ts";
+import { type NamedShare, secretsWarning } from "../../../model/spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { pageBefore } from "../page_before.ts";
@@ -23,6 +23,7 @@ export async function sharePage(
 ): Promise<Response> {
   const title = `Share “${space.name}”`;
   const errors = formErrors?.errors ?? {};
+  const secrets = site.resources.personalSecrets.namesForSpace(space.space_id);
   const groups = (await site.resources.groups.list(c.var.principal)).map(({ id, name }) => ({
     value: id,
     label: name,
@@ -37,6 +38,7 @@ export async function sharePage(
           <strong>Sharing exposes your generated Git SSH key</strong>{" "}
           and every other file and credential in the space. Removing a share does not take back what was copied.
         </p>
+        {secrets.length > 0 && <p class="notice warn">{secretsWarning(secrets)}</p>}
         <p class="notice warn">
           <strong>Guests can also reach the ports of your other spaces</strong>{" "}
           from inside this one, including spaces that you have not shared.
@@ -121,8 +123,8 @@ export async function transferPage(
       <form method="post" class="card">
         <p class="notice warn">
           <strong>The new owner gets all files in the space's volumes, including any credentials.</strong>{" "}
-          The container is recreated, so files outside volumes are lost. Shares end, and ports become private. Custom
-          fields are kept unless they look like credentials.
+          The container is recreated, so files outside volumes are lost. Shares end, ports become private, and personal
+          secrets are removed. Custom fields are kept unless they look like credentials.
         </p>
         {status === "stopped" || status === "failed" ? null : <p>Stop the space before you transfer it.</p>}
         <TextField

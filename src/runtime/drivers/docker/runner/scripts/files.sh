@@ -9,6 +9,7 @@ prepare_volumes() {
   fi
   rm -rf $SHARED/run
   install -d -o dev -g dev /var/lib/engine/state $SHARED/run
+  mount --mkdir -t tmpfs -o mode=1777,size=16m,nosuid,nodev tmpfs $SHARED/run/secrets
   install -d -o dev -g dev -m 1777 /workspaces # The dev container's user can have any ID.
   mount --mkdir --bind /var/lib/engine/state $STATE
   # Unless its data root is a mount point, Docker mounts over it, which would put the volumes into the cache.

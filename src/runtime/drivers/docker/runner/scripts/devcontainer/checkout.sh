@@ -29,7 +29,7 @@ check_checkout() {
   report=$(docker exec --user "$user" "$container" sh -c '[ -d "$0" ] || printf "missing "; id -u' "$folder") ||
     { echo "Warning: the access of the user $user to the clone could not be checked." && return; }
   [[ ${report#missing } =~ ^(0|1000)$ ]] ||
-    echo "Warning: the user $user has ID ${report#missing }, so it cannot change the clone or use your Git credentials." \
+    echo "Warning: the user $user has ID ${report#missing }, so it cannot change the clone or use your Git credentials and secrets." \
       'Give it ID 1000, or name it in "remoteUser" without turning off "updateRemoteUserUID". Then rebuild.'
   [[ $report == missing* ]] || return 0
   echo "Warning: the workspace folder $folder does not exist in the dev container." \

@@ -14,7 +14,7 @@ select_config() {
 }
 
 warn_about_ignored() {
-  query_config '(("hostRequirements", "shutdownAction", "secrets") as $key | select(has($key)) | $key),
+  query_config '(("hostRequirements", "shutdownAction") as $key | select(has($key)) | $key),
     (.runArgs[]? | strings | select(test("^(-m$|--(ulimit|memory|cpu|pids-limit))"))),
     (.portsAttributes[]? | select(.visibility?) | "port visibility")
     | "Warning: \(.) is ignored. The settings of the space and its template apply."'

@@ -55,7 +55,8 @@ in_runner() {
   cd "$project" && exec "$@"
 }
 
-# The variables are those of the user's shell, then those of the job and of knot, then remoteEnv.
+# The variables are those of the user's shell, then those of the job and of knot, then remoteEnv. Personal secrets
+# come last, and are loaded inside the container, so that no process of the runner has them.
 in_container() {
   local entry
   mapfile -d '' entries <$STATE/environment
@@ -64,6 +65,10 @@ in_container() {
   done </proc/$$/environ
   entries+=("KNOT_REPO_DIR=$folder")
   mapfile -d '' -O ${#entries[@]} entries < <(remote_environment)
+  if [ -n "$KNOT_LIFECYCLE_SECRETS" ]; then
+    entries+=("KNOT_SECRETS=$KNOT_LIFECYCLE_SECRETS")
+    set -- /bin/sh -c '[ ! -r "$KNOT_SECRETS" ] || . "$KNOT_SECRETS"; exec "$@"' knot "$@"
+  fi
   exec_in_target "$container" "$@"
 }
 
@@ -191,12 +196,21 @@ run_start_commands() {
   fi
 }
 
+# Names the entries of "secrets" in the configuration that the space does not receive. A repository cannot get one itself.
+prompt_for_secrets() {
+  jq -r '.mergedConfiguration.secrets | objects | to_entries[]
+    | select(.key | test("\\A[A-Za-z_][A-Za-z0-9_]*\\z") and (IN(env.KNOT_SECRET_NAMES // "" | splits(" ")) | not))
+    | "The repository asks for the secret \(.key)\(.value.description? // "" | if . == "" then . else " (\(tojson))" end).",
+      "If you trust it, run: knot secrets set \(.key) --space \(env.KNOT_SPACE_ID)"' $RESULT
+}
+
 # Runs the commands that are due. Idempotent.
 lifecycle() {
   is_target_running || fail "The dev container has exited. Check that its command keeps running."
   cmp -s "$built_config" $BUILT_COPY ||
     echo "Warning: ${built_config#"$workspace/"} has changed since the dev container was built. Rebuild it to apply the change."
   unmark_unfinished_command
+  [ -n "$KNOT_PREBUILD" ] || prompt_for_secrets
   if [ -n "$KNOT_PREBUILD" ]; then
     record_prebuild
     run_creation_commands onCreateCommand updateContentCommand
@@ -211,5 +225,5 @@ lifecycle() {
 background_output() {
   has_container || return 0
   locate_background
-  cat $background/log{.old,} 2>/dev/null | tail -n 100 | cut -b -500
+  cat $background/log{.old,} 2>/dev/null | tail -n 100
 }

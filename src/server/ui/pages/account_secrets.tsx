@@ -1,0 +1,146 @@
+import { type Context, Hono } from "hono";
+import type { FC } from "hono/jsx";
+import { describeSecretScope, type PersonalSecretSummary } from "../../../model/resources/mod.ts";
+import { setFlash } from "../flash.ts";
+import { readForm } from "../form_body.ts";
+import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
+import { CheckField, CheckGroup, ErrorSummary, TextArea, TextField } from "../parts/fields.tsx";
+import type { SignedIn, Site } from "../site.ts";
+import { accountSectionPage } from "./account_layout.tsx";
+
+const PATH = "/account/secrets";
+const LABELS = { name: "Name", value: "Value", file: "File", all_spaces: "All my spaces" };
+
+/** The form's input, without the value. */
+interface Draft {
+  readonly name: string;
+  readonly file: string;
+  readonly all_spaces: boolean;
+  readonly templates: readonly string[];
+  readonly spaces: readonly string[];
+}
+
+/** Builds the page that lists, stores and deletes the caller's personal secrets. */
+export function secretPages(site: Site): Hono<SignedIn> {
+  const { personalSecrets } = site.resources;
+  const routes = new Hono<SignedIn>();
+  routes.get("/", (c) => {
+    const name = c.req.query("name") ?? "";
+    const { file = "", all_spaces = false, templates = [], spaces = [] } =
+      personalSecrets.list(c.var.principal.userId).find((secret) => secret.name === name) ?? {};
+    const ids = (targets: readonly { id: string }[]) => targets.map(({ id }) => id);
+    return secretsPage(c, site, { name, file, all_spaces, templates: ids(templates), spaces: ids(spaces) });
+  });
+  routes.post("/", async (c) => {
+    const form = await readForm(c);
+    const draft = {
+      name: form.line("name"),
+      file: form.line("file"),
+      all_spaces: form.flag("all_spaces"),
+      templates: form.list("templates"),
+      spaces: form.list("spaces"),
+    };
+    // A pasted key often ends with a line break, which a variable must not have.
+    const value = draft.file === "" ? form.text("value").replace(/\n$/, "") : form.text("value");
+    const outcome = await personalSecrets.set(c.var.principal, { ...draft, value });
+    if (outcome.kind !== "updated") return await secretsPage(c, site, draft, formErrorsOf(outcome, "secret"));
+    setFlash(c, `Stored the secret ${draft.name}. New terminals and commands get it.`);
+    return c.redirect(PATH, 303);
+  });
+  routes.post("/delete", async (c) => {
+    const outcome = await personalSecrets.remove(c.var.principal, (await readForm(c)).line("name"));
+    if (outcome.kind === "updated" || outcome.kind === "not_found") setFlash(c, "Deleted the secret.");
+    else setFlash(c, rejectionText(outcome, "secret"), { problem: true });
+    return c.redirect(PATH, 303);
+  });
+  return routes;
+}
+
+async function secretsPage(c: Context<SignedIn>, site: Site, draft: Draft, formErrors?: FormErrors): Promise<Response> {
+  const { principal } = c.var, { resources, accounts } = site, errors = formErrors?.errors ?? {};
+  const secrets = resources.personalSecrets.list(principal.userId);
+  const templates = (await resources.templates.list(principal)).map(({ id, name }) => ({ value: id, label: name }));
+  const spaces = site.spaces.service.list(principal, principal.userId)
+    .filter(({ user_id, prebuild }) => user_id === principal.userId && !prebuild)
+    .map(({ space_id, name }) => ({ value: space_id, label: name }));
+  const content = (
+    <>
+      <ErrorSummary message={formErrors?.message} errors={errors} labels={LABELS} />
+      <div class="card">
+        <h2>Secrets</h2>
+        <p>
+          Terminals, commands and setup scripts get these as variables or files. All code in a space, and everyone it is
+          shared with, can read the secrets that it receives. A value is never shown again.
+        </p>
+        {secrets.length === 0 && <p class="quiet">You have no secrets yet.</p>}
+        {secrets.map((secret) => <SecretRow {...secret} />)}
+      </div>
+      {accounts.sealer.keyring.isEncrypting
+        ? (
+          <form class="card" method="post" action={PATH} id="secret-form" autocomplete="off">
+            <h2>Add or replace a secret</h2>
+            <div class="fields">
+              <TextField
+                name="name"
+                label={LABELS.name}
+                value={draft.name}
+                required
+                errors={errors}
+                hint="For example OPENAI_API_KEY."
+              />
+              <TextField
+                name="file"
+                label={LABELS.file}
+                value={draft.file}
+                errors={errors}
+                hint="A path such as ~/.npmrc. Leave it empty for a variable."
+              />
+            </div>
+            <TextArea name="value" label={LABELS.value} value="" code required errors={errors} />
+            <CheckGroup
+              name="templates"
+              label="Templates"
+              choices={templates}
+              chosen={draft.templates}
+              errors={errors}
+              hint="All your spaces of these templates receive the secret."
+            />
+            <CheckGroup name="spaces" label="Spaces" choices={spaces} chosen={draft.spaces} errors={errors} />
+            <CheckField
+              name="all_spaces"
+              label={LABELS.all_spaces}
+              checked={draft.all_spaces}
+              errors={errors}
+              hint="Includes future spaces, and those that run a repository you do not trust."
+            />
+            <div class="row">
+              <button class="button primary" type="submit">Save secret</button>
+            </div>
+          </form>
+        )
+        : (
+          <p class="notice warn">
+            Storing secrets requires <code>server.encrypt</code>. Ask an operator to set it.
+          </p>
+        )}
+    </>
+  );
+  return await accountSectionPage(c, site, { path: PATH, status: formErrors?.status }, content);
+}
+
+const SecretRow: FC<PersonalSecretSummary> = (secret) => {
+  const { name, file, warnings } = secret;
+  return (
+    <>
+      <form class="row" method="post" action={`${PATH}/delete`}>
+        <span class="grow">
+          <strong>{name}</strong>{" "}
+          <span class="quiet">{`${file ? `file ${file}` : "variable"}, for ${describeSecretScope(secret)}`}</span>
+        </span>
+        <a class="button" href={`${PATH}?name=${name}#secret-form`} aria-label={`Replace ${name}`}>Replace</a>
+        <button class="button" type="submit" name="name" value={name} aria-label={`Delete ${name}`}>Delete</button>
+      </form>
+      {warnings.map((warning) => <p class="notice warn">{`${warning}.`}</p>)}
+    </>
+  );
+};
