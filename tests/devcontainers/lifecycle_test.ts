@@ -1,11 +1,9 @@
 /** Lifecycle commands, the checkout, secrets and failures, tried in the space "life". Each step continues from the last. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { globSync } from "node:fs";
-import { readFile } from "node:fs/promises";
-import { setTimeout as delay } from "node:timers/promises";
 import { type Lab, startLab } from "../support/devcontainers/lab.ts";
 import { BASE_IMAGE } from "../support/devcontainers/project.ts";
+import { watchArguments } from "../support/engines/argument_watch.ts";
 import { HostedSpace } from "../support/engines/space_host.ts";
 import { expectSetup, expectStatus, retrySetup, setupLog } from "../support/engines/space_setup.ts";
 import { shell, startSpace, TIMEOUT_MS } from "../support/engines/web_cluster.ts";
@@ -81,21 +79,6 @@ async function rebuildWith(lab: Lab, config: object, expected: string, path = CO
   await run(lab, `printf %s "$1" >${path}`, JSON.stringify(config));
   assert.equal((await lab.api.request("POST", "/api/spaces/life/rebuild")).status, 200);
   return await expectSetup(lab.api, "life", expected);
-}
-
-/** Collects the command lines on this machine that contain the secret, until it is disposed. */
-function watchArguments(): AsyncDisposable & { found: Set<string> } {
-  const found = new Set<string>();
-  let isWatching = true;
-  const watching = (async () => {
-    for (; isWatching; await delay(200)) {
-      for (const path of globSync("/proc/[0-9]*/cmdline")) {
-        const text = await readFile(path, "utf8").catch(() => "");
-        if (text.includes(SECRET)) found.add(text);
-      }
-    }
-  })();
-  return { found, [Symbol.asyncDispose]: () => (isWatching = false, watching) };
 }
 
 async function prebuild(lab: Lab): Promise<void> {
@@ -228,7 +211,7 @@ const STEPS = {
 
 Deno.test("the lifecycle of a dev container", async (test) => {
   await using stack = new AsyncDisposableStack();
-  const lab = await startLab(stack, ["docker"]), { found } = stack.use(watchArguments());
+  const lab = await startLab(stack, ["docker"]), { found } = stack.use(watchArguments(SECRET));
   for (const [title, step] of Object.entries(STEPS)) if (!await test.step(title, () => step(lab))) return;
   await test.step("no value of a variable has been in a process's arguments", () => assert.deepEqual([...found], []));
 });

@@ -72,6 +72,7 @@ export const SUITES: readonly Suite[] = [
       "operations",
       "prebuilds_upgrade",
       "prebuilt_container",
+      "secrets",
       "upgrade",
       "workspace",
     ],
