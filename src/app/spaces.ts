@@ -3,7 +3,7 @@ import { logger, systemClock as clock, systemEntropy as entropy } from "../base/
 import { type KnotConfig, parseHostPort } from "../config/mod.ts";
 import { Agents, connectOverLinks, serveSpaceConnections } from "../runtime/connect/mod.ts";
 import { dataDirReserve, DiskMonitor, measureDisk } from "../runtime/disks/mod.ts";
-import { hostRoutes, openEngine, openSchedulers } from "../runtime/drivers/mod.ts";
+import { hostRoutes, MemberRanges, openEngine, openSchedulers } from "../runtime/drivers/mod.ts";
 import { Editors } from "../runtime/editor/mod.ts";
 import { createSpaces, type HostedSpaces } from "./hosting.ts";
 import { schedulerScope } from "../cluster/node/mod.ts";
@@ -38,13 +38,15 @@ export function startSpaces(
     announceStorage: (snapshotStorage, snapshotStorageError) =>
       node.announceServices({ snapshotStorage, snapshotStorageError }),
   };
+  const { networkRanges, privateRanges, gatewayImage } = server.localContainers, members = new MemberRanges(clock);
+  const memberRanges = () => members.resolve(node.status().members.map(({ metadata }) => metadata?.address ?? ""));
   const spaces = createSpaces({
     node,
     nodeId: node.status().nodeId,
     resources,
     accounts,
     engines: containerEngines(config),
-    network: { ranges: server.localContainers.networkRanges, hostRoutes },
+    network: { ranges: networkRanges, hostRoutes, privateRanges, memberRanges, gatewayImage },
     defaultLimits: server.defaultLimits,
     schedulers: openSchedulers(server, { clusterId: scope, clock }).map((driver) => stack.use(driver)),
     clock,

@@ -85,6 +85,9 @@ export interface KnotConfig {
     readonly localContainers: {
       readonly runtimePref: ReadonlyArray<"docker" | "podman">;
       readonly networkRanges: readonly string[];
+      readonly privateRanges: readonly string[];
+      /** "" if each host builds the image. */
+      readonly gatewayImage: string;
     };
     readonly totp: { readonly enabled: boolean; readonly window: number; readonly issuer: string };
     readonly backup: BackupConfig;

@@ -43,6 +43,15 @@ function rangeProblem(text: string): string | undefined {
   return isValid ? undefined : 'be an IPv4 network between /8 and /26, such as "10.213.0.0/16"';
 }
 
+function privateRangeProblem(text: string): string | undefined {
+  const [, address = "", bits = "32"] = /^([^/]*)(?:\/(\d\d?))?$/.exec(text) ?? [];
+  return isIPv4(address) && Number(bits) <= 32 ? undefined : 'be an IPv4 address or network, such as "203.0.113.0/24"';
+}
+
+function imageProblem(text: string): string | undefined {
+  return /^(\w[\w.:/@-]*)?$/.test(text) ? undefined : 'be an image name, such as "registry.example.com/knot-gateway:1"';
+}
+
 /** The keys of the Docker and Podman drivers. */
 export const ENGINE_KEYS = {
   "server.docker.host": hostKey("Docker"),
@@ -61,6 +70,22 @@ export const ENGINE_KEYS = {
     placeholder: "CIDR",
     help: "address range for users' private networks (default 10.213.0.0/16, 172.29.0.0/16)",
   },
+  "server.local_containers.private_ranges": {
+    schema: list(checkedText(privateRangeProblem), { lengthMax: 256 }),
+    form: "list",
+    flag: "private-range",
+    environment: "KNOT_LOCAL_CONTAINERS_PRIVATE_RANGES",
+    placeholder: "CIDR",
+    help: "public address range that egress lists treat as private",
+  },
+  "server.local_containers.gateway_image": {
+    schema: checkedText(imageProblem),
+    form: "text",
+    flag: "gateway-image",
+    environment: "KNOT_LOCAL_CONTAINERS_GATEWAY_IMAGE",
+    placeholder: "IMAGE",
+    help: "prebuilt image for the gateways of egress lists (default: built on this host)",
+  },
 } as const;
 
 /** The defaults of {@link ENGINE_KEYS}. */
@@ -74,11 +99,13 @@ export const ENGINE_DEFAULTS = {
   "server.podman.cert_file": "",
   "server.podman.key_file": "",
   "server.local_containers.network_ranges": ["10.213.0.0/16", "172.29.0.0/16"],
+  "server.local_containers.private_ranges": [] as string[],
+  "server.local_containers.gateway_image": "",
 };
 
 /** Collects the settings of one engine. */
 export function engineConfig(
-  values: Omit<typeof ENGINE_DEFAULTS, "server.local_containers.network_ranges">,
+  values: Omit<typeof ENGINE_DEFAULTS, `server.local_containers.${string}`>,
   name: "docker" | "podman",
 ): EngineConfig {
   return {

@@ -222,6 +222,8 @@ function toConfig(values: Values): KnotConfig {
       defaultLimits: limitsConfig(values),
       localContainers: {
         networkRanges: values["server.local_containers.network_ranges"],
+        privateRanges: values["server.local_containers.private_ranges"],
+        gatewayImage: values["server.local_containers.gateway_image"],
         runtimePref: values["server.local_containers.runtime_pref"].filter((name) => name !== "apple"),
       },
       totp: {

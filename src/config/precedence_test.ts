@@ -103,7 +103,12 @@ Deno.test("loadConfig() defaults to a standalone server on port 3000 with data i
         podOverlay: "",
       },
       defaultLimits: { pidsLimit: 8192, memoryBytes: 0, cpus: 0 },
-      localContainers: { runtimePref: ["docker", "podman"], networkRanges: ["10.213.0.0/16", "172.29.0.0/16"] },
+      localContainers: {
+        privateRanges: [],
+        gatewayImage: "",
+        runtimePref: ["docker", "podman"],
+        networkRanges: ["10.213.0.0/16", "172.29.0.0/16"],
+      },
       totp: { enabled: false, window: 1, issuer: "Knot" },
     },
     log: { level: "info", format: "text" },

@@ -47,6 +47,7 @@ interface SimulatedContainer {
   readonly id: string;
   state: Container["state"];
   exitCode: number;
+  starts: number;
   readonly log: LogLine[];
   /** Aliases by network. */
   readonly networks: Map<string, readonly string[]>;
@@ -168,6 +169,7 @@ export class SimulatedEngine implements Engine {
         user: "",
         bindTargets: [],
         imageId: container.spec.image,
+        startedAt: String(container.starts),
         program: container.spec.command[0] ?? "",
         networkMode: container.spec.network,
         networks: [...container.networks].map(([name, aliases]) => ({ id: name, name, aliases })),
@@ -231,7 +233,7 @@ export class SimulatedEngine implements Engine {
       const id = (++this.#created).toString(16).padStart(64, "0");
       const networks = new Map([[spec.network || "bridge", aliases]]);
       const parts = { networks, log: [], archives: new Map(), shells: new Set<EchoShell>() };
-      this.#containers.set(id, { id, spec, state: "created", exitCode: 0, ...parts });
+      this.#containers.set(id, { id, spec, state: "created", exitCode: 0, starts: 0, ...parts });
       for (const { source } of spec.mounts.filter(isVolume)) this.#addVolume({ name: source, labels: {} });
       return id;
     });
@@ -255,6 +257,7 @@ export class SimulatedEngine implements Engine {
       const taken = this.#takenPort(container.spec);
       if (taken !== undefined) throw new DriverError("transient", `Port ${taken} is already allocated`);
       container.state = "running";
+      container.starts++;
       this.#events.emit(event(container));
       const { output, exitCode } = scriptOf(container.spec.command);
       const time = new Date(this.#clock.wallMs()).toISOString();
@@ -262,6 +265,14 @@ export class SimulatedEngine implements Engine {
         container.log.push({ stream, time, text: new TextDecoder().decode(bytes).trimEnd() });
       }
       if (exitCode !== undefined && container.spec.command.length > 0) this.#end(container, exitCode);
+    });
+  }
+
+  /** The container exits successfully as soon as it is waited for. */
+  wait(id: string): Promise<number> {
+    return this.#call("wait", id, () => {
+      this.exit(id, 0);
+      return this.#require(id).exitCode;
     });
   }
 
@@ -335,7 +346,9 @@ export class SimulatedEngine implements Engine {
     const { command, terminal } = request;
     return this.#call("run", id, () => {
       const { shells, spec } = this.#running(id);
-      const script = command[3] === "knot-list"
+      const script = "knot.gateway" in spec.labels
+        ? ['echo 0; echo {"nftables":[]}'] // Nothing was denied.
+        : command[3] === "knot-list"
         ? [this.#listingOf(spec.mounts[0].source)]
         : command[2]?.startsWith("df ")
         ? [`echo disk 20 0 ${this.freeKib} 0% /volumes`]

@@ -16,6 +16,7 @@ const CONTENTS: Readonly<Record<string, string>> = {
   "usr/share/doc/knot/README.md": "README.md",
   "usr/share/doc/knot/docs": "docs",
   "usr/share/knot/runner": "deploy/runner",
+  "usr/share/knot/gateway": "deploy/gateway",
   "usr/share/knot/podman": "deploy/podman",
   "usr/share/knot/prometheus-alerts.yml": "deploy/prometheus-alerts.yml",
 };

@@ -340,8 +340,8 @@ export interface WorkerSpec {
   /** Further volumes by mount point. They must exist, and are mounted read-only whatever `access` is. */
   readonly sources?: Readonly<Record<string, string>>;
   /**
-   * Lets the worker reach what the workload's container would. It gets that container's user, environment, network, DNS
-   * settings and extra hosts, and its host paths read-only. Only Docker and Podman support it.
+   * Lets the worker reach what the workload's container would. It gets that container's user, environment, network,
+   * egress list, DNS settings and extra hosts, and its host paths read-only. Only Docker and Podman support it.
    */
   readonly online?: boolean;
   readonly signal: AbortSignal;

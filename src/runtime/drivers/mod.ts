@@ -10,6 +10,7 @@ export { openEngine } from "./docker/open_engine.ts";
 export { DockerDriver, dockerDrivers } from "./docker/driver.ts";
 export { type DriverInstance, DriverRegistry } from "./registry.ts";
 export { openSchedulers } from "./open_scheduler.ts";
+export { MemberRanges } from "./docker/egress/member_ranges.ts";
 export { hostRoutes } from "./docker/subnets.ts";
 export type { NetworkSettings } from "./docker/user_networks.ts";
 export { devContainerScript } from "./docker/runner/scripts.ts";

@@ -70,6 +70,7 @@ const INSPECTED = z.object({
   Mounts: MOUNTS,
 });
 const CREATED = z.object({ Id: z.string() });
+const EXITED = z.object({ StatusCode: z.number() });
 const COMPONENTS = z.object({ Components: z.array(z.object({ Name: z.string() })).nullish() });
 /** Podman's error if `catatonit` is not installed. */
 const INIT_MISSING = /container-init|catatonit/;
@@ -79,7 +80,10 @@ const PROCESS = z.object({
 const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 const LOGGING = z.object({ LoggingDriver: z.string().nullish() });
 
-type ContainerCalls = Pick<Engine, "containers" | "container" | "create" | "rename" | "start" | "stop" | "remove">;
+type ContainerCalls = Pick<
+  Engine,
+  "containers" | "container" | "create" | "rename" | "start" | "wait" | "stop" | "remove"
+>;
 
 /** Implements the engine's container endpoints. */
 export function containerCalls(client: EngineClient): ContainerCalls {
@@ -128,6 +132,11 @@ export function containerCalls(client: EngineClient): ContainerCalls {
       } as const;
       await ignoreStatus([304], client.done(call));
       stopped.delete(id);
+    },
+
+    async wait(id) {
+      const call = { operation: "wait for the container", method: "POST", path: `/containers/${id}/wait` } as const;
+      return (await client.json(EXITED, call)).StatusCode;
     },
 
     async stop(id, { graceSeconds }) {
@@ -181,6 +190,7 @@ async function inspectContainer(client: EngineClient, id: string): Promise<Conta
     program: found.Config.Cmd?.[0] ?? "",
     readOnlyTargets: found.Mounts?.filter(({ RW }) => RW === false).map(({ Destination }) => Destination),
     imageId: found.Image,
+    startedAt: StartedAt,
     imageName: found.Config.Image,
     networkMode: found.HostConfig.NetworkMode,
     networks: Object.entries(found.NetworkSettings?.Networks ?? {}).map(([name, { NetworkID, Aliases }]) => ({

@@ -19,6 +19,8 @@ import {
   type Workload,
 } from "../driver.ts";
 import type { Command, Process } from "../process.ts";
+import { Gateways } from "./egress/gateways.ts";
+import { restrictedSpec, writeResolverConfig } from "./egress/restricted_container.ts";
 import type { ContainerDetails, Engine, EngineName, Image } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { planMainProcess } from "./main_process.ts";
@@ -57,6 +59,7 @@ export class DockerDriver implements Driver {
   readonly capabilities = { keepsRootFilesystem: true, shared: false, egress: "lists" } as const;
   readonly files: DriverFiles;
   readonly volumes: DockerVolumes;
+  readonly gateways: Gateways;
   storageDirectory: string | undefined;
   layerDirectory: string | undefined;
   idRange: string | undefined;
@@ -74,7 +77,9 @@ export class DockerDriver implements Driver {
     this.#networks = deps.network?.ranges.length ? new UserNetworks(engine, deps.network) : undefined;
     this.#anchor = this.#networks && engine.name === "podman" ? new NetworkAnchor(engine, this.#networks) : undefined;
     this.name = engine.name;
-    this.volumes = new DockerVolumes(engine, deps, { networks: this.#networks, anchor: this.#anchor });
+    const networks = this.#networks, anchor = this.#anchor;
+    this.gateways = new Gateways({ engine, settings: deps.network, networks, anchor });
+    this.volumes = new DockerVolumes(engine, deps, { networks, anchor, gateways: this.gateways });
     this.files = withRunnerFiles(engine, {
       readVolume: engine.name === "podman" ? (instance, volume) => this.#readWithOwners(instance, volume) : undefined,
       read: ({ id }, path) => engine.readFiles(id, path),
@@ -127,6 +132,7 @@ export class DockerDriver implements Driver {
   async prepare(workload: Workload, options: PrepareOptions): Promise<void> {
     const job = containerJobOf(workload);
     for (const definition of [job, ...job.services ?? []]) await pullImage(this.#engine, definition, options);
+    await this.gateways.prepare(workload, options);
     // The update of a stopped space removes its container next.
     if (job.container.runner !== undefined) await this.#engine.saveRunnerHome?.(workload.spaceId, job.container.image);
   }
@@ -158,7 +164,7 @@ export class DockerDriver implements Driver {
       await this.#setAside(options.replaces);
     }
     const { command, ...settings } = planMainProcess(container, image);
-    const id = await this.#engine.create({
+    const spec = {
       ...container,
       command,
       name: await this.#freeName(container.name, workload.spaceId),
@@ -166,9 +172,18 @@ export class DockerDriver implements Driver {
       extraHosts: await resolveHostGateway(this.#engine, container.extraHosts, network?.name ?? container.network),
       mounts: [...container.mounts, TOOLS_MOUNT],
       labels: { ...labels, ...workloadLabels(workload), ...serviceLabels({ ...job, services }) },
-    }, { ...settings, aliases: network && [workload.spaceName.toLowerCase()] });
+    };
+    const id = workload.egress === undefined
+      ? await this.#engine.create(spec, { ...settings, aliases: network && [workload.spaceName.toLowerCase()] })
+      : await this.#engine.create(restrictedSpec(spec, this.name), settings);
     try {
-      for (const { name, container } of services ?? []) await this.#services.create(id, name, { ...container, labels });
+      const ids = [id];
+      for (const { name, container } of services ?? []) {
+        ids.push(await this.#services.create(id, name, { ...container, labels }));
+      }
+      if (workload.egress !== undefined) {
+        for (const each of ids) await writeResolverConfig(this.#engine, each, container);
+      }
     } catch (error) {
       await this.remove({ spaceId: workload.spaceId, id });
       throw error;
@@ -184,6 +199,13 @@ export class DockerDriver implements Driver {
       throw new DriverError("transient", `The container of space "${space.spaceName}" was removed`);
     }
     if (container.state === "running") return;
+    const isRestricted = LABELS.restricted in container.labels;
+    if (space.egress !== undefined && !isRestricted) {
+      throw new DriverError(
+        "rejected",
+        `The container of space "${space.spaceName}" was created without its egress restriction. Update the space`,
+      );
+    }
     await this.#rejectRunningPredecessor(space);
     if (REPLACED_SUFFIX.test(container.name)) {
       // An update is being rolled back. Another container may have taken the name since.
@@ -191,11 +213,12 @@ export class DockerDriver implements Driver {
     }
     using network = await this.#networks?.attach(container, space);
     const start = () => engine.start(id);
-    await withOwnedVolumes(
-      engine,
-      container,
-      () => this.#anchor && network ? this.#anchor.protect(network.name, start) : start(),
-    );
+    // A start that fails must leave nothing running, because its retry would skip the remaining steps.
+    const undo = (error: unknown) => engine.stop(id, { graceSeconds: 0 }).finally(() => Promise.reject(error));
+    await withOwnedVolumes(engine, container, () => {
+      if (isRestricted) return this.gateways.start(container, space, start).catch(undo);
+      return this.#anchor && network ? this.#anchor.protect(network.name, start) : start();
+    });
     if (LABELS.services in container.labels) await this.#services.startAll(id);
   }
 
@@ -205,11 +228,13 @@ export class DockerDriver implements Driver {
       graceSeconds: Math.ceil(Number(labels[LABELS.gracePeriod] ?? gracePeriodMs) / 1000),
     });
     if (LABELS.services in labels) await this.#services.stopAll(id);
+    if (LABELS.restricted in labels) await this.gateways.remove(id);
   }
 
   async remove({ id }: InstanceRef): Promise<void> {
     const container = await this.#engine.container(id).catch(() => undefined); // A half-removed one may fail inspection.
     if (container === undefined || LABELS.services in container.labels) await this.#services.removeAll(id);
+    if (container === undefined || LABELS.restricted in container.labels) await this.gateways.remove(id);
     await this.#engine.remove(id, { keepVolumes: true });
     if (container !== undefined) await this.#networks?.release(container);
   }

@@ -54,6 +54,8 @@ export interface ContainerDetails extends Container {
   /** The first word of its command. */
   readonly program: string;
   readonly imageId: string;
+  /** The engine's timestamp of its latest start. */
+  readonly startedAt: string;
   /** The name by which it was created. With the containerd image store, the ID is gone once that name is rebuilt. */
   readonly imageName?: string;
   readonly readOnlyTargets?: readonly string[];
@@ -135,6 +137,8 @@ export interface Engine {
   create(spec: ContainerSpec, settings?: CreateSettings): Promise<string>;
   rename(id: string, name: string): Promise<void>;
   start(id: string): Promise<void>;
+  /** Waits up to a minute for a started container to exit, and returns its exit code. */
+  wait(id: string): Promise<number>;
   /** Sends the stop signal, then SIGKILL after `graceSeconds`. */
   stop(id: string, options: { graceSeconds: number }): Promise<void>;
   /** Removes a container, even a running one. Its anonymous volumes are deleted unless `keepVolumes` is set. */

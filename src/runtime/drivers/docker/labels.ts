@@ -11,7 +11,7 @@ export const LABELS = {
   volumes: "knot.volumes",
   /** The ID of the owner of a container or private network. */
   user: "knot.user",
-  /** "private", or "job" if the job names a network. */
+  /** "private", "job" if the job names a network, or "none" for a restricted container. */
   network: "knot.network",
   /** The job's stop grace period in ms, if it sets one. */
   gracePeriod: "knot.stop-grace-ms",
@@ -20,9 +20,17 @@ export const LABELS = {
   /** JSON arrays: the definitions of a container's services, and the volumes that only they mount. */
   services: "knot.services",
   serviceMounts: "knot.service-mounts",
-  /** On the container of a service: its name, and the ID of the space's container. */
+  /** On the container of a service: its name, and the ID of the space's container. A gateway has the latter too. */
   service: "knot.service",
   parent: "knot.parent",
+  /** Present on a container with an egress list. JSON: the published ports and nameservers of its job. */
+  restricted: "knot.restricted",
+  /** On a gateway and on its cable: the ID of the restricted container that they connect. */
+  gateway: "knot.gateway",
+  cable: "knot.cable",
+  /** On a gateway: the hash of its rules, and the public ranges of the host and the cluster that it treats as private. */
+  rulesHash: "knot.rules-hash",
+  hostRanges: "knot.host-ranges",
   /** On the marker of a volume that has not received all of its files: the name of that volume. */
   partial: "knot.partial",
 } as const;

@@ -1,8 +1,11 @@
+import { logger } from "../../../base/mod.ts";
+import { BuiltImage } from "./built_image.ts";
 import { EngineClient } from "./client.ts";
 import { type EngineSettings, findEndpoints, systemEnvironment } from "./discovery.ts";
 import { networkCalls } from "./networks.ts";
 import { commandCalls } from "./process.ts";
 import { containerCalls } from "./containers.ts";
+import { GATEWAY_IMAGE } from "./egress/containers.ts";
 import type { Engine } from "./engine.ts";
 import { eventCalls } from "./events.ts";
 import { fileCalls } from "./files.ts";
@@ -19,7 +22,7 @@ import { withRunners } from "./runner/engine.ts";
 export function openEngine(settings: EngineSettings): Engine & Disposable {
   const { name } = settings;
   const client = new EngineClient(name, () => findEndpoints(settings, systemEnvironment()));
-  return withRunners(client, {
+  const engine = withRunners(client, {
     name,
     ...infoCalls(client),
     ...containerCalls(client),
@@ -35,4 +38,5 @@ export function openEngine(settings: EngineSettings): Engine & Disposable {
     installTool: toolInstaller(client),
     [Symbol.dispose]: () => client[Symbol.dispose](),
   });
+  return new BuiltImage(client, GATEWAY_IMAGE, logger("egress")).addTo(engine);
 }

@@ -22,9 +22,10 @@ export class ServiceContainers {
     this.#engine = engine;
   }
 
-  async create(parentId: string, service: string, spec: ContainerSpec): Promise<void> {
+  /** Returns the ID of the new container. */
+  async create(parentId: string, service: string, spec: ContainerSpec): Promise<string> {
     const gracePeriod = String(spec.stopGracePeriodMs ?? STOP_GRACE_PERIOD_MS);
-    await this.#engine.create({
+    return await this.#engine.create({
       ...spec,
       name: `${spec.name}-${parentId.slice(-8)}`, // During an update, two parents exist.
       network: `container:${parentId}`,
@@ -77,8 +78,8 @@ export class ServiceContainers {
     return { ...service, reason: container && exitReason(container) };
   }
 
-  #of(parentId: string): Promise<Container[]> {
-    return this.#engine.containers({ [LABELS.parent]: parentId });
+  async #of(parentId: string): Promise<Container[]> {
+    return (await this.#engine.containers({ [LABELS.parent]: parentId })).filter(isService);
   }
 }
 
@@ -90,13 +91,17 @@ export function serviceLabels(job: ContainerJob): Labels {
   return { [LABELS.services]: definitions, [LABELS.serviceMounts]: JSON.stringify(mounts) };
 }
 
-/** Combines the containers of spaces and their services into instances. */
+/** Combines the containers of spaces, their services and their gateways into instances. */
 export function toInstances(containers: readonly Container[]): Instance[] {
   return [...Map.groupBy(containers, ({ id, labels }) => labels[LABELS.parent] ?? id)].map(([id, group]) => {
     const parent = group.find((container) => container.id === id);
     // The parent was removed by hand, and its services have to follow.
     if (parent === undefined) return toInstance({ ...group[0], id, state: "removing", exitCode: 0, volumes: [] });
-    return withServices(parent, group.filter((container) => container !== parent));
+    const instance = withServices(parent, group.filter(isService));
+    const gateway = group.find((container) => LABELS.gateway in container.labels && isUp(container));
+    if (gateway === undefined) return instance;
+    // The gateway publishes the ports, and must not hold them for a space that has exited.
+    return { ...instance, ports: gateway.ports, state: instance.state === "stopped" ? "stopping" : instance.state };
   });
 }
 
@@ -113,6 +118,10 @@ function withServices(parent: Container, children: readonly Container[]): Instan
   if (parent.state === "created" && children.length < definitions.length) return { ...instance, state: "removing" };
   // Services cannot follow a parent into the network namespace of its next start, so they have to stop first.
   return parent.state === "stopped" && children.some(isUp) ? { ...instance, state: "stopping" } : instance;
+}
+
+function isService({ labels }: Container): boolean {
+  return LABELS.service in labels;
 }
 
 function isUp({ state }: Container): boolean {

@@ -15,9 +15,17 @@ export function* freeSubnets(ranges: readonly string[], taken: readonly string[]
   for (const range of ranges.flatMap(parseCidr)) {
     for (let start = range.start; start + size <= range.end; start += size) {
       if (blocked.some((other) => other.start < start + size && start < other.end)) continue;
-      yield `${[24, 16, 8, 0].map((shift) => (start >>> shift) & 255).join(".")}/${SUBNET_BITS}`;
+      yield formatCidr({ start, end: start + size });
     }
   }
+}
+
+/** Returns the IPv4 CIDRs among `ranges` that none of `covered` contains. They are canonical, unique and sorted. */
+export function rangesOutside(ranges: readonly string[], covered: readonly string[]): string[] {
+  const outer = covered.flatMap(parseCidr);
+  const outside = ranges.flatMap(parseCidr)
+    .filter(({ start, end }) => !outer.some((other) => other.start <= start && end <= other.end));
+  return [...new Set(outside.map(formatCidr))].sort();
 }
 
 /** Lists the networks that this machine has an address in or, on Linux, a route to. */
@@ -38,6 +46,10 @@ export function parseRouteTable(table: string): string[] {
     const address = destination.match(/../g)?.reverse().map((byte) => parseInt(byte, 16)).join(".");
     return bits >= ROUTE_BITS_MIN ? [`${address}/${bits}`] : [];
   });
+}
+
+function formatCidr({ start, end }: { start: number; end: number }): string {
+  return `${[24, 16, 8, 0].map((shift) => (start >>> shift) & 255).join(".")}/${32 - Math.log2(end - start)}`;
 }
 
 function parseCidr(cidr: string): Array<{ start: number; end: number }> {

@@ -11,12 +11,18 @@ const DEFAULT_NETWORKS = ["bridge", "podman"];
 const SUBNET_ATTEMPTS_MAX = 8;
 const SUBNET_TAKEN = /overlap|already used|conflicts with/i;
 
-/** Where the subnets of private networks come from. */
+/** Where the subnets of private networks come from, and how restricted spaces are connected. */
 export interface NetworkSettings {
   /** IPv4 CIDRs, in order of preference. An empty list disables private networks. */
   readonly ranges: readonly string[];
   /** Lists CIDRs that must stay reachable. */
   readonly hostRoutes: () => Promise<readonly string[]>;
+  /** Further IPv4 CIDRs that restricted spaces treat as private. */
+  readonly privateRanges?: readonly string[];
+  /** Lists the CIDRs of the cluster's members, which restricted spaces treat as private too. */
+  readonly memberRanges?: () => Promise<readonly string[]>;
+  /** A prebuilt image for gateways. By default, each host builds one. */
+  readonly gatewayImage?: string;
 }
 
 /** A user's network, which is not removed until the lease is disposed of. */
@@ -80,8 +86,12 @@ export class UserNetworks {
   }
 
   /** Removes the private networks of a removed container unless they are still in use. Never rejects. */
-  async release({ networks }: ContainerDetails): Promise<void> {
-    for (const { name } of networks.filter(({ name }) => isUserNetwork(name))) {
+  async release({ networks, labels }: ContainerDetails): Promise<void> {
+    // The gateway of a restricted container was in the owner's network in its place.
+    const names = LABELS.restricted in labels
+      ? [userNetworkName(labels[LABELS.user])]
+      : networks.map(({ name }) => name);
+    for (const name of names.filter(isUserNetwork)) {
       const userId = name.slice(NAME_PREFIX.length);
       await this.#mutex.run(async () => {
         if ([...this.#leases].some((lease) => lease.userId === userId)) return;

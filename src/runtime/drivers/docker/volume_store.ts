@@ -6,7 +6,7 @@ import type { Engine, HelperSpec } from "./engine.ts";
 import { isManaged, LABELS, type Ownership, spaceLabels } from "./labels.ts";
 import { protectOwners } from "./volume_owner.ts";
 import { containerJobOf, pullImage } from "./workload.ts";
-import { removeLeftovers, removeWorkers, startWorker, type WorkerNetworks } from "./workers.ts";
+import { removeLeftovers, removeWorkers, startWorker, type WorkerDeps } from "./workers.ts";
 
 /**
  * The labels of a volume cannot be changed, so a partial volume is marked by a second, empty one: `NAME.knot-partial`.
@@ -18,10 +18,10 @@ const PARTIAL_SUFFIX = ".knot-partial";
 export class DockerVolumes implements DriverVolumes {
   readonly #engine: Engine;
   readonly #ownership: Ownership;
-  readonly #networks: WorkerNetworks;
+  readonly #workers: WorkerDeps;
 
-  constructor(engine: Engine, ownership: Ownership, networks: WorkerNetworks) {
-    this.#networks = networks;
+  constructor(engine: Engine, ownership: Ownership, networks: Omit<WorkerDeps, "engine">) {
+    this.#workers = { ...networks, engine };
     this.#engine = engine;
     this.#ownership = ownership;
   }
@@ -40,7 +40,7 @@ export class DockerVolumes implements DriverVolumes {
   }
 
   async remove(name: string): Promise<void> {
-    await removeWorkers(this.#engine, name);
+    await removeWorkers(this.#workers, name);
     await this.#engine.removeVolume(name);
     await this.markComplete(name);
   }
@@ -83,11 +83,11 @@ export class DockerVolumes implements DriverVolumes {
   }
 
   startWorker(spec: WorkerSpec): Promise<VolumeWorker> {
-    return startWorker({ engine: this.#engine, ownership: this.#ownership, ...this.#networks }, spec);
+    return startWorker(this.#workers, this.#ownership, spec);
   }
 
   removeLeftovers(spaceId: string, scope: LeftoverScope): Promise<Record<string, string[]>> {
-    return removeLeftovers(this.#engine, spaceId, scope);
+    return removeLeftovers(this.#workers, spaceId, scope);
   }
 
   async #helperSpecOf({ name, workload, signal }: VolumeAccess): Promise<HelperSpec> {

@@ -85,6 +85,7 @@ export function toInstance({ id, state, exitCode, labels, volumes, ports }: Cont
     })),
     ports,
     ...isRunner({ labels }) && { isRunner: true },
+    ...LABELS.restricted in labels && { isRestricted: true },
   };
 }
 

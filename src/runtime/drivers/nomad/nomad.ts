@@ -111,7 +111,7 @@ export class Nomad implements Scheduler {
       this.#api.json<JobSpec>({ operation: "parse the job", method: "PUT", path: "/jobs/parse", body: { JobHCL } });
     const source = workload.job.kind === "container"
       ? containerJobSpec(
-        workload.egress ? withoutNetwork(workload.job) : workload.job,
+        workload.egress ? { ...workload.job, container: withoutNetwork(workload.job.container) } : workload.job,
         this.#settings.dc,
         workload.defaultLimits,
       )

@@ -1,5 +1,7 @@
+import dockerfile from "../../../../../deploy/runner/Dockerfile" with { type: "text" };
 import { BoundedMap, logger, Mutex } from "../../../../base/mod.ts";
 import { RUNNER_IMAGE } from "../../../../model/templates/mod.ts";
+import { BuiltImage, type ImageRecipe } from "../built_image.ts";
 import type { EngineClient } from "../client.ts";
 import type { Engine } from "../engine.ts";
 import { LABELS } from "../labels.ts";
@@ -7,18 +9,24 @@ import { writeRootFiles } from "./archive.ts";
 import { isRunner, runnerCommand, runnerSpec } from "./container.ts";
 import { saveHome } from "./home.ts";
 import { explainAppArmor, hostSecurityOptions } from "./host_security.ts";
-import { RunnerImage } from "./image.ts";
 import { RUNNER_FILES } from "./scripts.ts";
 
 /** More containers than a host runs. A miss costs one inspection. */
 const KNOWN_CONTAINERS_MAX = 4_096;
+
+const IMAGE: ImageRecipe = {
+  name: RUNNER_IMAGE,
+  title: "dev container runner image",
+  dockerfile,
+  versionLabel: "knot.runner-version",
+  remedy: "Without internet access, name a prebuilt image in the template",
+};
 
 /**
  * Adds runners to an engine. A runner is a space's container that holds a rootless Docker, which runs the dev container.
  * Every command for a runner passes through here, so that no caller can execute one as its root.
  */
 export function withRunners<E extends Engine>(client: EngineClient, engine: E): E {
-  const image = new RunnerImage(client, logger("runner"));
   const known = new BoundedMap<string, boolean>(KNOWN_CONTAINERS_MAX);
   /** Podman must not read the seccomp profile while another creation rewrites it. */
   const createLock = new Mutex();
@@ -35,10 +43,7 @@ export function withRunners<E extends Engine>(client: EngineClient, engine: E): 
     }
   };
 
-  const calls: Pick<Engine, "hasImage" | "pull" | "create" | "start" | "run" | "saveRunnerHome"> = {
-    hasImage: (name) => name === RUNNER_IMAGE ? image.isUsable() : engine.hasImage(name),
-    pull: (name, options) => name === RUNNER_IMAGE ? image.ensure(options.signal) : engine.pull(name, options),
-
+  const calls: Pick<Engine, "create" | "start" | "run" | "saveRunnerHome"> = {
     async create(spec, settings) {
       const { runner } = spec;
       if (runner === undefined) return await engine.create(spec, settings);
@@ -59,5 +64,5 @@ export function withRunners<E extends Engine>(client: EngineClient, engine: E): 
 
     run: async (id, command) => await engine.run(id, await isRunnerId(id) ? runnerCommand(command) : command),
   };
-  return { ...engine, ...calls };
+  return new BuiltImage(client, IMAGE, logger("runner")).addTo({ ...engine, ...calls });
 }
