@@ -179,8 +179,16 @@ export interface Engine {
   readFiles(id: string, path: string): Promise<ReadableStream<Uint8Array>>;
   /** Checks whether a path resolves to a directory. */
   isDirectory(id: string, path: string): Promise<boolean>;
-  /** Extracts a tar archive. Never replaces a directory with a file or the reverse. */
-  writeFiles(id: string, directory: string, archive: ReadableStream<Uint8Array>): Promise<void>;
+  /**
+   * Extracts a tar archive. Never replaces a directory with a file or the reverse. Rejects a directory with mounts that
+   * the engine would skip, unless `ignoresMounts` says that the files are only meant for the root filesystem.
+   */
+  writeFiles(
+    id: string,
+    directory: string,
+    archive: ReadableStream<Uint8Array>,
+    options?: { ignoresMounts?: boolean },
+  ): Promise<void>;
   /** Streams events until `signal` aborts or the connection drops. */
   events(labels: Readonly<Record<string, string>>, signal: AbortSignal): AsyncIterable<ContainerEvent>;
 }

@@ -46,9 +46,9 @@ export function fileCalls(client: EngineClient): Pick<Engine, "readFiles" | "isD
       return isDir;
     },
 
-    async writeFiles(id, directory, archive) {
+    async writeFiles(id, directory, archive, { ignoresMounts = false } = {}) {
       const operation = `write to "${directory}"`;
-      await requireReachable(client, { id, path: directory, operation });
+      if (!ignoresMounts) await requireReachable(client, { id, path: directory, operation });
       const path = `/containers/${id}/archive`;
       // Unlike Docker, Podman replaces the archive's owners unless `copyUIDGID` is false.
       const query = { path: directory, noOverwriteDirNonDir: "true", copyUIDGID: "false" };

@@ -11,6 +11,7 @@ record_denials() {
   exec mawk -W interactive '
     function record(line) {
       print systime(), substr(line, 1, 300) >"denied"
+      fflush("denied")
       if (++count % 500 == 0) { close("denied"); system("mv denied denied.old") }
     }
     / config [^ ]+ is NXDOMAIN$/ { record("dns 0 " $(NF - 2)) }

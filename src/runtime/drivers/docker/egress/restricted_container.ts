@@ -46,5 +46,5 @@ export async function writeResolverConfig(
   if (engine.name !== "podman") return;
   const lines = [["nameserver", GATEWAY_ADDRESS], ["search", ...dnsSearch], ["options", ...dnsOptions]];
   const text = lines.filter((words) => words.length > 1).map((words) => `${words.join(" ")}\n`).join("");
-  await engine.writeFiles(id, "/", await packTextFiles({ "etc/resolv.conf": text }));
+  await engine.writeFiles(id, "/", await packTextFiles({ "etc/resolv.conf": text }), { ignoresMounts: true });
 }
