@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { keyFlags, OLD_KEY } from "../support/encryption_keys.ts";
 import { startEngine } from "../support/engines/real_engine.ts";
-import { checkSecrets, NEEDLE, PRINT_SECRETS } from "../support/engines/secrets_scenario.ts";
+import { checkSecrets, NEEDLE, PRINT_SECRETS, PRINT_TOKEN } from "../support/engines/secrets_scenario.ts";
 import { snapshotFlags } from "../support/engines/snapshots.ts";
 import { IDLE } from "../support/engines/space_host.ts";
 import { DEADLINE_MS, Workstation } from "../support/engines/ssh_client.ts";
@@ -34,7 +34,7 @@ for (const name of ["docker", "podman"] as const) {
       const startTime = () => shell(api, "shop", "cut -d ' ' -f 22 /proc/1/stat"), before = await startTime();
       await api.request("POST", "/api/spaces/shop/run-command", { command: "kill", args: ["1"] });
       await until("the space has restarted after a crash", DEADLINE_MS, async () => await startTime() !== before);
-      assert.match(await shell(api, "shop", "printenv API_TOKEN"), new RegExp(NEEDLE));
+      assert.match(await shell(api, "shop", PRINT_TOKEN), new RegExp(NEEDLE));
     };
     const { servers } = cluster;
     await checkSecrets({ api, machine, servers, space: "shop", volume: "/home/dev", runtimeDirectory, more });

@@ -8,7 +8,7 @@ const PUBLIC_KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIA${"a".repeat(42)} ann@
 
 /** Follows the first admin and a new developer through their first pages, and calls `seen` on each. */
 export async function visitFirstHour(page: Page, seen: (name: string) => Promise<void>): Promise<void> {
-  await using server = await serveUi({ runsSpaces: true });
+  await using server = await serveUi({ runsSpaces: true, config: { encrypt: "k".repeat(32) } });
   const visit = async (name: string, path: string) => {
     await page.goto(server.url + path);
     await seen(`start-${name}`);
@@ -57,6 +57,17 @@ export async function visitFirstHour(page: Page, seen: (name: string) => Promise
   await page.getByLabel("Public key").fill(PUBLIC_KEY);
   await page.getByRole("button", { name: "Add key" }).click();
   await page.getByText("Added the SSH key").waitFor();
+  await page.goto(`${server.url}/account/secrets`);
+  const saveSecret = async (fields: Record<string, string>) => {
+    for (const [name, text] of Object.entries(fields)) await page.locator(`#secret-form [name=${name}]`).fill(text);
+    await page.getByLabel("All my spaces").check();
+    await page.getByRole("button", { name: "Save secret" }).click();
+  };
+  await saveSecret({ name: "NPMRC", file: "~/.npmrc", value: "//registry.example/:_authToken=t" });
+  await page.getByText("Stored the secret NPMRC").waitFor();
+  await saveSecret({ name: "PATH", value: "t" });
+  await page.getByRole("alert").filter({ hasText: "reserved" }).waitFor();
+  await seen("start-account-secrets-rejected");
   for (const { path } of ACCOUNT_SECTIONS) await visit(path.slice(1).replace("/", "-"), path);
   await visit("used-link", pathname + search);
 }

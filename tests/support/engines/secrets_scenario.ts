@@ -12,6 +12,9 @@ import { shell } from "./web_cluster.ts";
 export const NEEDLE = `needle${crypto.randomUUID().slice(0, 8)}`;
 const TOKEN = `${NEEDLE}-it's "$(touch pwned)" \\n é`, FILE = `first-line\n${NEEDLE}-second-line\n`;
 
+/** Prints the variable from the environment. BusyBox has no `printenv`. */
+export const PRINT_TOKEN = "env | sed -n s/^API_TOKEN=//p";
+
 /** Prints both secrets, the variable in two writes. Use it as the template's start script. */
 export const PRINT_SECRETS = `printf 'token=%s' "\${API_TOKEN%%-*}"; sleep 0.3; echo "-\${API_TOKEN#*-}."
 cat ~/.config/tool/key`;
@@ -39,7 +42,7 @@ export async function checkSecrets(scene: SecretsScene): Promise<void> {
     const { status, body } = await api.request("POST", "/api/users/whoami/secrets?wait=30s", input);
     assert.equal(status, 200, JSON.stringify(body));
   };
-  await using watch = watchArguments(NEEDLE, 50);
+  await using watch = watchArguments(NEEDLE);
   await using typed = machine.start(`head -n 1 | knot secrets set API_TOKEN --space ${space}`);
   await typed.type(`${TOKEN}\n`);
   assert.equal((await typed.finished).code, 0);
@@ -48,19 +51,19 @@ export async function checkSecrets(scene: SecretsScene): Promise<void> {
   await hosted.act("start");
   await expectSetup(api, space, "succeeded");
   assert.match(await setupLog(api, space), /token=\*\*\*\..*"\*\*\*\\".*"\*\*\*\\"/);
-  const read = "printenv API_TOKEN; cat ~/.config/tool/key; stat -Lc %a ~/.config/tool/key";
+  const read = `${PRINT_TOKEN}; cat ~/.config/tool/key; stat -Lc %a ~/.config/tool/key`;
   assert.equal(await run(read), `${TOKEN}\n${FILE}600\n`);
   await machine.run("knot ssh-config update --yes");
-  assert.equal(await machine.run(`ssh knot.${space} printenv API_TOKEN`), TOKEN);
+  assert.equal(await machine.run(`ssh knot.${space} '${PRINT_TOKEN}'`), TOKEN);
   await using terminal = machine.start(`script -qec 'knot spaces shell ${space}' /dev/null`);
-  await terminal.type("printenv API_TOKEN\n");
+  await terminal.type(`${PRINT_TOKEN}\n`);
   await terminal.waitForOutput(new RegExp(NEEDLE));
   await scene.more?.();
   await search(scene);
 
   const started = await run("cut -d ' ' -f 22 /proc/1/stat");
   await set({ name: "API_TOKEN", value: `${NEEDLE}-rotated` });
-  assert.equal(await machine.run(`knot spaces exec ${space} -- printenv API_TOKEN`), `${NEEDLE}-rotated`);
+  assert.equal(await machine.run(`knot spaces exec ${space} -- sh -c '${PRINT_TOKEN}'`), `${NEEDLE}-rotated`);
   assert.equal(await run("cut -d ' ' -f 22 /proc/1/stat"), started, "The container is the same");
   await hosted.act("stop");
   await hosted.act("start");
@@ -69,7 +72,7 @@ export async function checkSecrets(scene: SecretsScene): Promise<void> {
 
   await machine.run("knot secrets delete API_TOKEN --yes; knot secrets delete KEY --yes");
   await until("the secrets are gone", DEADLINE_MS, async () => {
-    const left = 'printenv API_TOKEN; ls -A ~/.config/tool; find /dev/shm /.knot-runner/run -path "*/.knot-secrets-*"';
+    const left = `${PRINT_TOKEN}; ls -A ~/.config/tool; find /dev/shm /.knot-runner/run -name ".knot-secrets-*"`;
     assert.equal(await run(`(${left}) 2>/dev/null; true`), "");
     return true;
   });
