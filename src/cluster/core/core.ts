@@ -376,7 +376,7 @@ export class Core implements MembershipObserver {
 
   /** See {@link MembershipObserver}. */
   foreignContact(member: NodeId, foreign: NodeMetadata): void {
-    this.#foreignContacts.record(member, foreign);
+    this.#foreignContacts.record(member, foreign, { isOutdated: ["", this.clusterId].includes(foreign.clusterId) });
   }
 
   #memberGone(id: NodeId, { mayBeAlive }: { mayBeAlive: boolean }): void {

@@ -16,6 +16,8 @@ const ADDRESSES_MAX = 3;
 interface Contact {
   readonly member: NodeId;
   readonly address: string;
+  /** The release of a server that is rejected for being too old. Undefined for a server of another cluster. */
+  readonly outdated: string | undefined;
   readonly lastMs: number;
   readonly shownMs: number;
   /** False once the report has ended. The contact is kept a while longer, to learn its interval. */
@@ -36,25 +38,31 @@ export class ForeignContacts {
 
   /** The address of a foreign server that this server itself is in contact with, if any. */
   get ownAddress(): string | undefined {
-    return this.#addressesOf(this.self)[0];
+    return this.#shown(this.self).find(({ outdated }) => outdated === undefined)?.address;
   }
 
   /** Records that `member` has just been in contact with a foreign server. */
-  record(member: NodeId, { address, clusterId }: NodeMetadata): void {
+  record(member: NodeId, { address, clusterId, version }: NodeMetadata, { isOutdated }: { isOutdated: boolean }): void {
+    const outdated = isOutdated ? version : undefined;
     const key = `${member} ${address}`, nowMs = this.env.now.monotonicMs;
     const contact = this.#contacts.get(key) ??
-      { member, address, lastMs: nowMs, shownMs: SHOWN_MS_MIN, isShown: false };
+      { member, address, outdated, lastMs: nowMs, shownMs: SHOWN_MS_MIN, isShown: false };
     if (!contact.isShown) {
-      if (this.#addressesOf(member).length >= ADDRESSES_MAX) return;
-      this.env.log("warn", "Another server belongs to a different cluster: it is not admitted as a member", {
-        address,
-        itsCluster: clusterId,
-        ...member !== this.self && { inContactWith: member },
-      });
+      if (this.#shown(member).length >= ADDRESSES_MAX) return;
+      if (isOutdated) {
+        this.env.log("warn", "A server cannot restrict outbound access: it is not admitted until it is upgraded", {
+          address,
+          version,
+        });
+      } else {this.env.log("warn", "Another server belongs to a different cluster: it is not admitted as a member", {
+          address,
+          itsCluster: clusterId,
+          ...member !== this.self && { inContactWith: member },
+        });}
       this.env.emit({ kind: "status" });
     }
     const shownMs = Math.min(SHOWN_MS_MAX, Math.max(contact.shownMs, SHOWN_INTERVALS * (nowMs - contact.lastMs)));
-    this.#contacts.set(key, { ...contact, lastMs: nowMs, shownMs, isShown: true });
+    this.#contacts.set(key, { ...contact, outdated, lastMs: nowMs, shownMs, isShown: true });
     this.env.after(shownMs, "foreign_contact", key);
   }
 
@@ -72,19 +80,27 @@ export class ForeignContacts {
     if (!contact.isShown) return void this.#contacts.delete(key);
     contact.isShown = false;
     this.env.after(SHOWN_MS_MAX, "foreign_contact", key);
-    this.env.log("info", "Contact with a server of a different cluster has ended", { address: contact.address });
+    this.env.log(
+      "info",
+      contact.outdated
+        ? "Contact with an outdated server has ended"
+        : "Contact with a server of a different cluster has ended",
+      { address: contact.address },
+    );
     this.env.emit({ kind: "status" });
   }
 
   of(member: NodeId): Finding[] {
     const address = this.#announced.get(member);
-    return (address === undefined ? this.#addressesOf(member) : [address])
-      .map((address) => ({ code: "foreign_cluster", detail: `the server at ${address} belongs to another cluster` }));
+    const contacts = address === undefined ? this.#shown(member) : [{ address, outdated: undefined }];
+    return contacts.map(({ address, outdated }) =>
+      outdated === undefined
+        ? { code: "foreign_cluster", detail: `the server at ${address} belongs to another cluster` }
+        : { code: "outdated_server", detail: `the server at ${address} runs knot ${outdated}` }
+    );
   }
 
-  #addressesOf(member: NodeId): string[] {
-    return [...this.#contacts.values()].flatMap((contact) =>
-      contact.isShown && contact.member === member ? [contact.address] : []
-    );
+  #shown(member: NodeId): Contact[] {
+    return [...this.#contacts.values()].filter((contact) => contact.isShown && contact.member === member);
   }
 }

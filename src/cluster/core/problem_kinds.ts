@@ -45,6 +45,11 @@ export const PROBLEM_KINDS = {
       '"knot cluster rotate-key". To join them, start each server of one cluster once with --adopt, which sets its ' +
       "data aside.",
   },
+  outdated_server: {
+    severity: "error",
+    headline: "has rejected a server that cannot restrict outbound access",
+    remedy: "Upgrade that server to knot 0.5 or later. It then joins automatically.",
+  },
   duplicate_id: {
     severity: "warning",
     headline: "shares its ID with another server",

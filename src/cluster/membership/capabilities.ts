@@ -51,6 +51,8 @@ const CAPABILITIES = {
   personal_secrets: SINCE_0_5,
   /** Mounts a volume at the home directory of a dev container's runner. */
   runner_home: SINCE_0_5,
+  /** Enforces `egress`. While any record has a restriction, a server without this capability is not admitted. */
+  egress: SINCE_0_5,
 } as const;
 
 /** The name of a feature that older members lack. */

@@ -1,3 +1,4 @@
+import type { Capability } from "./capabilities.ts";
 import { dialAddress, shareUdp } from "./addresses.ts";
 import { MembershipState } from "./membership_state.ts";
 import { type Contact, Contacts } from "./contacts.ts";
@@ -128,6 +129,16 @@ export class Membership {
   /** Changes this server's metadata and gossips it under a new incarnation. */
   updateMetadata(metadata: Partial<NodeMetadata>): void {
     this.#state.updateMetadata(metadata);
+  }
+
+  /** Admits only servers with a capability from now on, or all servers again. */
+  requireCapability(capability: Capability | undefined): void {
+    this.#state.requireCapability(capability);
+  }
+
+  /** Checks whether a server is known not to be admitted. */
+  isExcluded(id: NodeId): boolean {
+    return this.#state.foreign.get(id) !== undefined;
   }
 
   /** Sends this server's metadata to one member, ahead of messages that depend on it. */

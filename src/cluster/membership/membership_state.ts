@@ -1,3 +1,4 @@
+import type { Capability } from "./capabilities.ts";
 import { ForeignMembers } from "./foreign_members.ts";
 import { Gossip } from "./gossip.ts";
 import type { LocalHealth } from "./local_health.ts";
@@ -83,7 +84,7 @@ export class MembershipState {
     for (const update of stored) {
       if (update.id === this.self) continue;
       // Before 0.5, servers stored foreign members, and members of which they knew only the ID.
-      if (this.foreign.isForeign(update.metadata) || isAnonymous(update)) {
+      if (this.foreign.excludes(update) || isAnonymous(update)) {
         this.#drop(update.id, update.metadata);
         continue;
       }
@@ -109,8 +110,19 @@ export class MembershipState {
     if (metadata.clusterId === undefined) return;
     // While it was empty, this server may have met more than the cluster that it has now joined.
     this.foreign.clusterId = metadata.clusterId;
+    this.#dropExcluded();
+  }
+
+  /** Admits only servers with a capability from now on, or all servers again. */
+  requireCapability(capability: Capability | undefined): void {
+    if (capability === this.foreign.required) return;
+    this.foreign.required = capability;
+    this.#dropExcluded();
+  }
+
+  #dropExcluded(): void {
     for (const member of [...this.members.all()]) {
-      if (this.foreign.isForeign(member.metadata)) this.#drop(member.id, member.metadata);
+      if (member.id !== this.self && this.foreign.excludes(member)) this.#drop(member.id, member.metadata);
     }
   }
 
@@ -136,7 +148,7 @@ export class MembershipState {
 
   #receive(update: MemberUpdate, from: NodeId): void {
     const { id, metadata } = update;
-    if (id !== this.self && this.foreign.isForeign(metadata)) return this.#receiveForeign(update, metadata!, from);
+    if (id !== this.self && this.foreign.excludes(update)) return this.#receiveForeign(update, metadata!, from);
     if (this.foreign.covers(update, from) || (isAnonymous(update) && this.members.get(id) === undefined)) return;
     this.#apply(this.#downgradeEarlyDeath(update, from), { spread: true });
   }
@@ -149,7 +161,9 @@ export class MembershipState {
     }
     if (known === undefined) this.foreign.add(update.id, metadata);
     else this.#drop(update.id, metadata);
-    if (update.id !== from && update.state === "alive") this.observer.foreignContact(from, metadata);
+    if (update.id !== from && update.state === "alive" && this.foreign.isForeign(metadata)) {
+      this.observer.foreignContact(from, metadata);
+    }
   }
 
   /** Removes every trace of a member that does not belong to this cluster. */

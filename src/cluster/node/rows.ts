@@ -1,7 +1,15 @@
 import { type Logger, silentLogger } from "../../base/mod.ts";
 import { type MemberUpdate, RecordTable, type StoredRow } from "../core/mod.ts";
 import { emptiedAllowlistWarning, unpackStored } from "../records/mod.ts";
-import { type Mutation, NODE_ID_KEY, type RecordStore, type Row, type RowKey, StoreError } from "../storage/mod.ts";
+import {
+  type Mutation,
+  NODE_ID_KEY,
+  type RecordStore,
+  RESTRICTION_KEY,
+  type Row,
+  type RowKey,
+  StoreError,
+} from "../storage/mod.ts";
 import { historyRow } from "./history_table.ts";
 
 const RECORDS: RowKey = ["record"];
@@ -116,6 +124,8 @@ export function commitRows(rows: readonly StoredRow[]): Mutation[] {
         return [{ key: [...RECORDS, row.kind, row.id], value: row.packed }];
       case "history":
         return [historyRow(row.version)];
+      case "restriction":
+        return [{ key: RESTRICTION_KEY, value: encoder.encode("yes") }];
       case "member":
         return [{ key: [...MEMBERS, row.member.id], value: encoder.encode(JSON.stringify(row.member)) }];
       case "dropped_member":

@@ -4,6 +4,7 @@
  */
 import {
   CUSTOM_FIELD_LIST,
+  EGRESS_LIST,
   GIT_CREDENTIAL,
   type GrantList,
   PERMISSION_LIST,
@@ -49,11 +50,11 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
   role: { lists: { permissions: PERMISSION_LIST }, other: "name former_ids" },
   group: { other: `name former_ids ${QUOTAS}` },
   template: {
-    lists: { max_port_visibility: VISIBILITY },
+    lists: { max_port_visibility: VISIBILITY, egress: EGRESS_LIST },
     sets: "groups zones",
     // A job is one document. History flags an edit of it that loses a merge.
     values: `active with_terminal with_code_server with_ssh with_run_command run_command_enforced job volumes
-      on_create_script on_start_script prebuilds`,
+      on_create_script on_start_script prebuilds egress_lifted`,
     other: `name description platform icon_url with_vscode_tunnel port_host_header allow_node_migration
       disable_user_activity disable_snapshots require_update compute_units storage_units max_uptime max_uptime_unit
       idle_timeout_minutes schedule_enabled schedule auto_start custom_fields ports startup_script_id health_check_type
@@ -78,11 +79,16 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
     other: "was_enabled resealed_key loss_accepted_at loss_key is_cordoned hostname prebuild_request prebuild_errors",
   },
   space: {
-    lists: { port_visibility: PORT_VISIBILITY_MAP, custom_fields: CUSTOM_FIELD_LIST, repo: REPOSITORY_URL },
+    lists: {
+      port_visibility: PORT_VISIBILITY_MAP,
+      custom_fields: CUSTOM_FIELD_LIST,
+      repo: REPOSITORY_URL,
+      egress: EGRESS_LIST,
+    },
     sets: "shares",
-    values: "user_id template_id node_id prebuild",
+    values: "user_id template_id node_id prebuild egress_lifted",
     other: `name description note shell icon_url branch zone wanted state details services port_settings last_used_ms
-      no_prebuild prebuild_notice
+      no_prebuild prebuild_notice offline
       idle_warning keep_until_ms setup setup_request setup_cancelled rebuild devcontainer former_owners former_ids
       upstream_container_id upstream_paths volume_data volume_loss volume_loss_dismissed volume_replacement
       move move_state move_cancelled move_proven aborted_transfers

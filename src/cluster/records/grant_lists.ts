@@ -104,6 +104,12 @@ function portGrants(port: string, visibility: Value): string[] {
   return VISIBILITY.grants(visibility).map((audience) => `${port} ${audience}`);
 }
 
+/** The destinations that a template or space may reach. See `egress_register.ts` for its other values. */
+export const EGRESS_LIST: GrantList = {
+  grants: (value) => arrayOf(value).map(String),
+  without: (value, revoked) => arrayOf(value).filter((entry) => !revoked.has(String(entry))),
+};
+
 /** A Git credential. Replacing its token rewrites `all_spaces`, which gives the token to all of the user's spaces. */
 export const GIT_CREDENTIAL: GrantList = {
   grants: (value) => Object(value).all_spaces === true ? ["all_spaces"] : [],

@@ -1,3 +1,4 @@
+import { restrictsEgress } from "../records/mod.ts";
 import type { ReplicationEnv, StoredRow } from "./effect.ts";
 import { Draft } from "./draft.ts";
 import type { RecordTable } from "./record_table.ts";
@@ -43,7 +44,12 @@ export class Commits {
   #hasFailed = false;
   #isStalled = false;
 
-  constructor(private readonly env: ReplicationEnv, private readonly table: RecordTable) {}
+  /** @param onApplied runs when a commit's changes have become visible, before any job can send them to a peer */
+  constructor(
+    private readonly env: ReplicationEnv,
+    private readonly table: RecordTable,
+    private readonly onApplied = () => {},
+  ) {}
 
   /** True if no job is in flight or queued. */
   get isIdle(): boolean {
@@ -106,6 +112,7 @@ export class Commits {
       for (const { kind, id, after } of draft.changes) {
         rows.push({ table: "record", kind, id, packed: after?.packed });
       }
+      if ([...draft.changes].some(({ after }) => restrictsEgress(after?.state))) rows.push({ table: "restriction" });
       if (rows.length === 0) {
         for (const job of jobs) job.stored();
         continue;
@@ -122,6 +129,7 @@ export class Commits {
     this.#inFlight = undefined;
     this.#hasFailed = false;
     for (const change of draft.changes) this.table.apply(change);
+    this.onApplied();
     if (!draft.isEmpty) {
       const changes = Array.from(draft.changes, ({ kind, id, after }) => {
         const exists = after !== undefined && after.state.deletedAt === undefined;

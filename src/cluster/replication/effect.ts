@@ -59,6 +59,8 @@ export type StoredRow =
     readonly packed: Uint8Array | undefined;
   }
   | { readonly table: "history"; readonly version: PastVersion }
+  /** Marks the database as one that holds an egress restriction, so that no earlier release opens it. */
+  | { readonly table: "restriction" }
   | { readonly table: "member"; readonly member: MemberUpdate }
   /** Removes a member's row. */
   | { readonly table: "dropped_member"; readonly id: NodeId }

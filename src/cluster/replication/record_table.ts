@@ -5,6 +5,7 @@ import {
   type RecordState,
   recordVersion,
   type RecordView,
+  restrictsEgress,
   unpackRecord,
   viewRecord,
 } from "../records/mod.ts";
@@ -50,6 +51,12 @@ export class RecordTable implements Records {
   readonly #live = new Map<RecordKind, number>();
   readonly #views = new Map<string, RecordView>();
   #size = 0;
+  #restrictedCount = 0;
+
+  /** True while any template or space restricts outbound access. */
+  get hasRestrictions(): boolean {
+    return this.#restrictedCount > 0;
+  }
 
   /** Records and tombstones. */
   get size(): number {
@@ -63,6 +70,7 @@ export class RecordTable implements Records {
     this.#names.update(before, after?.state);
     if (before !== undefined) this.#views.delete(`${kind}/${id}`);
     this.#live.set(kind, this.count(kind) + Number(isLive(after?.state)) - Number(isLive(before)));
+    this.#restrictedCount += Number(restrictsEgress(after?.state)) - Number(restrictsEgress(before));
     if (after === undefined) {
       const number = index.delete(id);
       if (number === undefined) return;

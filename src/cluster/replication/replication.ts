@@ -65,8 +65,11 @@ export class Replication {
   ) {
     const { nodeId, packetBytesMax, table } = options;
     this.table = table;
+    // An older server would run restricted spaces with an open network, so it must never receive their records.
+    const admit = () => membership.requireCapability(table.hasRestrictions ? "egress" : undefined);
+    admit();
     this.peers = new Peers(nodeId, env, membership);
-    this.commits = new Commits(env, table);
+    this.commits = new Commits(env, table, admit);
     this.joining = new Joining(env, membership, this.peers, this.commits, options, options.checkJoin);
     this.#copies = new Copies(env);
     this.#pusher = new Pusher(env, table, this.peers, this.#copies, packetBytesMax);
@@ -136,7 +139,7 @@ export class Replication {
       case "push_nack":
         return this.#pusher.rejected(from, message.sequence);
       case "push":
-        if (message.clusterId !== this.peers.clusterId) return;
+        if (message.clusterId !== this.peers.clusterId || this.membership.isExcluded(from)) return;
         return this.#deliver(from, message.records, (delivered) => {
           this.peers.send(from, channel, { kind: delivered ? "push_ack" : "push_nack", sequence: message.sequence });
           if (delivered) this.#pusher.forward(delivered.changed, from);

@@ -18,7 +18,7 @@ import { LargeValues } from "./large_values.ts";
 import { acquireLockFile, type LockFile } from "./lock_file.ts";
 import { createPrivateFile } from "./private_file.ts";
 import { checkKey, compareKeys } from "./row_key.ts";
-import { openSchema } from "./schema.ts";
+import { openSchema, raiseVersionFor } from "./schema.ts";
 import { type ListOptions, type Mutation, type Row, type RowKey, type SnapshotStore, StoreError } from "./store.ts";
 import { isCorruption, isFileFailure, storeFailure } from "./store_failure.ts";
 import { Snapshots } from "./snapshot.ts";
@@ -254,6 +254,7 @@ class KvStore implements SnapshotStore {
         const generation = split.get(id);
         if (value === undefined) atomic.delete(rowKey(key));
         else atomic.set(rowKey(key), generation ? splitRow(generation) : inlineRow(value));
+        raiseVersionFor(key, atomic);
       }
       await atomic.commit();
       this.#snapshots.capture(batch);

@@ -7,6 +7,7 @@ export { archiveDatabase, DATABASE_FILE, LOCK_FILE } from "./database_files.ts";
 export { checkDatabaseFile } from "./file_check.ts";
 export { type Identity, NODE_ID_KEY, openIdentity, renewIdentity } from "./identity.ts";
 export { type KvStoreOptions, openKvStore } from "./kv_store.ts";
+export { RESTRICTION_KEY } from "./schema.ts";
 export {
   type ListOptions,
   type Mutation,

@@ -1,6 +1,6 @@
 import { SCHEMA_KEY } from "./kv_layout.ts";
 import { RESEED_REMEDY } from "./database_files.ts";
-import { StoreError } from "./store.ts";
+import { type RowKey, StoreError } from "./store.ts";
 
 /** A migration from version `to − 1` to `to`. It must be safe to rerun after an interruption. */
 export interface Migration {
@@ -16,6 +16,20 @@ const MIGRATIONS: readonly Migration[] = [
 
 const FIRST_VERSION = 1;
 
+/** The row that shows that the database holds, or has held, an egress restriction. */
+export const RESTRICTION_KEY: RowKey = ["meta", "restriction"];
+/**
+ * The version of a database with that row. Its layout is that of version 2. The number only stops knot 0.4, which would
+ * run restricted spaces with an open network, from opening the file.
+ */
+const RESTRICTED_VERSION = 3;
+
+/** Adds the version that a row requires, if any, to the commit that writes the row. */
+export function raiseVersionFor(key: RowKey, atomic: Deno.AtomicOperation): void {
+  if (key[0] !== RESTRICTION_KEY[0] || key[1] !== RESTRICTION_KEY[1]) return;
+  atomic.set(SCHEMA_KEY, new TextEncoder().encode(String(RESTRICTED_VERSION)));
+}
+
 /**
  * Initializes an empty file or migrates an older one to the current layout.
  *
@@ -30,6 +44,7 @@ export async function openSchema({ kv, path, hadData = false, readOnly = false, 
   migrations?: readonly Migration[];
 }): Promise<void> {
   const newest = migrations.at(-1)?.to ?? FIRST_VERSION;
+  const known = Math.max(newest, RESTRICTED_VERSION);
   const found = await readVersion(kv, path);
   if (found === undefined && hadData) {
     throw new StoreError(
@@ -37,14 +52,14 @@ export async function openSchema({ kv, path, hadData = false, readOnly = false, 
         RESEED_REMEDY,
     );
   }
-  if (readOnly && found !== undefined && found <= newest) return;
+  if (readOnly && found !== undefined && found <= known) return;
   if (readOnly && found === undefined) {
     throw new StoreError(`Cannot read "${path}": it is empty. ${RESEED_REMEDY}`);
   }
   if (found === undefined) return await writeVersion(kv, newest);
-  if (found > newest) {
+  if (found > known) {
     throw new StoreError(
-      `Cannot open "${path}": it was written by a newer knot (layout ${found}, this one knows ${newest}). ` +
+      `Cannot open "${path}": it was written by a newer knot (layout ${found}, this one knows ${known}). ` +
         `Install that version again, or restore a backup made before the upgrade`,
     );
   }

@@ -8,7 +8,7 @@ import {
   recordId,
   type RecordState,
 } from "../../cluster/records/mod.ts";
-import { NODE_ID_KEY, type Row } from "../../cluster/storage/mod.ts";
+import { NODE_ID_KEY, RESTRICTION_KEY, type Row } from "../../cluster/storage/mod.ts";
 import type { RestoreTarget } from "./restore_plan.ts";
 
 /**
@@ -44,6 +44,7 @@ export function newClusterRows(
 
 /** Reports whether a row ties a database to its former cluster: identity, members, keys and sessions. */
 export function belongsToFormerCluster({ key: [table, kind] }: Row): boolean {
+  if (table === RESTRICTION_KEY[0] && kind === RESTRICTION_KEY[1]) return false; // The restricted records stay too.
   return table === "meta" || table === "member" || (table === "record" && (kind === "session" || kind === "cluster"));
 }
 

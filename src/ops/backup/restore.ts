@@ -125,8 +125,8 @@ function planArchiveRestore(
   }
   notes.push(
     warning(
-      `Revocations after ${header.created_at} are undone: users, tokens, passwords, SSH keys and shares that were ` +
-        "removed or changed since then are valid again. Revoke them again.",
+      `Revocations after ${header.created_at} are undone: users, tokens, passwords, SSH keys, shares and ` +
+        "outbound access that were removed or changed since then are valid again. Revoke them again.",
     ),
     warning('The cluster key is new. Print it with "knot cluster key", and start the other servers empty with it.'),
     warning(
