@@ -76,7 +76,7 @@ function elementName(node: Node, of: Field["of"], element: Value): string {
 }
 
 function wordOf(value: Value): string {
-  return typeof value === "boolean" ? (value ? "yes" : "no") : value === "" ? "(empty)" : String(value);
+  return typeof value === "boolean" ? (value ? "yes" : "no") : value === "" ? "(empty)" : [value].flat().join(", ");
 }
 
 /** Returns a text, or a list of rows with one row per line. */

@@ -44,8 +44,9 @@ export function conflictingFields(
   return Object.keys(changes).filter((name) => {
     if (!Object.hasOwn(read, name) || !Object.hasOwn(now, name)) return false;
     if (sets.has(name)) return isEmptied({ wanted: changes[name], read: read[name], now: now[name] });
-    return (isHashed(read[name]) || typeof read[name] === typeof now[name]) && // Ignore base values of the wrong type.
-      !isSame(now[name], read[name]) && !isSame(changes[name], now[name]);
+    // Ignore base values of the wrong type. Only `egress` has two types: a word or a list.
+    const isComparable = isHashed(read[name]) || typeof read[name] === typeof now[name] || name === "egress";
+    return isComparable && !isSame(now[name], read[name]) && !isSame(changes[name], now[name]);
   });
 }
 

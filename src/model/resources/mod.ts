@@ -19,6 +19,7 @@ export {
 } from "./definition.ts";
 export type { Values } from "./change.ts";
 export { changedFields, conflictingFields, type EditBase, hashed, isHashed, normalizeFormText } from "./edit_base.ts";
+export { checkEgressSupport, Egress, EgressInput, StoredEgress } from "./egress_field.ts";
 export { fieldsFor, inputSchema } from "./input_schema.ts";
 export type { Group } from "./kinds/group.ts";
 export type { Role } from "./kinds/role.ts";

@@ -1,6 +1,6 @@
-import { ClusterSecret, type Principal } from "../accounts/mod.ts";
+import { ClusterSecret, OPERATOR, type Principal } from "../accounts/mod.ts";
 import type { Logger } from "../../base/mod.ts";
-import { type JobValues, renderJob, renderNomadJob, YamlReader } from "../templates/mod.ts";
+import { type JobValues, renderJob, renderNomadJob, validateSpecification, YamlReader } from "../templates/mod.ts";
 import { Collection } from "./collection.ts";
 import { watchConflicts } from "./conflict_watch.ts";
 import { IdempotentCreator } from "./idempotent_creator.ts";
@@ -68,6 +68,17 @@ export function createResources(
     /** Renders a template whose job is Nomad HCL. */
     renderNomadJob: (template: Pick<Template, "job" | "volumes">, values: JobValues) =>
       renderNomadJob(template, values, deps.yaml),
+    /** Names the settings in an open template's job that rule out a restriction, or returns "" if there are none. */
+    async egressConflict(templateId: string): Promise<string> {
+      const template = collections.templates.get(OPERATOR, templateId);
+      if (template === undefined) return "";
+      const errorsWith = async (egress: string) =>
+        (await validateSpecification({ ...template, egress }, { yaml: deps.yaml, userId: OPERATOR.userId })).errors
+          .map(({ message }) => message);
+      // Other errors may quote the job, which the space's owner is not allowed to read.
+      const restricted = await errorsWith("none"), others = restricted.length > 0 ? await errorsWith("open") : [];
+      return restricted.filter((message) => !others.includes(message)).join("; ");
+    },
     gitKeys: new GitKeys(deps),
     gitCredentials: new GitCredentials(deps),
     personalSecrets,

@@ -42,6 +42,7 @@ const ORDER = [
   "features",
   "groups",
   "zones",
+  "egress",
   "max_uptime",
   "max_uptime_unit",
   "idle_timeout_minutes",
@@ -142,6 +143,7 @@ export class TemplateFiles {
       groups,
       // Written even if false, because a template that omits it allows commands.
       features: { ...features, with_run_command: template.with_run_command },
+      egress: template.egress === "open" ? undefined : template.egress,
       max_port_visibility: template.max_port_visibility === "private" ? undefined : template.max_port_visibility,
       port_host_header: template.port_host_header === "original" ? undefined : template.port_host_header,
       schedule: template.schedule.some((day) => day.enabled) ? template.schedule : undefined,
@@ -161,11 +163,13 @@ export class TemplateFiles {
     if (file.errors.length > 0) return { kind: "invalid", fields: issuesByField(file.errors) };
     const { fields } = file, options = { write, by: "import" };
     const existing = typeof fields.name === "string" ? this.#templates.get(principal, fields.name) : undefined;
+    // A file without `egress`, such as an export of an earlier release, must not lift a restriction.
+    const whole = { ...DEFAULTS, ...fields, egress: fields.egress ?? existing?.egress };
     const outcome = existing === undefined
       ? await this.#templates.create(principal, fields, options)
-      : await this.#templates.update(principal, existing.id, { ...DEFAULTS, ...fields }, options);
+      : await this.#templates.update(principal, existing.id, whole, options);
     if (outcome.kind !== "created" && outcome.kind !== "updated") return outcome;
-    const { warnings } = await this.validate(principal, { ...DEFAULTS, ...fields });
+    const { warnings } = await this.validate(principal, whole);
     return { id: existing?.id ?? "", ...outcome, warnings: [...file.warnings, ...warnings] };
   }
 

@@ -5,7 +5,7 @@ import { idName, type Kind } from "./definition.ts";
 const KEYS_MAX = 100, KEY_CHARACTERS_MAX = 64;
 /** Fields that restrict access or usage. Ignoring a misspelled one would leave the record more open than intended. */
 const RESTRICTION =
-  /^(?:groups|zones|roles|scopes|active|protected|restricted|local|expires_after|schedule.*|max_.*|idle_.*|with_.*|.*_units)$/;
+  /^(?:groups|zones|egress|roles|scopes|active|protected|restricted|local|expires_after|schedule.*|max_.*|idle_.*|with_.*|.*_units)$/;
 /** Common to the responses of all kinds, so clients send them back. */
 const COMMON_KEYS = ["id", "created_at", "updated_at", "in_conflict", "has_lost_edits", "withheld_grants", "version"];
 

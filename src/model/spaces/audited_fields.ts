@@ -11,7 +11,10 @@ export function auditedFields(
   { before, after }: { readonly before?: Space; readonly after?: Space },
 ): Record<string, string> {
   const [old, now] = [before && valuesOf(node, before), after && valuesOf(node, after)];
-  const names = Object.keys({ ...old, ...now }).filter((name) => (old?.[name] ?? "") !== (now?.[name] ?? ""));
+  let names = Object.keys({ ...old, ...now }).filter((name) => (old?.[name] ?? "") !== (now?.[name] ?? ""));
+  if (before === undefined || after === undefined) {
+    names = names.filter((name) => name !== "egress" || (old ?? now)?.egress !== "open");
+  }
   const values = changeProperties(names.map((name) => ({ name, before: old?.[name], after: now?.[name] })));
   if (before === undefined || after === undefined) return values;
   const valueIn = ({ custom_fields }: Space, field: string) => custom_fields.find(({ name }) => name === field)?.value;
@@ -31,6 +34,7 @@ function valuesOf(node: Pick<Node, "get" | "status">, space: Space): Record<stri
     zone,
     repo,
     branch,
+    egress: [space.egress].flat().join(", "),
     shell,
     description,
     note,

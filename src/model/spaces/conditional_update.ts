@@ -24,6 +24,7 @@ export function editableFields(space: Space) {
     custom_fields,
     repo,
     branch,
+    egress: space.egress,
     selected_node_id: space.node_id,
   };
 }

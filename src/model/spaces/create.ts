@@ -2,9 +2,10 @@ import type { z } from "zod";
 import { type AttemptLimiter, created, type CreateOutcome, Permission, type Principal } from "../accounts/mod.ts";
 import { check } from "../../base/mod.ts";
 import { mixedVersionError, type Value, type Write, type WriteOptions } from "../../cluster/node/mod.ts";
-import { recordId, type RecordView } from "../../cluster/records/mod.ts";
+import { egressRegisters, recordId, type RecordView } from "../../cluster/records/mod.ts";
 import { checkSetupSupport } from "../resources/mod.ts";
 import { checkCapacity, checkCustomFields, checkTemplate, invalid, placementError } from "./admission.ts";
+import { checkEgress, whyHostCannotEnforce } from "./egress.ts";
 import { findUser } from "./lookup.ts";
 import { auditSpace, type ChangeDeps } from "./change.ts";
 import { hostsFor, schedulerFor, selectHost } from "./placement.ts";
@@ -53,14 +54,18 @@ async function admit(
   { input, id: requestedId, write, extra }: Creation<z.output<typeof NewSpace>>,
 ): Promise<CreateOutcome> {
   const { node, resources, clock, entropy } = deps;
-  const { template_id, selected_node_id, zone, custom_fields = [], ...given } = input;
+  const { template_id, selected_node_id, zone, custom_fields = [], egress = "open", ...given } = input;
   const template = resources.templates.get(principal, template_id);
   const rejection = checkTemplate(node, template, user) ?? checkCustomFields(template!, custom_fields) ??
     checkSetupSupport(node, given.repo) ??
     (given.branch && !given.repo ? invalid("branch", "needs a repository") : undefined);
   if (rejection !== undefined) return rejection;
-  const host = selectHost(hostsFor(node, template!), { nodeId: selected_node_id, zone, ownZone: deps.zone });
+  const hosts = hostsFor(node, template!), wish = { nodeId: selected_node_id, zone, ownZone: deps.zone };
+  const enforcing = hosts.filter((host) => !whyHostCannotEnforce(node, { template_id: template!.id, egress }, host));
+  const host = selectHost(enforcing, wish) ?? selectHost(hosts, wish);
   if (host === undefined) return placementError(node, template!, { nodeId: selected_node_id, zone });
+  const unenforced = await checkEgress(deps, { egress, template, host });
+  if (unenforced !== undefined) return unenforced;
   const outdated = schedulerFor(node, host.node_id, template!.platform) &&
     mixedVersionError(node.status(), "schedulers", "Running spaces on a scheduler");
   if (outdated) return { kind: "wrong_state", code: "upgrade_required", reason: outdated };
@@ -83,6 +88,7 @@ async function admit(
     custom_fields,
     wanted: { ...NEVER_STARTED },
     ...given.no_prebuild && { no_prebuild: true },
+    ...egressRegisters(undefined, egress),
     ...extra?.fields,
   };
   const outcome = created(

@@ -23,6 +23,8 @@ export interface DeletedSpace {
   readonly deleted_ms: number;
   /** The report of lost volumes that its owner had not dismissed. */
   readonly loss?: VolumeLoss | null;
+  /** Its outbound access was restricted, by its template or its own policy. */
+  readonly was_restricted?: boolean;
   /** Set for a fork or recovered space that was deleted before it had its files. */
   readonly pending_seed?: Space["seed"] | null;
 }

@@ -1,9 +1,11 @@
 import { OPERATOR, type Principal, updated, type UpdateOutcome } from "../accounts/mod.ts";
 import { check } from "../../base/mod.ts";
 import type { Value, WriteOptions } from "../../cluster/node/mod.ts";
+import { egressRegisters } from "../../cluster/records/mod.ts";
 import { checkSetupSupport } from "../resources/mod.ts";
 import { checkCustomFields, checkTemplate, checkTemplateChange, invalid } from "./admission.ts";
 import { auditSpace, type ChangeDeps, newRequestId } from "./change.ts";
+import { checkEgress, checkWidening, egressAfterSwitch } from "./egress.ts";
 import { describeClosedHosts, hostsFor } from "./placement.ts";
 import { NEVER_STARTED, type Space, statusOf } from "./space.ts";
 import { SpaceChange } from "./space_input.ts";
@@ -21,7 +23,7 @@ export async function editSpace(
   const { node, resources } = deps;
   const checked = check(SpaceChange, input);
   if (!checked.ok) return { kind: "invalid", fields: checked.fields };
-  const { selected_node_id, ...given } = checked.value;
+  const { selected_node_id, egress: requested, ...given } = checked.value;
   const template = resources.templates.get(
     given.template_id === undefined || given.template_id === space.template_id ? OPERATOR : principal,
     given.template_id ?? space.template_id,
@@ -62,6 +64,17 @@ export async function editSpace(
     // The space arrives stopped, with empty volumes.
     const wanted = { ...NEVER_STARTED, request: newRequestId(deps.entropy) };
     Object.assign(fields, { node_id: host.node_id, zone: host.zone, wanted });
+  }
+  const isSwitch = template !== undefined && template.id !== space.template_id;
+  const before = isSwitch ? egressAfterSwitch(node, space, template) : space.egress;
+  // Clients send back what they read, so only a different policy replaces the one that a switch carries over.
+  const egress = requested === undefined || String(requested) === String(space.egress) ? before : requested;
+  if (isRelocation || egress !== space.egress) {
+    const record = node.get("space", space.space_id), host = isRelocation ? { node_id } : space;
+    const rejection = checkWidening(principal, { before, after: egress }) ??
+      await checkEgress(deps, { egress, before, template, host });
+    if (rejection !== undefined) return rejection;
+    if (egress !== space.egress) Object.assign(fields, egressRegisters(record, egress));
   }
   const base = { fields: {}, sets: {} }; // Marks the write as a user's save, which dismisses withheld grants.
   const change = { op: "update", kind: "space", id: space.space_id, fields, base, version } as const;

@@ -7,6 +7,7 @@ import { invalid, placementError } from "./admission.ts";
 import { type CreateDeps, createSpace } from "./create.ts";
 import { RestorableFields } from "./deleted_spaces.ts";
 import { type ChangeDeps, newRequestId } from "./change.ts";
+import { whyHostCannotEnforce } from "./egress.ts";
 import { rejectIfPrebuild } from "./prebuild_state.ts";
 import { describeClosedHosts, type Host, hostsFor, selectHost } from "./placement.ts";
 import type { QuotaDeps } from "./quota.ts";
@@ -95,7 +96,7 @@ export function hostForCopy(
   const choose = (hosts: readonly Host[]): Host | undefined =>
     hosts.find((host) => host.node_id === source.node_id && host.zone === (zone ?? source.zone)) ??
       selectHost(hosts, { zone, ownZone: source.zone });
-  const open = hostsFor(node, template);
+  const open = hostsFor(node, template).filter((host) => !whyHostCannotEnforce(node, source, host));
   const host = choose(hostsSupportingVolumes(node, source, open)) ?? choose(open);
   if (host === undefined) return placementError(node, template, { zone });
   const reason = whyVolumesUnsupported(node, source, host);

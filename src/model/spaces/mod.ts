@@ -9,6 +9,15 @@ export {
   portVisibility,
   type SpaceAction,
 } from "./authorize.ts";
+export {
+  CONTAINER_TOO_OPEN,
+  effectivePolicyOf,
+  egressOf,
+  hasGateway,
+  templateEgressOf,
+  whyHostCannotEnforce,
+} from "./egress.ts";
+export { allowEgress, AllowRequest, Denial, explainDenial } from "./egress_denials.ts";
 export { type DeletedSpace, type DeletedSpaces, RestorableFields, RETENTION_MS } from "./deleted_spaces.ts";
 export {
   isFrozenByMove,

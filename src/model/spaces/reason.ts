@@ -2,6 +2,7 @@
 import { z } from "zod";
 import { normalizeTimezone } from "../../base/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
+import { CONTAINER_TOO_OPEN, egressOf } from "./egress.ts";
 import { isFrozenByMove } from "./move.ts";
 import { scheduleAt } from "./schedule.ts";
 import { blockedByRestore } from "./snapshot_state.ts";
@@ -41,6 +42,7 @@ export function currentReasonOf(node: Pick<Node, "get" | "isKnown" | "agreedWall
   const { state, wanted, details } = space;
   if (state === undefined || state.request !== wanted.request) return ""; // It would explain an earlier request.
   if (BLOCKED.test(state.reason)) return whyBlocked(node, space) ?? "";
+  if (state.reason === CONTAINER_TOO_OPEN && egressOf(node, space) === undefined) return "";
   if (state.reason === SCHEDULE_CLOSED) {
     const { schedule_enabled, schedule } = node.get("template", space.template_id)?.fields ?? {};
     const timezone = normalizeTimezone(details?.timezone ?? ""), nowMs = node.agreedWallMs();

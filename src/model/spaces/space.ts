@@ -7,7 +7,7 @@ import { PortVisibilities, type PortVisibility, readShares, type Share } from ".
 import { type PortSettings, PortSettingsByPort } from "./port_settings.ts";
 import { VolumeFields } from "./volume_state.ts";
 import { PrebuildRegister, type PrebuildState, PrebuildUseFields } from "./prebuild_state.ts";
-import { isPrebuildRecord, maskRepositoryUrl } from "../resources/mod.ts";
+import { isPrebuildRecord, maskRepositoryUrl, StoredEgress } from "../resources/mod.ts";
 import { type DevContainer, DevContainerRegister, RebuildRegister } from "./devcontainer.ts";
 import { SnapshotFields } from "./snapshot_state.ts";
 import { ServicesRegister } from "./services.ts";
@@ -107,6 +107,10 @@ const DetailsFields = z.object({
   timezone: z.string().optional(),
   /** It is the runner of a dev container. */
   is_runner: z.boolean().optional(),
+  /** It has no network of its own, and reaches only what its gateway allows. */
+  is_restricted: z.boolean().optional(),
+  /** The space's outbound access was restricted at the time of this report. Outlives a deletion of the template. */
+  needs_restriction: z.boolean().optional(),
   /** Mount points of its persistent volumes. */
   directories: z.array(z.string()),
   /** Published ports. `host_ip` is "" for all addresses. */
@@ -117,6 +121,9 @@ const DetailsFields = z.object({
 
 /** What the host reports about a space's instance, in the `details` register. */
 export type InstanceDetails = z.output<typeof DetailsFields>;
+
+/** The `offline` register, in which the host explains why a restricted instance has no connection to its gateway. */
+const OfflineRegister = z.object({ container_id: z.string(), reason: z.string() });
 
 /** A stage of a space's lifecycle. */
 export type Phase = ObservedState["phase"];
@@ -160,6 +167,8 @@ export const SpaceFields = z.object({
   upstream_paths: z.record(z.string(), z.string()).catch({}),
   /** Absolute paths that snapshots leave out. Forks, recoveries and undeletes inherit them. */
   snapshot_excludes: z.array(z.string()).optional().catch(undefined),
+  /** The owner's limit on outbound access, within the template's. Forks, recoveries and undeletes inherit it. */
+  egress: StoredEgress,
   /** The IDs that an undeleted space has had, the latest first. */
   former_ids: z.array(z.string()).catch([]),
   wanted: DesiredFields.catch(NEVER_STARTED),
@@ -176,6 +185,8 @@ export interface Space
   readonly details: InstanceDetails | undefined;
   /** May describe an earlier instance; see `servicesOf()`. */
   readonly services?: ServicesRegister;
+  /** May describe an earlier instance; see `offlineReasonOf()`. */
+  readonly offline?: z.output<typeof OfflineRegister>;
   /** Set if the space is a prebuild, which belongs to its host rather than to a user. */
   readonly prebuild?: PrebuildState;
   /** The container that a migrated space had in upstream knot; otherwise "". */
@@ -242,6 +253,7 @@ function readSpace(record: RecordView): Omit<Space, "in_conflict"> {
     state: StateFields.safeParse(record.fields.state).data,
     details: DetailsFields.safeParse(record.fields.details).data,
     services: ServicesRegister.optional().safeParse(record.fields.services).data,
+    offline: OfflineRegister.safeParse(record.fields.offline).data,
     upstream_container_id: text.parse(record.fields.upstream_container_id),
     shares: readShares(record),
     port_visibility: PortVisibilities.parse(record.fields.port_visibility),

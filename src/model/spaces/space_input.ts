@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { emptyAsOmitted, line, list, nullAsOmitted } from "../../base/mod.ts";
-import { repositoryUrl } from "../resources/mod.ts";
+import { EgressInput, repositoryUrl } from "../resources/mod.ts";
 import { SHELLS } from "./space.ts";
 
 /** Upstream knot's limit. */
@@ -30,6 +30,7 @@ export const SpaceChange = z.object({
   repo: nullAsOmitted(repositoryUrl),
   branch: nullAsOmitted(line.max(255)),
   custom_fields: list(customField, CUSTOM_FIELDS_MAX),
+  egress: nullAsOmitted(EgressInput),
   /** The host server. Chosen automatically if omitted. */
   selected_node_id: emptyAsOmitted(line.max(64)),
 }).partial();

@@ -27,8 +27,11 @@ export function sourceHash({ custom_fields }: Pick<Space, "custom_fields">, temp
  * Checks whether an update would change a space's container. Only the host can render the job, because variables differ
  * between servers. Until the host has seen the current spec, any change to the job's source counts.
  */
-export function isUpdateAvailable(space: Space, template: JobSource | undefined): boolean {
+export function isUpdateAvailable(space: Space, template: (JobSource & Pick<Template, "egress">) | undefined): boolean {
   if (!hasContainer(space)) return false;
+  // One list replaces another under a running container, but only a new one gains or loses a network of its own.
+  const details = detailsOf(space), isOpen = template?.egress === "open" && space.egress === "open";
+  if (template && details && isOpen === (details.is_restricted === true)) return true;
   return hostVerdict(space, template) ?? space.state?.made_from !== specHash(space, template);
 }
 

@@ -1,6 +1,7 @@
 /** The one status of a space that lists, pages, filters, the CLI and metrics show. It is derived, and never stored. */
 import { z } from "zod";
 import type { Node } from "../../cluster/node/mod.ts";
+import { offlineReasonOf } from "./egress.ts";
 import { fullDiskWarning, hostStateOf } from "./host_state.ts";
 import { isOngoing, OPERATION_LABELS, type RecordedOperation } from "./operation.ts";
 import { recordedOperations } from "./operations.ts";
@@ -31,6 +32,7 @@ export const STATUSES = {
   recovering: { label: OPERATION_LABELS.recovery, severity: "busy" },
   waiting: { label: "Waiting", severity: "warning" },
   unreachable: { label: "Unreachable", severity: "warning" },
+  offline: { label: "Offline", severity: "warning" },
   unhealthy: { label: "Unhealthy", severity: "warning" },
   degraded: { label: "Degraded", severity: "warning" },
   setup_cancelled: { label: "Setup cancelled", severity: "warning" },
@@ -104,6 +106,8 @@ function findStatus(node: StatusNode, cluster: Pick<Node, "status">, space: Spac
   if (isActive(state) && engine && drivers && !drivers.includes(engine)) {
     return ["unreachable", `The space's server cannot reach its runtime, ${engine}.`];
   }
+  const offline = state === "running" && offlineReasonOf(space);
+  if (offline) return ["offline", `The space has no network connection: ${offline}`];
   if (ongoing !== undefined) {
     const isSetup = ongoing.kind === "setup" || ongoing.kind === "rebuild";
     const step = isSetup ? SETUP_STEP_TITLES[ongoing.step as SetupStep] ?? "" : "";

@@ -1,6 +1,7 @@
 import { created, type CreateOutcome, OPERATOR, type Principal } from "../accounts/mod.ts";
 import type { Value, WriteOptions } from "../../cluster/node/mod.ts";
 import { recordId } from "../../cluster/records/mod.ts";
+import { checkEgressSupport } from "../resources/mod.ts";
 import { checkCapacity } from "./admission.ts";
 import type { DeletedSpace } from "./deleted_spaces.ts";
 import { auditSpace, type ChangeDeps, newRequestId } from "./change.ts";
@@ -24,12 +25,17 @@ export async function undeleteSpace(
   const template = resources.templates.get(OPERATOR, template_id);
   const overLimit = template && checkCapacity(deps, user_id, template);
   if (overLimit !== undefined) return overLimit;
+  // What a deleted template allowed is unknown, and the space must not become open with its next template.
+  const egress = template === undefined && kept.was_restricted ? "none" : kept.space.egress;
+  const unsupported = checkEgressSupport(node, egress);
+  if (unsupported !== undefined) return unsupported;
   const newId = recordId(clock.wallMs(), entropy(16));
   const { writes, volume_data } = deletedSpaces.handOver(kept.space_id, newId);
   const { nodeId } = node.status();
   const fields = {
     ...kept.space,
     former_ids: [kept.space_id, ...kept.space.former_ids].slice(0, FORMER_IDS_MAX),
+    egress,
     zone,
     node_id: nodeId,
     wanted: { ...NEVER_STARTED },

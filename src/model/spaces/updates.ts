@@ -2,6 +2,7 @@
 import { OPERATOR, type Rejection } from "../accounts/mod.ts";
 import { mixedVersionError } from "../../cluster/node/mod.ts";
 import { SCHEDULERS } from "../templates/mod.ts";
+import { isContainerTooOpen } from "./egress.ts";
 import type { QuotaDeps } from "./quota.ts";
 import { hasNewTemplate, type LifecycleAction, type Space, statusOf } from "./space.ts";
 import { isUpdateAvailable } from "./spec_hash.ts";
@@ -15,11 +16,12 @@ export function isOutdated({ resources }: UpdateDeps, space: Space): boolean {
   return isUpdateAvailable(space, resources.templates.get(OPERATOR, space.template_id));
 }
 
-/** Checks whether a space's template forbids starting its container again. */
+/** Checks whether a space's template or egress policy forbids starting its container again. */
 export function isUpdateRequired(deps: UpdateDeps, space: Space): boolean {
   const { node } = deps;
-  if (node.get("template", space.template_id)?.fields.require_update !== true) return false;
   if (hasNewTemplate(space) || isOnScheduler(space)) return false; // The next start creates a container anyway.
+  if (isContainerTooOpen(node, space)) return true;
+  if (node.get("template", space.template_id)?.fields.require_update !== true) return false;
   return isOutdated(deps, space) && receivesTemplateValues(node, space); // Otherwise the space could never start.
 }
 
@@ -38,10 +40,11 @@ export function checkStartAgainstTemplate(
   const { node } = deps;
   if (action === "update") return checkTemplateAccess(node, space, "cannot be updated");
   if (isUpdateRequired(deps, space)) {
+    const cause = isContainerTooOpen(node, space) ? "Restricting outbound access" : "The template";
     return {
       kind: "wrong_state",
       code: "update_required",
-      reason: `The template requires an update of space "${space.name}" before its next start, which discards files ` +
+      reason: `${cause} requires an update of space "${space.name}" before its next start, which discards files ` +
         `outside volumes. Its owner can confirm that in the web UI, or run: knot spaces update ${space.name}`,
     };
   }

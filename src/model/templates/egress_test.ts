@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { effectiveEgress, egressCovers, parseEgressEntry } from "./mod.ts";
+import { effectiveEgress, egressCovers, type EgressEntry, type EgressPolicy, parseEgressEntry } from "./mod.ts";
 
-const texts = (entries) => entries?.map(({ text, isPublicOnly }) => isPublicOnly ? `${text} public` : text);
+const texts = (entries?: EgressEntry[]) =>
+  entries?.map((entry) => "isPublicOnly" in entry ? `${entry.text} public` : entry.text);
 
 Deno.test("egress entries are made canonical", () => {
   const cases = {
@@ -12,7 +13,7 @@ Deno.test("egress entries are made canonical", () => {
     "200.1.0.0/16": "200.1.0.0/16",
     "Internet": "internet",
   };
-  for (const [given, text] of Object.entries(cases)) assert.equal(parseEgressEntry(given).text, text);
+  for (const [given, text] of Object.entries(cases)) assert.equal(Object(parseEgressEntry(given)).text, text);
 });
 
 Deno.test("an invalid egress entry is rejected with its remedy", () => {
@@ -27,12 +28,12 @@ Deno.test("an invalid egress entry is rejected with its remedy", () => {
     [/longer/, [`${"a.".repeat(60)}org`]],
   ];
   for (const [problem, entries] of cases) {
-    for (const entry of entries) assert.match(parseEgressEntry(entry).problem ?? "accepted", problem, entry);
+    for (const entry of entries) assert.match(Object(parseEgressEntry(entry)).problem ?? "accepted", problem, entry);
   }
 });
 
 Deno.test("the effective list holds only what both the template and the space allow", () => {
-  const cases = [
+  const cases: Array<[EgressPolicy, EgressPolicy, string[] | undefined]> = [
     ["open", "open", undefined],
     ["open", ["b.org", "a.org"], ["a.org", "b.org"]],
     ["none", "open", []],
@@ -51,7 +52,7 @@ Deno.test("the effective list holds only what both the template and the space al
 });
 
 Deno.test("internet covers names and public ranges, but no private address", () => {
-  const covered = (entry) => egressCovers(["internet"], parseEgressEntry(entry));
+  const covered = (entry: string) => egressCovers(["internet"], parseEgressEntry(entry) as EgressEntry);
   assert.deepEqual(["a.org:22", "203.0.113.7", "internet"].map(covered), [true, true, true]);
   assert.deepEqual(["10.1.2.3", "0.0.0.0/0", "100.64.0.1:22"].map(covered), [false, false, false]);
 });

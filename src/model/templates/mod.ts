@@ -23,6 +23,7 @@ export {
   parseEgressEntry,
   PRIVATE_RANGES,
 } from "./egress.ts";
+export { egressBypasses, whyUnenforceable } from "./egress_support.ts";
 export { healthTarget } from "./health_target.ts";
 export type { NomadVolume } from "./job/nomad_volumes.ts";
 export { isServicePath, jobMounts, servicePath } from "./job/services.ts";

@@ -24,6 +24,8 @@ export interface Specification {
   readonly platform: string;
   readonly job: string;
   readonly volumes: string;
+  /** The template's policy, which may not have been validated yet. Anything but "open" is a restriction. */
+  readonly egress?: unknown;
 }
 
 /** The result of validating a {@link Specification}. */
@@ -45,7 +47,12 @@ interface ValidationDeps extends Pick<ValidationOptions, "values"> {
   readonly schedulers?: readonly string[];
 }
 
-const Input = z.object({ platform: z.enum(PLATFORMS), job: jobText.default(""), volumes: jobText.default("") });
+const Input = z.object({
+  platform: z.enum(PLATFORMS),
+  job: jobText.default(""),
+  volumes: jobText.default(""),
+  egress: z.unknown().optional(),
+});
 const CONTAINER_PLATFORMS: readonly string[] = ["docker", "podman", "apple", "container", "kubernetes"];
 
 /** Checks whether a job is container YAML, as opposed to Nomad HCL. */
@@ -74,12 +81,13 @@ export async function validateSpecification(
 ): Promise<Validation> {
   const errors: SpecificationIssue[] = [], warnings: SpecificationIssue[] = [];
   const references: Array<Validation["references"][number]> = [];
+  const isRestricted = String(specification.egress ?? "open") !== "open";
   let paths: readonly string[] = [];
   for (const field of ["volumes", "job"] as const) {
     const format = formatOf(specification, field);
     if (format === undefined || specification[field].trim() === "") continue;
     const read = await yaml.read(userId, specification[field], {
-      validate: { format, values, paths, platform: specification.platform, schedulers },
+      validate: { format, values, paths, platform: specification.platform, schedulers, isRestricted },
     });
     if (read.kind === "busy") {
       errors.push({ field, message: `was not validated: ${read.reason}. Try again shortly`, line: 0 });

@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { Job } from "./container_spec.ts";
+import { egressBypasses, egressRisks } from "./egress_support.ts";
 import { documentRoot } from "./job/document.ts";
 import { type Field, FINDINGS_MAX, type ParseContext } from "./job/field.ts";
 import { parseNomadVolumes } from "./job/nomad_volumes.ts";
@@ -45,6 +46,8 @@ export interface ValidationOptions {
   readonly platform?: string;
   /** For a `container` job: the schedulers that may run it. Keys that one cannot honor are warnings. */
   readonly schedulers?: readonly string[];
+  /** For a job: its outbound access is restricted, so settings that would bypass that are errors. */
+  readonly isRestricted?: boolean;
 }
 
 /** The result of validating a template source. */
@@ -119,9 +122,19 @@ function runPass(rendering: Rendering, options: ValidationOptions): Pass {
   };
 }
 
-function checkDriverSupport(root: Field, job: Job, { platform, schedulers = [] }: ValidationOptions): void {
+function checkDriverSupport(root: Field, job: Job, options: ValidationOptions): void {
+  const { platform, schedulers = [], isRestricted, paths = [] } = options;
   const keys = root.kind === "map" ? root.entries().map(([key]) => key) : [];
   const keyOf = (name: string) => keys.find(({ raw }) => raw === name) ?? root;
+  if (isRestricted) {
+    const keyFor = (setting: string) => keyOf(setting.includes(" in service ") ? "services" : setting.split(/[: ]/)[0]);
+    for (const setting of egressBypasses(job)) keyFor(setting).error(`${setting} would bypass the egress restriction`);
+    for (const setting of egressRisks(job, paths)) {
+      keyFor(setting).warn(
+        `${setting} may bypass the egress restriction, as a socket or network device of the host does`,
+      );
+    }
+  }
   if (platform === "podman") {
     for (const name of PODMAN_UNSUPPORTED_KEYS) {
       if ([job, ...job.services ?? []].some(({ container }) => name in container)) {

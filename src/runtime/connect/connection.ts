@@ -4,6 +4,7 @@ import type { ByteStream } from "../../channels/mod.ts";
 import {
   type Driver,
   DriverError,
+  type EgressDenial,
   type InstanceRef,
   type LogLine,
   type Process,
@@ -89,6 +90,8 @@ export interface SpaceOperations extends AgentOperations {
     },
   ): Promise<AsyncIterable<LogLine>>;
   usage(): Promise<Usage>;
+  /** Lists what the gateway of a restricted space has denied, the latest first. */
+  denials(): Promise<EgressDenial[]>;
   /** Returns undefined unless an image pull is in progress. */
   pullProgress(): Promise<PullProgress | undefined>;
   /** Archives a file or directory as tar. */

@@ -1,5 +1,5 @@
 import type { ByteStream } from "../../channels/mod.ts";
-import type { LogLine, Process, PullProgress, Usage } from "../drivers/mod.ts";
+import type { EgressDenial, LogLine, Process, PullProgress, Usage } from "../drivers/mod.ts";
 import type { ConnectAction } from "../../model/spaces/mod.ts";
 import {
   ConnectError,
@@ -29,6 +29,7 @@ const COVERED_BY: Readonly<Record<Exclude<keyof SpaceOperations, "dial">, readon
   editor: ["editor"],
   logs: ["logs"],
   usage: ["usage"],
+  denials: ["usage"],
   pullProgress: ["usage", "logs", "ssh", "terminal"],
   readFiles: ["files"],
   writeFiles: ["files"],
@@ -137,6 +138,10 @@ export class GuardedConnection implements SpaceConnection {
   async logs(options: Parameters<SpaceOperations["logs"]>[0]): Promise<AsyncIterable<LogLine>> {
     if (options.service !== undefined) this.#checkService?.(options.service);
     return this.#iterate(await this.#call("logs", () => this.#inner.logs(options)));
+  }
+
+  denials(): Promise<EgressDenial[]> {
+    return this.#call("denials", () => this.#inner.denials());
   }
 
   usage(): Promise<Usage> {

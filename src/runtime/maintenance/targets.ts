@@ -10,6 +10,7 @@ import {
   hostsFor,
   hostsSupportingVolumes,
   type Space,
+  whyHostCannotEnforce,
   whyVolumesUnsupported,
 } from "../../model/spaces/mod.ts";
 import type { DriverRegistry } from "../drivers/mod.ts";
@@ -55,6 +56,7 @@ export async function findTargets(deps: TargetDeps, space: Space, wishes: Target
   if (template === undefined) throw new Error("Its template was deleted. Choose another template first");
   const isPreferred = (host: Host) => host.node_id === preferredId, isInZone = (host: Host) => host.zone === space.zone;
   const hosts = hostsFor(node, template).filter((host) =>
+    !whyHostCannotEnforce(node, space, host) &&
     host.node_id !== space.node_id && (!zone || host.zone === zone) &&
     (!server || host.node_id === server || host.hostname === server)
   );

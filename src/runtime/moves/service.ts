@@ -28,6 +28,7 @@ import {
   moveStatusOf,
   newRequestId,
   type Space,
+  whyHostCannotEnforce,
   whyVolumesUnsupported,
 } from "../../model/spaces/mod.ts";
 import type { MoveController } from "./controller.ts";
@@ -93,7 +94,8 @@ export class MoveService {
   /** Lists the other servers that can run a space, best first. */
   targets(space: Space): Host[] {
     const template = this.#deps.resources.templates.get(OPERATOR, space.template_id);
-    return template ? hostsFor(this.#deps.node, template).filter(({ node_id }) => node_id !== space.node_id) : [];
+    const { node } = this.#deps, hosts = template ? hostsFor(node, template) : [];
+    return hosts.filter((host) => host.node_id !== space.node_id && !whyHostCannotEnforce(node, space, host));
   }
 
   /** Validates a {@link MoveInput} and describes the move without starting it. */

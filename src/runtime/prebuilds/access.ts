@@ -45,7 +45,13 @@ export async function assertCanRead(deps: GitFilesDeps & { clock: Clock }, reque
       access: "read",
       online: true,
       volumes: {},
-      workload: { ...workload, spaceId: space.space_id, userId, job: { ...workload.job, container } },
+      workload: {
+        ...workload,
+        spaceId: space.space_id,
+        userId,
+        egress: spaceJob.workload.egress,
+        job: { ...workload.job, container },
+      },
       signal,
     });
     const start: StartCommand = (command) => driver.exec(worker.instance, command);

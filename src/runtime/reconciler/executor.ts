@@ -2,11 +2,12 @@ import { Mutex } from "../../base/mod.ts";
 import { type DriverInstance, type PrepareOptions, STOP_GRACE_PERIOD_MS } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import { findSpace, RESTART_NOTICE, type Space } from "../../model/spaces/mod.ts";
+import { identityFor } from "./egress.ts";
 import type { Observer } from "./observer.ts";
 import { type Action, isActive, rankInstances, type Snapshot } from "./plan.ts";
 import type { StatusWriter } from "./status_writer.ts";
 import type { VolumeLedger, VolumeLosses } from "../volumes/mod.ts";
-import { identityOf, type Workloads } from "./workloads.ts";
+import type { Workloads } from "./workloads.ts";
 
 /** Dependencies of {@link Executor}. */
 export interface ExecutorDeps {
@@ -133,7 +134,7 @@ export class Executor {
     const reload = async () => (await observer.instances(space.space_id)).find(({ id }) => id === instance.id);
     await this.#deps.losses.check(instance.driver);
     try {
-      await instance.driver.start(instance, identityOf(space));
+      await instance.driver.start(instance, identityFor(this.#deps.node, space, instance));
     } catch (error) {
       if (await reload() === undefined) return; // It was just removed, and the next step recreates it.
       throw error;

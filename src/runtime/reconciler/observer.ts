@@ -1,7 +1,14 @@
 import type { Clock } from "../../base/mod.ts";
 import type { DriverInstance, DriverName, DriverRegistry } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
-import { findSpace, type ObservedState, type RunPolicies, type Space, spaceOf } from "../../model/spaces/mod.ts";
+import {
+  egressOf,
+  findSpace,
+  type ObservedState,
+  type RunPolicies,
+  type Space,
+  spaceOf,
+} from "../../model/spaces/mod.ts";
 import type { HealthChecks } from "./health.ts";
 import type { IdleTimers } from "./idle_timers.ts";
 import { CRASH_WINDOW_MS, isActive, type Snapshot } from "./plan.ts";
@@ -97,6 +104,7 @@ export class Observer {
       instances,
       transferred: instances.find(({ requestId }) => (origins[requestId]?.user_id ?? space.user_id) !== space.user_id),
       keepsRootFilesystem: instances.every(({ driver }) => driver.capabilities.keepsRootFilesystem),
+      isRestricted: egressOf(node, space) !== undefined,
       isLaunching: attempt.isLaunching,
       crashes,
       health: health.of(space, state?.phase === "running" ? running : undefined),

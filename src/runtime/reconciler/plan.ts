@@ -1,5 +1,6 @@
 import type { Instance } from "../drivers/mod.ts";
 import {
+  CONTAINER_TOO_OPEN,
   type DesiredState,
   type Health,
   type ObservedState,
@@ -26,6 +27,8 @@ export interface Snapshot<I extends Instance = Instance> extends RunPolicy {
   /** An instance that was created for a previous owner, and holds that owner's secrets. */
   readonly transferred: I | undefined;
   readonly keepsRootFilesystem: boolean;
+  /** The space has an egress policy, so an instance with a network of its own must not run. */
+  readonly isRestricted?: boolean;
   /** An instance was created for the current attempt, and has been reported neither running nor exited. */
   readonly isLaunching: boolean;
   /** Consecutive crashes, including one that has not been reported yet. */
@@ -71,6 +74,8 @@ export function planStep<I extends Instance>(snapshot: Snapshot<I>): Step<I> {
   const isStoppedUpdate = desired.renew && !desired.run && desired.request !== state?.request;
   if (isStoppedUpdate && instance !== undefined && !active) return { kind: "discard", instance };
   if (desired.request !== (state?.request ?? "")) return acceptRequest(snapshot, { active });
+  const confinement = instance && planConfinement(snapshot, instance);
+  if (confinement !== undefined) return confinement;
   switch (state?.phase) {
     case "starting":
       return planStart(snapshot, instance);
@@ -109,6 +114,21 @@ function acceptRequest({ desired, state, blocked, schedule }: Snapshot, { active
     return { kind: "report", phase: active ? "stopping" : "stopped", reason: run ? rejection : "" };
   }
   return { kind: "report", phase: active && desired.restart && !desired.renew ? "restarting" : "starting" };
+}
+
+/** Keeps an instance that was created open from running in a space that has been restricted since. */
+function planConfinement<I extends Instance>(snapshot: Snapshot<I>, instance: I): Step<I> | undefined {
+  const { isRestricted, state, keepsRootFilesystem } = snapshot, active = isActive(instance);
+  if (!isRestricted || instance.isRestricted || !["starting", "running"].includes(state?.phase ?? "")) return undefined;
+  // An update would keep the old instance running while it pulls the image.
+  if (state?.phase === "starting" && isUpdating(snapshot) && !isNew(snapshot, instance)) {
+    return active ? { kind: "stop", instance } : undefined;
+  }
+  if (!active && (instance.state === "created" || !keepsRootFilesystem)) return { kind: "remove", instance };
+  const reason = state?.update_failed
+    ? `The update failed, and the previous container cannot restrict outbound access: ${state.update_failed}`
+    : CONTAINER_TOO_OPEN;
+  return { kind: "report", phase: active ? "stopping" : "stopped", reason };
 }
 
 function planStart<I extends Instance>(snapshot: Snapshot<I>, instance: I | undefined): Step<I> {

@@ -1,16 +1,17 @@
 import { type Clock, type Logger, WorkQueue } from "../../base/mod.ts";
 import { DriverError, type DriverInstance, type PullProgress } from "../drivers/mod.ts";
 import type { Node, RecordChange } from "../../cluster/node/mod.ts";
-import { isSeeding, type Space } from "../../model/spaces/mod.ts";
+import { egressOf, isSeeding, type Space } from "../../model/spaces/mod.ts";
 import type { Adoption } from "./adoption.ts";
 import type { Claims } from "./claims/claims.ts";
+import { identityFor, syncGateway } from "./egress.ts";
 import type { ActionContext, Executor } from "./executor.ts";
 import type { Observer } from "./observer.ts";
-import { planStep, rankInstances } from "./plan.ts";
+import { planStep, rankInstances, type Step } from "./plan.ts";
 import type { StatusWriter } from "./status_writer.ts";
 import type { VolumeLedger } from "../volumes/mod.ts";
 import { InvalidJobError } from "./rendering.ts";
-import { identityOf, type Workloads } from "./workloads.ts";
+import type { Workloads } from "./workloads.ts";
 import type { ServiceSupervisor } from "./services.ts";
 
 /** Interval between full resyncs, which catch missed driver events. */
@@ -57,7 +58,8 @@ export type ReconcilerEvent =
 
 /** The step in progress for one space. */
 interface ActiveStep {
-  readonly requestId: string;
+  /** The request and the egress policy that the step serves. */
+  readonly goal: string;
   readonly abort: AbortController;
   progress?: PullProgress;
 }
@@ -123,10 +125,10 @@ export class Reconciler {
     return this.#active.get(spaceId)?.progress;
   }
 
-  /** Queues a space, and cancels a step that serves a superseded request. */
+  /** Queues a space, and cancels a step that serves a superseded request or egress policy. */
   enqueue(spaceId: string): void {
     const step = this.#active.get(spaceId);
-    if (step !== undefined && step.requestId !== this.#requestOf(spaceId)) step.abort.abort();
+    if (step !== undefined && step.goal !== this.#goalOf(spaceId)) step.abort.abort();
     this.#queue.add(spaceId);
   }
 
@@ -156,11 +158,15 @@ export class Reconciler {
     for (const space of observer.hostedSpaces()) {
       const instances = bySpace.get(space.space_id) ?? [];
       bySpace.delete(space.space_id);
-      const isConverged = planStep(observer.snapshot(space, instances)).kind === "converged";
-      const needsPolling = instances.some(({ state, services }) =>
-        state === "pending" || (services && state === "running")
+      const snapshot = observer.snapshot(space, instances), isConverged = planStep(snapshot).kind === "converged";
+      const needsPolling = instances.some(({ state, services, isRestricted }) =>
+        state === "pending" || ((services || isRestricted) && state === "running")
       );
-      if (!isConverged || needsPolling || (instances.length > 0 && workloads.jobHashes.hasNewInputs(space))) {
+      const hasNewPolicy = snapshot.isRestricted !== (space.details?.needs_restriction ?? false);
+      if (
+        !isConverged || needsPolling ||
+        (instances.length > 0 && (hasNewPolicy || workloads.jobHashes.hasNewInputs(space)))
+      ) {
         this.enqueue(space.space_id);
       }
     }
@@ -177,7 +183,7 @@ export class Reconciler {
 
   async #reconcile(spaceId: string, releaseSlot: () => void): Promise<void> {
     for (let count = 0; count < STEPS_MAX; count++) {
-      const step: ActiveStep = { requestId: this.#requestOf(spaceId), abort: new AbortController() };
+      const step: ActiveStep = { goal: this.#goalOf(spaceId), abort: new AbortController() };
       const { signal } = step.abort;
       const onProgress = (progress: PullProgress) => {
         if (step.progress === undefined) releaseSlot();
@@ -215,6 +221,7 @@ export class Reconciler {
     await ledger.track(space, instances);
     const snapshot = observer.snapshot(space, instances);
     const step = planStep(snapshot);
+    await this.#connect(step, { space, snapshot, ...options });
     if (step.kind === "converged") {
       const isPending = instances.some(({ state }) => state === "pending");
       const delayMs = isPending ? PENDING_POLL_MS : Math.max(0, step.untilMs - snapshot.nowMs);
@@ -232,11 +239,26 @@ export class Reconciler {
     return "continue";
   }
 
+  /**
+   * Brings the gateway of a running, restricted instance up to date, unless the next step stops that instance. A space is
+   * only reported as started once it is connected, because its setup begins then.
+   */
+  async #connect(step: Step, { space, snapshot, signal, onProgress }: ActionContext): Promise<void> {
+    const instance = snapshot.instances.find(({ state, isRestricted }) => isRestricted && state === "running");
+    const isStarting = step.kind === "report" && step.phase === "running" && snapshot.state?.phase !== "running";
+    if (instance === undefined || !(isStarting || step.kind === "converged" || step.kind === "create")) return;
+    try {
+      await syncGateway(this.#deps, { space, instance }, { signal, onProgress });
+    } catch (error) {
+      if (step.kind !== "create" || signal.aborted) throw error; // An update replaces the instance that is offline.
+    }
+  }
+
   /** Does the bookkeeping for a converged space. */
   async #settle(space: Space, [primary, ...others]: readonly DriverInstance[]): Promise<void> {
     if (primary === undefined) return;
     await this.#deps.status.reportDetails(space, primary);
-    await this.#deps.supervisor.restartStopped(primary, identityOf(space));
+    await this.#deps.supervisor.restartStopped(primary, identityFor(this.#deps.node, space, primary));
     if (others.length === 0) await this.#deps.ledger.retainOnly(primary);
   }
 
@@ -270,6 +292,11 @@ export class Reconciler {
       if (this.#requestOf(spaceId) === requestId) this.#queue.cancel(spaceId); // Our own write must not skip the backoff.
       this.#queue.addAfter(spaceId, Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** count));
     }
+  }
+
+  #goalOf(spaceId: string): string {
+    const space = this.#deps.observer.hostedSpace(spaceId);
+    return JSON.stringify([space?.wanted.request ?? "", space && egressOf(this.#deps.node, space)]);
   }
 
   #requestOf(spaceId: string): string {

@@ -62,6 +62,13 @@ export class StatusWriter {
     if (details !== undefined) await this.#write(space, details);
   }
 
+  /** Reports why a restricted instance has no connection, or with an undefined reason that it has one. */
+  async reportOffline(spaceId: string, { id }: DriverInstance, reason: string | undefined): Promise<void> {
+    const space = this.#deps.observer.hostedSpace(spaceId);
+    const offline = reason === undefined ? undefined : { container_id: id, reason };
+    if (space && !isDeepStrictEqual(offline, space.offline)) await this.#write(space, { offline: offline ?? null });
+  }
+
   /**
    * Reports why a request is not making progress. A final error fails a start and rolls an update back; a stop is
    * retried indefinitely. Returns true if a rollback has begun.

@@ -14,6 +14,7 @@ import type { Resources, Template } from "../../model/resources/mod.ts";
 import {
   describeLostAccess,
   detailsOf,
+  egressOf,
   findSpace,
   type InstanceDetails,
   receivesTemplateValues,
@@ -21,7 +22,7 @@ import {
   type Space,
   specHash,
 } from "../../model/spaces/mod.ts";
-import { isServicePath, jobMounts } from "../../model/templates/mod.ts";
+import { egressBypasses, isServicePath, jobMounts } from "../../model/templates/mod.ts";
 import type { Claims } from "./claims/claims.ts";
 import { createHostPaths } from "./host_paths.ts";
 import { JobHashes } from "./job_hashes.ts";
@@ -114,6 +115,13 @@ export class Workloads {
     const [rendered, jobHash] = await Promise.all([this.render(space), this.jobHashes.of(space)]);
     const hasHadJob = space.state?.has_started && Object.values(ledger.get(space.space_id)?.origins ?? {})
       .some(({ user_id, job_hash }) => user_id === space.user_id && job_hash === jobHash);
+    const bypasses = "nomad" in rendered.job || !egressOf(node, space) ? [] : egressBypasses(rendered.job);
+    if (bypasses.length > 0) {
+      throw new InvalidJobError(
+        `The template "${rendered.template.name}" cannot be used with restricted outbound access, because its job has ` +
+          `${bypasses.join(", ")}. Remove that from the job, or lift the restriction.`,
+      );
+    }
     if (isMember || hasHadJob) return { ...rendered, jobHash };
     throw new InvalidJobError(describeLostAccess(node, space, "cannot get a container with new values"));
   }
@@ -138,6 +146,7 @@ export class Workloads {
   ): Workload {
     return {
       ...identityOf(space),
+      egress: egressOf(this.#deps.node, space),
       requestId: space.wanted.request,
       specHash: specHash(space, template),
       templateId: template.id,
@@ -230,6 +239,8 @@ export class Workloads {
         .some(([binding, name]) => parseBinding(binding).owner === "user" && isMounted(name)),
       timezone: this.#deps.server.timezone,
       ...instance.isRunner && { is_runner: true },
+      ...instance.isRestricted && { is_restricted: true },
+      ...egressOf(node, space) && { needs_restriction: true },
       directories: (instance.volumes ?? []).map(({ target }) => target).filter((path) => !isServicePath(path)).sort(),
       ports: (instance.ports ?? []).map(({ hostIp = "", hostPort, containerPort, protocol }) => (
         { host_ip: hostIp, host_port: hostPort, container_port: containerPort, protocol }

@@ -53,6 +53,8 @@ export const EntryFields = z.object({
    * them.
    */
   has_departed: z.boolean().catch(false),
+  /** Whether the space's outbound access was restricted, which an undelete needs to know if the template is gone. */
+  was_restricted: z.boolean().optional().catch(true),
   /** The volumes that never expire, each with the reason, by runtime name. */
   protections: z.record(z.string(), z.enum(PROTECTIONS)).catch(() => ({})),
   /**
@@ -107,7 +109,10 @@ export interface LedgerEntry extends z.output<typeof EntryFields> {
 }
 
 /** The part of a space that an entry is created from. */
-export type LedgerSpace = LedgerEntry["space"] & Pick<Space, "space_id" | "volume_data" | "seed" | "is_seeded">;
+export type LedgerSpace =
+  & LedgerEntry["space"]
+  & Pick<Space, "space_id" | "volume_data" | "seed" | "is_seeded">
+  & Partial<Pick<Space, "details">>;
 
 /** The origin of the volumes that a move or restore has produced for a space. */
 export interface Provenance {
@@ -143,6 +148,7 @@ export function isTracked(entry: LedgerEntry | undefined, space: Space, instance
   if (entry === undefined) return instances.length === 0;
   if (entry.has_departed || entry.deleted_ms > 0) return false; // A move or a rollback has brought the space back.
   if (entry.loss?.id !== volumeLossOf(space)?.id || (entry.pending_seed && space.is_seeded)) return false;
+  if (space.details?.needs_restriction !== entry.was_restricted) return false;
   return Object.entries(entry.space).every(([name, value]) => isDeepStrictEqual(value, space[name as keyof Space])) &&
     instances.every(({ requestId, volumes = [] }) =>
       requestId in entry.origins &&
@@ -162,6 +168,7 @@ export function setSpace(entry: LedgerEntry, space: LedgerSpace): void {
   if (entry.space.user_id !== space.user_id || entry.has_departed) entry.is_prebuild = false;
   entry.space = RestorableFields.parse(space);
   entry.has_departed = false;
+  entry.was_restricted = space.details?.needs_restriction;
   if (space.is_seeded) entry.pending_seed = null;
 }
 

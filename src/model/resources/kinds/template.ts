@@ -4,9 +4,11 @@ import { type Stored } from "../change.ts";
 import { Permission, type Rejection } from "../../accounts/mod.ts";
 import { line, list, textOfBytes } from "../../../base/mod.ts";
 import { mixedVersionError, type Node } from "../../../cluster/node/mod.ts";
-import { readFields, type RecordView } from "../../../cluster/records/mod.ts";
+import { egressRegisters, readFields, type RecordView } from "../../../cluster/records/mod.ts";
 import {
+  type EgressPolicy,
   healthTarget,
+  isContainerJob,
   issuesByField,
   JOB_BYTES_MAX,
   jobText,
@@ -14,9 +16,11 @@ import {
   shareJobFormat,
   type Specification,
   validateSpecification,
+  whyUnenforceable,
   zoneAllowed,
 } from "../../templates/mod.ts";
 import { defineKind, type ItemOf, LONG_BODY_BYTES_MAX, type ResourceMetadata } from "../definition.ts";
+import { checkEgressSupport, egressField, StoredEgress } from "../egress_field.ts";
 import {
   choiceField,
   flagField,
@@ -103,6 +107,7 @@ export const template = defineKind({
     active: flagField("Active (available for new spaces)", { default: true }),
     groups: recordsField("Groups", { of: "group", idsMax: GROUPS_MAX, hint: "Select none to allow all users." }),
     zones: zonesField,
+    egress: egressField,
     with_terminal: flagField("Web terminal"),
     with_vscode_tunnel: flagField("VS Code tunnel", { isCompatibilityOnly: true }),
     with_code_server: flagField("Browser editor"),
@@ -189,7 +194,8 @@ export const template = defineKind({
         if (task !== "delete") {
           const invalid = isUndeletion ? undefined : checkHealthTarget(record, given) ?? checkSchedule(record, given);
           return invalid ?? checkSetupSupport(node, given.on_create_script, given.on_start_script) ??
-            checkRolloutSupport(node, record, given);
+            checkRolloutSupport(node, record, given) ?? checkEgressSupport(node, given.egress) ??
+            checkEnforceable(record, given);
         }
         const spaces = node.list("space").filter((space) =>
           space.fields.template_id === id && !isPrebuildRecord(space)
@@ -221,28 +227,44 @@ export const template = defineKind({
         if ("kind" in checked) return checked;
         const savesSwitches = sent.some((name) => ACCESS_SWITCHES.includes(name));
         const startsEnforcing = savesSwitches && record?.fields.run_command_enforced !== true;
-        return { values: { ...given, ...checked, ...(startsEnforcing && { run_command_enforced: true }) } };
+        const { egress, ...others } = given, registers = egress && egressRegisters(record, egress);
+        return {
+          values: { ...others, ...registers, ...checked, ...(startsEnforcing && { run_command_enforced: true }) },
+        };
       },
     };
   },
 });
 
-/** Errors in an unchanged job or volume definition do not block an edit, unless the job format changes. */
+/** Errors in an unchanged job or volume definition do not block an edit, unless the job format changes or the job becomes restricted. */
 async function checkSpecification(
   record: RecordView | undefined,
   given: Partial<Specification>,
   deps: Parameters<typeof validateSpecification>[1],
 ): Promise<Rejection | undefined> {
   const stored = readFields(record ?? { fields: {} }, { platform: "manual", job: "", volumes: "" });
-  const specification = { ...stored, ...given };
+  const egress = StoredEgress.parse(record?.fields.egress), specification = { ...stored, egress, ...given };
+  const becomesRestricted = egress === "open" && specification.egress !== "open";
   const changed = ["job", "volumes"].filter((field) =>
-    field in given || !shareJobFormat(specification.platform, stored.platform)
+    field in given || (field === "job" && becomesRestricted) || !shareJobFormat(specification.platform, stored.platform)
   );
   if (changed.length === 0) return undefined;
   const { errors, unavailable } = await validateSpecification(specification, deps);
   if (unavailable !== undefined) return { kind: "unavailable", code: "overloaded", reason: unavailable };
   const relevant = errors.filter(({ field }) => changed.includes(field));
   return relevant.length === 0 ? undefined : { kind: "invalid", fields: issuesByField(relevant) };
+}
+
+/** Rejects a restriction that the template's platform cannot enforce. */
+function checkEnforceable(
+  record: RecordView | undefined,
+  given: { readonly egress?: EgressPolicy; readonly platform?: string; readonly job?: string },
+): Rejection | undefined {
+  if ((given.egress ?? given.platform ?? given.job) === undefined) return undefined;
+  const stored = readFields(record ?? { fields: {} }, { platform: "", job: "" });
+  const { platform, job, egress } = { ...stored, egress: StoredEgress.parse(record?.fields.egress), ...given };
+  const reason = whyUnenforceable(platform, egress, { isHcl: !isContainerJob(job) });
+  return reason === undefined ? undefined : { kind: "invalid", fields: { egress: `cannot be enforced: ${reason}` } };
 }
 
 /** Rejects a health check without a target, which would always fail and could restart spaces in a loop. */

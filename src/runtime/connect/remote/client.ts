@@ -62,6 +62,7 @@ function remoteOperations(open: OpenOperation, closed: AbortSignal): SpaceOperat
   const result = async <T>(opening: Promise<OpenedChannel>): Promise<T> => (await opening).response as T;
   return {
     usage: () => result(open("usage")),
+    denials: () => result(open("denials")),
     pullProgress: () => result(open("pullProgress")),
     isDirectory: (path) => result(open("isDirectory", path)),
     editor: () => result(open("editor")),

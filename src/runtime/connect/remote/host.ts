@@ -41,6 +41,7 @@ type Handler<Name extends OperationName> = (
 /** Each handler accepts the channel only once the operation has started, so that a failure rejects the open. */
 const HANDLERS: { readonly [Name in OperationName]: Handler<Name> } = {
   usage: (space, _, accept) => space.usage().then(accept).then(closeStream),
+  denials: (space, _, accept) => space.denials().then(accept).then(closeStream),
   pullProgress: (space, _, accept) => space.pullProgress().then(accept).then(closeStream),
   isDirectory: (space, path, accept) => space.isDirectory(path).then(accept).then(closeStream),
   editor: (space, _, accept) => space.editor().then(accept).then(closeStream),

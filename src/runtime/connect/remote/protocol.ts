@@ -51,6 +51,7 @@ const socketAddress = z.union([
 /** The schema of each operation's argument. A field that is missing here does not reach the host. */
 export const ARGUMENT_SCHEMAS: { readonly [Name in OperationName]: z.ZodType<ArgumentOf<Name>> } = {
   usage: none,
+  denials: none,
   pullProgress: none,
   editor: none,
   ports: none,
