@@ -15,7 +15,7 @@ const GROUPS: Readonly<Record<string, Groups>> = {
   },
   spaces: {
     "Create and run": "list show create start stop restart update edit extend delete undelete zones",
-    "Connect": "open shell terminals exec cp logs ports",
+    "Connect": "open shell terminals exec cp logs ports egress",
     "Repository and setup": "setup rebuild git-key git-credentials",
     "Share": "share unshare transfer",
     "Snapshots and volumes": "snapshot snapshots restore fork recover move export import volumes dismiss-loss",

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { rowsOf } from "../client/remote.ts";
 import { CommandFailure } from "../failure.ts";
+import { checkEgressSupport, readEgress } from "../spaces/egress.ts";
 import { hasLostHost } from "../spaces/host_state.ts";
 import { describeActivity, isIdle, KINDS } from "../spaces/operations.ts";
 import { OperationsClient, type SpaceActivity } from "../spaces/operations_client.ts";
@@ -12,7 +13,7 @@ import { defineTool, pick, space, type Tool, type ToolContext } from "./tool.ts"
 /** Less than the 60 s after which MCP clients give up by default. */
 const MAX_WAIT_MS = 45_000;
 
-const TEMPLATE_FIELDS = ["name", "description", "custom_fields", "ports"];
+const TEMPLATE_FIELDS = ["name", "description", "custom_fields", "ports", "egress"];
 const LISTED_FIELDS = [
   "space_id",
   "name",
@@ -25,6 +26,8 @@ const LISTED_FIELDS = [
   "repo",
 ];
 const DETAIL_FIELDS = [...LISTED_FIELDS, "description", "branch", "reason", "setup", "services"];
+
+const DENIALS_MAX = 20;
 
 const OPERATION_FIELDS = ["kind", "phase", "message", "progress", "can_cancel"];
 
@@ -60,7 +63,7 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
   defineTool({
     name: "get_space",
     description:
-      "Show a space's status, services and operations. Only the status running means that nothing is wrong. " +
+      "Show a space's status, services, operations and denied network destinations. Only the status running means that nothing is wrong. " +
       "Waits up to 45 s for a start, stop, setup, rebuild, move, snapshot, restore or fork in progress.",
     effect: "read",
     reach: "space",
@@ -94,17 +97,21 @@ export const LIFECYCLE_TOOLS: readonly Tool[] = [
       branch: z.string().optional(),
       no_prebuild: z.boolean().optional().describe("Run the whole setup instead of starting from a prebuild"),
       zone: z.string().optional(),
+      egress: z.union([z.string(), z.array(z.string())]).optional().describe(
+        'Narrows the template\'s outbound access: "none", or a list such as ["internet"] or ["pypi.org", "github.com:22"]',
+      ),
       custom_fields: z.record(z.string(), z.string()).default({}).describe("Values of the template's custom fields"),
     },
     async run({ template, custom_fields, ...fields }, context) {
       const { io, remote } = context, errorPrefix = `Cannot create space "${fields.name}"`;
-      const { template_id } = await remote.read({
+      const found = await remote.read({
         path: `/api/templates/${encodeURIComponent(template)}`,
         errorPrefix,
       });
+      if (fields.egress !== undefined) checkEgressSupport(found, errorPrefix);
       const json = {
         ...fields,
-        template_id,
+        template_id: found.template_id,
         zone: await chooseZone(io, template, fields.zone),
         custom_fields: Object.entries(custom_fields).map(([name, value]) => ({ name, value })),
       };
@@ -181,6 +188,21 @@ async function reportState(name: string, context: ToolContext, timeoutMs = MAX_W
   const operations = activity.operations.filter((one) => !hasEnded(one) || one.is_latest || followed.has(one.id))
     .map((one) => pick(one, OPERATION_FIELDS));
   const hint = isIdle(activity) || hasLostHost(space) ? undefined : "Still in progress. Call get_space to keep waiting";
-  output.append(JSON.stringify({ ...pick(space, DETAIL_FIELDS), operations, hint }));
+  const egress = await describeEgress(context, space);
+  output.append(JSON.stringify({ ...pick(space, DETAIL_FIELDS), egress, operations, hint }));
   return space.status?.code === "failed" ? "failed" : space.state;
+}
+
+/** Describes a restricted space's outbound access. No tool widens it, because the agent is what it confines. */
+async function describeEgress({ remote }: ToolContext, space: SpaceActivity["space"]): Promise<object | undefined> {
+  if ((space.effective_egress ?? "open") === "open") return undefined;
+  const { effective, denials, denials_error } = await readEgress(remote, space.space_id);
+  return {
+    allowed: effective,
+    denied: denials.slice(0, DENIALS_MAX).map(({ host, protocol, port, count }) => ({ host, protocol, port, count })),
+    error: denials_error || undefined,
+    hint: denials.length > 0
+      ? "Only the user can allow more, on the space's page. Ask if you need one of these"
+      : undefined,
+  };
 }

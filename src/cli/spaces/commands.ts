@@ -2,6 +2,7 @@ import { Command } from "commander";
 import type { Io } from "../io/io.ts";
 import { copyCommand } from "./copy.ts";
 import { exportCommand, importCommand } from "./volume_files.ts";
+import { egressCommand } from "./egress.ts";
 import { extendCommand } from "./extend.ts";
 import { execCommand } from "./exec.ts";
 import { logsCommand } from "./logs.ts";
@@ -64,6 +65,7 @@ export function spacesCommand(io: Io): Command {
     .addCommand(gitCredentialsCommand(io))
     .addCommand(zonesCommand(io))
     .addCommand(portsCommand(io))
+    .addCommand(egressCommand(io))
     .addCommand(shareCommand(io))
     .addCommand(unshareCommand(io))
     .addCommand(transferCommand(io))

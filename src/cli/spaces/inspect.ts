@@ -4,6 +4,7 @@ import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { ApiFailure, type Fields, remoteOf } from "../client/remote.ts";
 import { tableOf, timeCell } from "../io/table.ts";
+import { egressCell } from "./egress.ts";
 import { addFilterOptions, type FilterOptions, findSpaces } from "./filters.ts";
 import { type AnySpace, qualifiedNameOf, type SpaceDetails } from "./space.ts";
 import { warnOfVolumeLoss } from "./volume_loss.ts";
@@ -72,6 +73,8 @@ export function showCommand(io: Io): Command {
       const { status = "none", error } = space.setup ?? {};
       rows.splice(1, 0, ["owner:", space.username || "deleted user"]);
       if (space.repo) rows.push(["repo:", `${space.repo} ${space.branch}`.trim()]);
+      const { effective_egress = "open" } = space;
+      if (effective_egress !== "open") rows.push(["egress:", egressCell(effective_egress)]);
       if (status !== "none") rows.push(["setup:", error ? `${status}: ${error}` : status]);
       io.stdout(
         tableOf([

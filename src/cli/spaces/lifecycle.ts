@@ -34,7 +34,7 @@ export function actionCommand(io: Io, action: "start" | "restart", description: 
 /** Asks on a terminal whether to apply the update that a space needs before it can start. */
 async function confirmRequiredUpdate(io: Io, name: string, { yes }: YesOption): Promise<boolean> {
   if (!yes && !io.stdinIsTerminal) return false;
-  io.stderr("The template requires an update before the next start. Files outside volumes are discarded.\n");
+  io.stderr("The space requires an update before the next start. Files outside volumes are discarded.\n");
   return yes || await confirm(io, `Update and start space "${name}"?`);
 }
 

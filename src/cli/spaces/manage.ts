@@ -6,6 +6,7 @@ import type { Io } from "../io/io.ts";
 import { type JsonOption, jsonOption, printJson, printResult } from "../io/print_json.ts";
 import { Names } from "../records/names.ts";
 import { type Remote, remoteOf } from "../client/remote.ts";
+import { checkEgressSupport, egressOption } from "./egress.ts";
 import { followSetup } from "./setup.ts";
 import { addressOf, printSpaceResult, startHint } from "./space.ts";
 import { chooseZone } from "./zones.ts";
@@ -20,6 +21,7 @@ interface CreateOptions {
   readonly repo?: string;
   readonly branch?: string;
   readonly set?: readonly string[];
+  readonly egress?: string;
   readonly prebuild: boolean;
   readonly start?: true;
   readonly wait: boolean;
@@ -32,6 +34,7 @@ interface EditOptions extends JsonOption, YesOption {
   readonly repo?: string;
   readonly branch?: string;
   readonly set?: readonly string[];
+  readonly egress?: string;
 }
 
 /** Creates `knot spaces create`. */
@@ -45,6 +48,7 @@ export function createCommand(io: Io): Command {
     .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
     .option("--repo <URL>", "Git repository to clone; for private ones, see git-key and git-credentials")
     .option("--branch <NAME>", "branch or tag to check out")
+    .addOption(egressOption())
     .option("--no-prebuild", "run the whole setup, even if the template has a prebuild of the repository")
     .option("--start", "start the space and wait until it is running")
     .option("--no-wait", "with --start, return without waiting for the start and the setup")
@@ -61,6 +65,12 @@ export function createCommand(io: Io): Command {
         zone: await chooseZone(io, template, given.zone),
         custom_fields: set.map((text) => parseCustomField(text)),
       };
+      if (given.egress !== undefined) {
+        checkEgressSupport(
+          await remote.read({ path: `/api/templates/${fields.template_id}`, errorPrefix }),
+          errorPrefix,
+        );
+      }
       const { space_id } = await remote.request("POST /api/spaces", { json: fields, errorPrefix });
       if (start) await startNewSpace(remote, io, { id: space_id, name, wait });
       if (json) printJson(io, { space_id });
@@ -95,6 +105,7 @@ export function editCommand(io: Io): Command {
     .option("--template <NAME>", "switch templates at the next start; only volumes are kept")
     .option("--description <TEXT>", "description of the space")
     .option("--set <FIELD=VALUE>", "set a custom field (repeatable)", collect)
+    .addOption(egressOption())
     .addOption(yesOption()).addOption(jsonOption())
     .action(
       async (name: string, { set = [], template, yes, json, ...given }: EditOptions) => {
@@ -110,7 +121,7 @@ export function editCommand(io: Io): Command {
         };
         if (Object.keys(changes).length === 0) {
           throw new CommandFailure(
-            `${errorPrefix}: specify --name, --description, --template, --repo, --branch or --set`,
+            `${errorPrefix}: specify --name, --description, --template, --repo, --branch, --egress or --set`,
             "usage",
           );
         }
@@ -121,8 +132,18 @@ export function editCommand(io: Io): Command {
             "The next start discards the files outside volumes. Switch the template?",
           );
         }
+        if (given.egress !== undefined) checkEgressSupport(space, errorPrefix);
+        const needsUpdate = given.egress !== undefined && given.egress !== "open" &&
+          space.effective_egress === "open" && space.has_ever_started;
+        if (needsUpdate) {
+          const question =
+            "A restricted space needs an update, which discards files outside volumes. It stops until then. Restrict it?";
+          await confirmOnTerminal(io, { yes }, question);
+        }
         await remote.call({ method: "PUT", path: addressOf(space.space_id), json: changes, errorPrefix });
-        await printSpaceResult(io, { json }, { name: space.space_id, text: `Updated space "${given.name ?? name}"` });
+        const shown = given.name ?? name,
+          hint = needsUpdate ? `. Give it a restricted container with knot spaces update ${shown}` : "";
+        await printSpaceResult(io, { json }, { name: space.space_id, text: `Updated space "${shown}"${hint}` });
       },
     );
 }

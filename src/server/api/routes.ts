@@ -35,6 +35,7 @@ import { mountRoutes, type Route } from "./route.ts";
 import { templateRoutes } from "./resources/templates.ts";
 import { commandRoutes } from "./spaces/commands.ts";
 import { spaceMoveRoutes } from "./spaces/moves.ts";
+import { egressRoutes } from "./spaces/egress.ts";
 import { bulkRoutes } from "./spaces/bulk.ts";
 import { sharingRoutes } from "./spaces/sharing.ts";
 import { spaceRoutes } from "./spaces/spaces.ts";
@@ -94,6 +95,7 @@ function declareRoutes(deps: ApiDeps, metrics: Metrics, closing: DisposableStack
     ...commandRoutes(deps, spaces),
     ...spaceOperationRoutes(deps, spaces),
     ...spaceMoveRoutes(deps, spaces),
+    ...egressRoutes(deps, spaces),
     ...volumeLossRoutes(deps, spaces),
     ...snapshotRoutes(deps, spaces),
     ...bulkRoutes(deps, spaces),

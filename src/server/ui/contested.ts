@@ -8,7 +8,7 @@ const SHOWN_CHARACTERS_MAX = 80;
  * Builds the form state for an edit conflict: the user's values, and a new base so that saving again overwrites the
  * current ones.
  *
- * Permissions and SSH keys are combined with the other edit instead. The form still holds the ones that the other user
+ * Permissions, SSH keys and egress lists are combined with the other edit instead. The form still holds the ones that the other user
  * has removed, and saving it again would grant them without anybody intending that.
  */
 export function contested<Values extends object>(
@@ -39,6 +39,9 @@ export function contested<Values extends object>(
 function combineGrants(name: string, { sent, read, now }: Readonly<Record<"sent" | "read" | "now", unknown>>): unknown {
   if (name === "permissions" && Array.isArray(sent) && Array.isArray(read) && Array.isArray(now)) {
     return combine<number>({ sent, read, now }).sort((a, b) => a - b);
+  }
+  if (name === "egress" && Array.isArray(sent) && Array.isArray(read) && (Array.isArray(now) || now === "none")) {
+    return combine<string>({ sent, read, now: now === "none" ? [] : now });
   }
   if (name !== "ssh_public_key" || typeof sent !== "string" || typeof read !== "string" || typeof now !== "string") {
     return undefined;

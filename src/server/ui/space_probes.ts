@@ -85,6 +85,7 @@ class Probe<T> {
 export interface SpaceProbes {
   readonly usage: Probe<Usage>;
   readonly terminals: Probe<Awaited<ReturnType<SpaceConnection["terminals"]>>>;
+  readonly denials: Probe<Awaited<ReturnType<SpaceConnection["denials"]>>>;
   readonly ports: Probe<number[]>;
   readonly pullProgress: Probe<Awaited<ReturnType<SpaceConnection["pullProgress"]>>>;
 }
@@ -94,6 +95,7 @@ export function createSpaceProbes(deps: ProbeDeps): SpaceProbes {
   return {
     usage: new Probe(deps, "usage", (connection) => connection.usage()),
     terminals: new Probe(deps, "usage", (connection) => connection.terminals(), { isPerUser: true }),
+    denials: new Probe(deps, "usage", (connection) => connection.denials()),
     ports: new Probe(deps, "forward", (connection) => connection.ports()),
     pullProgress: new Probe(deps, "usage", (connection) => connection.pullProgress()),
   };

@@ -22,6 +22,7 @@ import {
 } from "./pages/space_sharing.tsx";
 import { spacesPage } from "./pages/spaces.tsx";
 import { cancelOperation } from "./parts/operation_notice.tsx";
+import { submitAllow } from "./parts/space_egress.tsx";
 import { submitExtension } from "./parts/idle_notice.tsx";
 import { asSentence, formErrorsOf, isGone, rejectionText } from "./form_errors.ts";
 import type { SignedIn, Site } from "./site.ts";
@@ -75,6 +76,7 @@ export function spaceRoutes(site: Site): Hono<SignedIn> {
   routes.post("/:id/services/:service", withSpace("exec", runInService));
   routes.get("/:id/editor", withSpace("editor", openEditor));
   routes.post("/:id/ports/:port", withSpace("manage", configurePort));
+  routes.post("/:id/egress/allow", withSpace("view", submitAllow));
   routes.get("/:id/share", withSpace("share", sharePage));
   routes.post("/:id/share", withSpace("share", shareSpace));
   routes.post("/:id/unshare", withSpace("operate", unshareSpace));

@@ -1,11 +1,13 @@
 import { z } from "zod";
 import { formatRfc3339 } from "../../../base/mod.ts";
 import type { NodeStatus } from "../../../cluster/node/mod.ts";
+import { Egress } from "../../../model/resources/mod.ts";
 import {
   currentReasonOf,
   DerivedStatus,
   detailsOf,
   devContainerOf,
+  effectivePolicyOf,
   encodeSetup,
   formerHostnameOf,
   fullDiskWarning,
@@ -103,6 +105,8 @@ const CommonBody = z.object({
   update_failed: text.describe("Why the last update failed. The space keeps its previous container"),
   services: z.array(ServiceStatus),
   published_ports: z.array(z.object({ host_ip: text, host_port: number, container_port: number, protocol: text })),
+  egress: Egress.describe("The owner's limit on outbound access, within the template's"),
+  effective_egress: Egress.describe("What both the template and the space allow"),
   volume_loss: VolumeLossBody,
   quota_warning: text,
   ...AccessFields.shape,
@@ -130,7 +134,7 @@ export const SpaceBody = CommonBody.extend({
 });
 
 /** The statuses of a running container that clients which read only `healthy` must not take for working. */
-const BROKEN_STATUSES: readonly DerivedStatus["code"][] = ["setup_failed", "rebuild_failed", "degraded"];
+const BROKEN_STATUSES: readonly DerivedStatus["code"][] = ["setup_failed", "rebuild_failed", "degraded", "offline"];
 
 /** Returns the flags from which upstream clients derive a space's state. */
 function flagsOf(space: Space) {
@@ -222,6 +226,8 @@ function commonBody(deps: ApiDeps, space: Space, clusterStatus: NodeStatus): Imm
     services: servicesOf(space),
     published_ports: (isRunning && detailsOf(space)?.ports) || [],
     ...spaces.snapshots.status.summary(space),
+    egress: space.egress,
+    effective_egress: effectivePolicyOf(node, space),
     volume_loss: volumeLossBody(space),
     quota_warning: spaces.service.quotaWarning(space.user_id) ?? "",
   };

@@ -2,10 +2,11 @@ import type { Context } from "hono";
 import type { FC } from "hono/jsx";
 import { OPERATOR } from "../../../model/accounts/mod.ts";
 import { conflictingFields, KINDS, type Template } from "../../../model/resources/mod.ts";
-import type { Space } from "../../../model/spaces/mod.ts";
+import { effectivePolicyOf, type Space } from "../../../model/spaces/mod.ts";
 import { contested } from "../contested.ts";
 import { setFlash } from "../flash.ts";
 import { applyBase, encodeBase, type Input, readForm } from "../form_body.ts";
+import { EgressFields, readEgress } from "../parts/egress_fields.tsx";
 import { type Errors, ErrorSummary, SelectField, TextArea, TextField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { RepositoryFields } from "../parts/space_setup.tsx";
@@ -40,6 +41,7 @@ export async function saveSpace(c: Context<SignedIn>, site: Site, found: Space):
     shell: form.line("shell"),
     selected_node_id: form.line("selected_node_id"),
     template_id,
+    ...form.has("egress_mode") && { egress: readEgress(form) },
     custom_fields: declaredFields(template, fieldValues),
   };
   const base = form.text("base");
@@ -71,7 +73,18 @@ function templateOf(site: Site, id: string): Template | undefined {
 function inputOf(site: Site, space: Space): Input {
   const { name, description, repo, branch, note, shell, template_id, node_id: selected_node_id } = space;
   const custom_fields = site.spaces.service.customFieldsOf(space);
-  return { name, description, repo, branch, note, shell, selected_node_id, template_id, custom_fields };
+  return {
+    name,
+    description,
+    repo,
+    branch,
+    note,
+    shell,
+    selected_node_id,
+    template_id,
+    custom_fields,
+    egress: space.egress,
+  };
 }
 
 async function formPage(
@@ -123,6 +136,12 @@ async function formPage(
         <CustomFields
           template={templateOf(site, template_id)}
           fieldValues={Object.fromEntries(fieldValues)}
+          errors={errors}
+        />
+        <EgressFields
+          value={values.egress ?? space.egress}
+          template={templateOf(site, template_id)?.egress}
+          open={effectivePolicyOf(site.node, space) !== "open"}
           errors={errors}
         />
         <div class="row">

@@ -5,6 +5,7 @@ import { repositoryName, type Template } from "../../../model/resources/mod.ts";
 import { placementAdvice, probeOrigins, type ZoneChoice, zoneChoices } from "../../../model/spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { type FormBody, readForm } from "../form_body.ts";
+import { EgressFields, readEgress } from "../parts/egress_fields.tsx";
 import { CheckField, type Errors, ErrorSummary, labelOf, RequestKey, TextField } from "../parts/fields.tsx";
 import { page, PageTitle } from "../parts/layout.tsx";
 import { notFoundPage } from "./not_found.tsx";
@@ -32,6 +33,7 @@ export const SPACE_LABELS: Readonly<Record<string, string>> = {
   selected_node_id: "Server",
   user_id: "Your account",
   custom_fields: "Custom fields",
+  egress: "Outbound access",
 };
 
 /** The template was deleted or deactivated while the form was open. */
@@ -53,6 +55,7 @@ interface Draft {
   readonly branch: string;
   readonly isTrusted?: boolean;
   readonly skipsPrebuild?: boolean;
+  readonly egress?: string | string[];
   readonly templateId: string;
   readonly zone: string;
   /** Custom field values by name, including those of previously selected templates. */
@@ -98,6 +101,7 @@ export async function createSpace(c: Context<SignedIn>, site: Site): Promise<Res
     repo: draft.repo,
     branch: draft.branch,
     no_prebuild: draft.skipsPrebuild,
+    egress: draft.egress,
     template_id: draft.templateId,
     zone: draft.zone === "" ? undefined : draft.zone,
     custom_fields: declaredFields(template, draft.fieldValues),
@@ -136,6 +140,7 @@ function draftOf(form: FormBody, template: Template | undefined): Draft {
     branch: form.line("branch"),
     isTrusted: form.flag("trusted"),
     skipsPrebuild: form.flag("no_prebuild"),
+    egress: readEgress(form),
     zone: form.line("zone"),
     fieldValues: fieldValuesIn(form),
   };
@@ -229,6 +234,7 @@ async function formPage(c: Context<SignedIn>, site: Site, draft: Draft, formErro
             isChosen={zone === draft.zone}
           />
           <CustomFields template={template} fieldValues={draft.fieldValues} errors={errors} />
+          <EgressFields value={draft.egress} template={template.egress} errors={errors} />
         </div>
         <Summary site={site} principal={principal} template={template} zone={zone} />
       </form>

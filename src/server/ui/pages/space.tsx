@@ -13,6 +13,7 @@ import { activityCard } from "../parts/space_activity.tsx";
 import { IdleNotice } from "../parts/idle_notice.tsx";
 import { ConnectCard } from "../parts/space_connect.tsx";
 import { DetailsCard, UsageCard } from "../parts/space_details.tsx";
+import { egressCard } from "../parts/space_egress.tsx";
 import { logCard } from "../parts/space_log.tsx";
 import { SchedulerNotice } from "../parts/scheduler_notice.tsx";
 import { FullDiskNotice, QuotaWarning, SpaceNotice } from "../parts/space_notice.tsx";
@@ -37,11 +38,12 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
   const { principal } = c.var;
   const { space } = view;
   const props = { site, principal, view };
-  const [operations, terminals, setup, ports, log, activity] = await Promise.all([
+  const [operations, terminals, setup, ports, egress, log, activity] = await Promise.all([
     notableOperations(site, space),
     terminalsCard(props),
     setupCard(props),
     portsCard(props),
+    egressCard(props),
     logCard(props),
     isPartWanted(c) ? undefined : activityCard(props),
   ]);
@@ -50,6 +52,7 @@ export async function spacePage(c: Context<SignedIn>, site: Site, view: SpaceVie
     terminals,
     setup,
     services: <ServicesCard view={view} />,
+    egress,
     ports,
     log,
   };

@@ -47,7 +47,7 @@ export function updateSpacePage(
     title: isStopped ? `Update “${view.space.name}”?` : `Restart “${view.space.name}” to update it?`,
     text: (
       <>
-        {view.isUpdateRequired && <p class="notice">The template requires this update before the next start.</p>}
+        {view.isUpdateRequired && <p class="notice">The space requires this update before the next start.</p>}
         <p>
           {isStopped
             ? "The space starts in a new container from the current template. "

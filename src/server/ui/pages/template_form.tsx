@@ -5,6 +5,7 @@ import { fieldTime, storedTime } from "../clock_time.ts";
 import type { FormBody, Input } from "../form_body.ts";
 import { choicesOf, Controls, inputOf } from "../general_form.tsx";
 import type { FormView } from "../page_overrides.ts";
+import { EgressFields, readEgress } from "../parts/egress_fields.tsx";
 import { CodeArea, type Errors, Part } from "../parts/fields.tsx";
 import { itemsOf, numberOf, textOf, wordsOf } from "../values.ts";
 import { PrebuildRows, readPrebuilds } from "./template_prebuild_rows.tsx";
@@ -69,9 +70,10 @@ export function templateInput(template: Template): Input {
   return Object.fromEntries(Object.entries(input).filter(([, value]) => value !== undefined));
 }
 
-/** Reads the form's row fields. */
+/** Reads the form's row fields and its outbound access. */
 export function readTemplate(form: FormBody): Input {
   return {
+    egress: readEgress(form),
     schedule: readSchedule(form),
     custom_fields: readCustomFields(form),
     ports: readPorts(form),
@@ -117,6 +119,7 @@ export const TemplateForm: FC<{ view: View }> = ({ view }) => {
         view={view}
       />
       <Rows view={view} />
+      <EgressFields value={values.egress} errors={errors} />
       <FieldsPart title="Groups and zones" names={AUDIENCE} holds={audienceText(view)} view={view} />
       <Part
         title="Access"

@@ -1,5 +1,6 @@
 import type { FC } from "hono/jsx";
 import {
+  CONTAINER_TOO_OPEN,
   describeVolumeLoss,
   hasNewTemplate,
   isProblem,
@@ -99,13 +100,19 @@ export const SpaceNotice: FC<{ view: SpaceView; editsTemplates: boolean; nowMs: 
     );
   }
   if (reason === "" && status === "stopped" && view.isUpdateRequired && view.isOutdated) {
-    return <p class="notice">The template requires an update before the next start, also before a scheduled one.</p>;
+    return <p class="notice">The space requires an update before the next start, also before a scheduled one.</p>;
   }
   return reason === "" ? null : (
     <div
       class={isProblem(derived) ? `notice ${toneOf(derived)}` : space.state?.update_failed ? "notice warn" : "notice"}
     >
       <Cause message={reason} isBrief={isBrief}>
+        {derived.code === "offline" && "knot reconnects it automatically."}
+        {reason === CONTAINER_TOO_OPEN && view.can("manage") && (
+          <a href={`/spaces/${space.space_id}/update`}>
+            Update…
+          </a>
+        )}
         {/^(setup|rebuild)_/.test(derived.code) && <a href={`${view.path}#setup`}>Show the setup</a>}
       </Cause>
     </div>
