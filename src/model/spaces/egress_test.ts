@@ -66,7 +66,7 @@ Deno.test("an edit or import without the field keeps a restriction, and an expor
   await fleet.send("root", "PUT", "/api/templates/box", { description: "new", egress: null });
   await fleet.edit("ann", { description: "new" });
   const file = files.export(OPERATOR, "box")!;
-  assert.equal((await files.import(OPERATOR, file.replace(/egress:\n(  - .*\n)+/, ""))).kind, "updated");
+  assert.equal((await files.import(OPERATOR, file.replace(/egress:\n( {2}- .*\n)+/, ""))).kind, "updated");
   assert.equal((await files.import(OPERATOR, file.replace("name: box", "name: copy"))).kind, "created");
   assert.equal((await files.import(OPERATOR, file.replace("egress:", "egres:"))).kind, "invalid");
   for (const name of ["box", "copy"]) assert.deepEqual(templates.get(OPERATOR, name)?.egress, ["a.org", "b.org"]);
