@@ -24,8 +24,9 @@ export async function releaseBinary(release: Release): Promise<string> {
   await lock.lock(true); // Test files run in parallel.
   const launcher = join(directory, "knot");
   if (!existsSync(launcher)) await bundleRelease(release, directory);
-  // Rewritten each time, because the runtime's path may have changed.
-  await Deno.writeTextFile(`${launcher}.tmp`, launcherScript(directory), { mode: 0o755 });
+  // Rewritten each time, because the runtime's path may have changed. It names the real directory, so that it outlives a
+  // checkout that only links to it.
+  await Deno.writeTextFile(`${launcher}.tmp`, launcherScript(await Deno.realPath(directory)), { mode: 0o755 });
   await Deno.rename(`${launcher}.tmp`, launcher);
   return launcher;
 }
