@@ -1,4 +1,4 @@
-import { logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
+import { isUrlAddress, logger, systemClock as clock, systemEntropy as entropy } from "../base/mod.ts";
 import { dialJoiner, Invitations, Issuer } from "../cluster/links/mod.ts";
 import { dialAddress } from "../cluster/core/mod.ts";
 import type { Node } from "../cluster/node/mod.ts";
@@ -31,6 +31,7 @@ export async function serveInvitations(
       "server.cluster.key": clusterKey.present,
       "server.cluster.peers": otherLiveAddresses(node, address).slice(0, PEERS_MAX - 1),
     }),
+    isAddressTaken: (address) => isAddressTaken(node, address),
     dialBack: (address) => dialJoiner(address, { transport, clock }),
     audit: (event, details, properties) =>
       audit.record({ actor: OPERATOR.username, actorType: "System", event, details, properties }),
@@ -46,5 +47,19 @@ export async function serveInvitations(
 function otherLiveAddresses(node: Node, joinerAddress: string): string[] {
   return node.status().members.flatMap(({ self, state, metadata }) =>
     self || state !== "alive" || metadata === undefined ? [] : [dialAddress(joinerAddress, metadata)]
+  );
+}
+
+/**
+ * Checks whether a live member has this cluster address or, for a WebSocket address, this URL. The address of a member
+ * that is down is free, so that a new machine can replace it.
+ */
+function isAddressTaken(node: Node, address: string): boolean {
+  const normalize = (text: string) =>
+    (isUrlAddress(text) && URL.parse(text.replace(/^ws/i, "http"))?.href) || text.toLowerCase();
+  return node.status().members.some(({ state, metadata }) =>
+    state === "alive" &&
+    [metadata?.address, metadata?.websocketAddress, metadata?.apiEndpoint?.replace(/^http/, "ws")]
+      .some((taken) => taken && normalize(taken) === normalize(address))
   );
 }

@@ -101,6 +101,15 @@ Deno.test("servers join a cluster with a 0.4 member through invitations", async 
     await assertRejected(encodeToken({ ...contents, secret: "guess" }).text, /does not know this invitation/);
   });
 
+  await t.step("a member's address or URL is rejected, and does not spend the invitation", async () => {
+    const { addresses: [address] } = decodeToken(raced.token)!;
+    for (const flag of [`--cluster-advertise-addr=${address}`, `--url=${older.url}`]) {
+      const { code, output } = await stranger.join(raced.token, [flag]);
+      assert.equal(code, 1, output);
+      assert.match(output, /is the address of a running member/);
+    }
+  });
+
   await t.step("of two machines that race with one token, one joins with the cluster's settings", async () => {
     const results = await Promise.all([first, second].map((machine) => machine.join(raced.token, machine.udp())));
     assert.deepEqual(results.map(({ code }) => code).sort(), [0, 1], JSON.stringify(results));
@@ -122,6 +131,7 @@ Deno.test("servers join a cluster with a 0.4 member through invitations", async 
     assert.equal((await runOn(issuer, `cluster revoke ${revoked.id}`)).code, 0);
     await assertRejected(raced.token, /another machine has used/);
     await assertRejected(revoked.token, /was revoked/);
+    assert.match((await stranger.join(revoked.token, [`--url=${older.url}`])).output, /was revoked/);
     await cluster.until("the invitation has expired", async () => {
       const { stdout } = await runOn(issuer, "cluster invitations");
       return new RegExp(`${expiring.id} +expired .*\n${raced.id} +used .*\n${revoked.id} +revoked`).test(stdout);
@@ -151,6 +161,20 @@ Deno.test("servers join a cluster with a 0.4 member through invitations", async 
     await untilMember(cluster, hidden, admin.token!);
     await hidden.server.api.withToken(admin.token!).create("/api/groups", { name: "hidden" });
     await cluster.until("the 0.4 member has the write", () => olderAdmin.get("/api/groups/hidden"));
+  });
+
+  await t.step("a machine on which knot init has generated a key is told how to continue", async () => {
+    await using initialized = new Machine(cluster, "initialized");
+    const { token } = await invite(issuer), flags = initialized.udp();
+    assert.equal(
+      (await knotCommand(["init", ...initialized.flags, "--no-snapshots"], { stdin: "null" }).output()).code,
+      0,
+    );
+    assert.match((await initialized.join(token, flags)).output, /If this server is new, delete server.encrypt from/);
+    const toml = await Deno.readTextFile(initialized.file);
+    await Deno.writeTextFile(initialized.file, toml.replace(/^encrypt = .*$/m, ""));
+    const { code, output } = await initialized.join(token, flags);
+    assert.equal(code, 0, output);
   });
 });
 

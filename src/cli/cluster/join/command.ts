@@ -1,5 +1,6 @@
 import { Command } from "commander";
 import { printable } from "../../../base/mod.ts";
+import type { Settings } from "../../../config/mod.ts";
 import type { AdminConnector } from "../../admin/connection.ts";
 import { CommandFailure } from "../../failure.ts";
 import type { Io } from "../../io/io.ts";
@@ -8,6 +9,8 @@ import { addInitOptions, applyInit, type InitPlan, planInit } from "../../server
 /** Allows for an ACME certificate and the first sync. */
 const READY_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 250;
+/** The keys that `knot init` generates. */
+const GENERATED_KEYS = ["server.encrypt", "server.cluster.key"] as const;
 
 const HELP = `
 Reads the token of "knot cluster invite" from standard input or KNOT_JOIN_TOKEN, tests the path in both directions, and
@@ -43,7 +46,9 @@ export function clusterJoinCommand(io: Io, connector: AdminConnector): Command {
     const { restarted } = await applyInit(plan, io, { settings }).catch((error) => {
       if (!(error instanceof CommandFailure)) throw error;
       const remedy = "This machine can repeat the command with the same token until that expires";
-      throw new CommandFailure([error.message, remedy], error.kind, { cause: error });
+      throw new CommandFailure([error.message, ...adviseOnOwnKeys(plan, settings), remedy], error.kind, {
+        cause: error,
+      });
     });
     await finishJoin(file);
     if (restarted) await waitUntilJoined(plan, { io, connector });
@@ -56,7 +61,19 @@ export function clusterJoinCommand(io: Io, connector: AdminConnector): Command {
 
 async function readToken(io: Io): Promise<string> {
   if (!io.stdinIsTerminal) return await io.readInput();
-  return await io.readSecret('Token from "knot cluster invite": ') ?? "";
+  const token = await io.readSecret('Token from "knot cluster invite": ');
+  if (token === undefined) throw new CommandFailure("Cancelled: nothing was changed");
+  return token;
+}
+
+/** Explains how to continue if the file has keys other than the cluster's, as it does after `knot init`. */
+function adviseOnOwnKeys({ existing, file }: InitPlan, received: Settings): string[] {
+  const own = GENERATED_KEYS.filter((key) => existing[key] && received[key] && existing[key] !== received[key]);
+  if (own.length === 0) return [];
+  return [
+    `Only the first server needs "knot init"; the others receive its keys. If this server is new, delete ` +
+    `${own.join(" and ")} from ${file}`,
+  ];
 }
 
 /** Waits until the restarted service has the cluster's records. @throws {CommandFailure} with what it last reported */

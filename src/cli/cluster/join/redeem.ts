@@ -114,7 +114,9 @@ async function openJoinKey(path: string): Promise<Uint8Array> {
     if (key.length !== SECRET_KEY_BYTES) throw new Error("it is damaged, so delete it");
     return key;
   } catch (cause) {
-    const remedy = "Joining needs a writable configuration directory: use sudo, or in a container a volume";
+    const remedy = /os error (28|122)\b/.test(readable(cause)) // ENOSPC or EDQUOT
+      ? "Free some space, and repeat this"
+      : "Joining needs a writable configuration directory: use sudo, or in a container a volume";
     throw new CommandFailure(`Cannot use "${path}": ${readable(cause)}. ${remedy}`, "failed", { cause });
   }
 }

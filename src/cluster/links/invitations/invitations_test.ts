@@ -24,6 +24,7 @@ async function fixture() {
     ...deps,
     invitations,
     settingsFor: () => ({ "server.cluster.key": "key" }),
+    isAddressTaken: () => false,
     dialBack: () => Promise.resolve(undefined),
     audit() {},
   });

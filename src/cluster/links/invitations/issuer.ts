@@ -32,6 +32,8 @@ export interface IssuerDeps {
   readonly keys: ServerKeys;
   /** Returns what a joiner at this address writes into its file. Throws if that is unavailable. */
   readonly settingsFor: (address: string) => JoinSettings;
+  /** Checks whether a cluster address leads to a running member. */
+  readonly isAddressTaken: (address: string) => boolean;
   /** Tries to reach a joiner's address, and returns the reason if that fails. */
   readonly dialBack: (address: string) => Promise<string | undefined>;
   readonly audit: (event: string, details: string, properties: Record<string, string>) => void;
@@ -79,9 +81,17 @@ export class Issuer {
     { id, joinerKey, remote }: { id: string; joinerKey: Uint8Array; remote: string },
     { hostname, address }: JoinRequest,
   ): Promise<JoinResponse> {
-    const { invitations, settingsFor, audit, log } = this.#deps;
+    const { invitations, settingsFor, isAddressTaken, audit, log } = this.#deps;
     const properties = { invitation_id: id, hostname, address, remote };
     try {
+      // The holder of a closed invitation must learn nothing about the members.
+      const isOpen = invitations.list().some((one) => one.id === id && one.state === "open");
+      if (isOpen && isAddressTaken(address)) {
+        const reason =
+          `${address} is the address of a running member. Run this on the new server, with that server's ` +
+          "own --url and --cluster-advertise-addr. The invitation was not used";
+        return { kind: "rejected", reason };
+      }
       const settings = settingsFor(address); // If this fails, the invitation stays open.
       const outcome = await invitations.redeem(id, { publicKey: joinerKey, hostname, address });
       if (outcome === "redeemed") {
