@@ -56,8 +56,9 @@ Deno.test("knot doctor", { sanitizeOps: false, sanitizeResources: false }, async
   };
   const start = async (name: string, entry?: string) => {
     const process = new KnotProcess(["server", "--config", `${root}/${name}.toml`], { entry });
-    const stop = async () => void (process.signal("SIGKILL"), await process.finished);
-    stack.defer(stop);
+    const stop = async (signal: "SIGKILL" | "SIGTERM" = "SIGKILL") =>
+      void (process.signal(signal), await process.finished);
+    stack.defer(() => stop());
     await until(`${name} starts`, TIMEOUT_MS, () => process.lines.some((line) => line.includes("Server started")));
     return stop;
   };
@@ -154,7 +155,16 @@ Deno.test("knot doctor", { sanitizeOps: false, sanitizeResources: false }, async
     assert.match((await run("us", "doctor")).stdout, /^ok +wildcard +\*.spaces.test reaches this server/m);
   });
 
-  await stopSecond();
+  await stopSecond("SIGTERM");
+  await t.step("warns of a member that was stopped gracefully", async () => {
+    await until("us is reported", TIMEOUT_MS, async () => {
+      assert.match((await run("eu", "doctor")).stdout, /^warning +peers +us is stopped/m);
+      return true;
+    });
+  });
+  const stopRestarted = await start("us");
+  await until("us is back", TIMEOUT_MS, async () => /us is alive/.test((await run("eu", "doctor")).stdout));
+  await stopRestarted();
   await names("a dead member", "eu", "peers", /us is unreachable/);
   await start("us", YEAR_AHEAD);
   await names("a wrong clock", "eu", "clock", /wrong clock/);

@@ -129,6 +129,10 @@ export async function checkPeers(subject: Subject): Promise<Result[]> {
       ? warning(`UDP does not reach ${label}`, "Open the cluster port for UDP, or set server.cluster.tcp_only.")
       : ok(`${label} is alive`)
   );
+  // A graceful stop is not a cluster problem, because every restart begins with one.
+  const stopped = (status?.members ?? []).filter(({ self, state }) => !self && state === "leaving").map(({ label }) =>
+    warning(`${label} is stopped`, 'Start it or, if it will not return, remove it with "knot cluster forget".')
+  );
   // A member that has a path to the cluster works without these addresses, as a server behind NAT does.
   const report = others.length > 0 ? warning : failed;
   const own = [advertiseAddr, websocketAddr].filter(Boolean);
@@ -143,7 +147,7 @@ export async function checkPeers(subject: Subject): Promise<Result[]> {
       : "Start that server, open its port, or correct server.cluster.peers.";
     return report(`${name} is unreachable: ${problem}`, remedy);
   });
-  return [...members, ...await Promise.all(addresses)];
+  return [...members, ...stopped, ...await Promise.all(addresses)];
 }
 
 /** Connects to a cluster address, and returns the reason if that fails. */
