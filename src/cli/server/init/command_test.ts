@@ -117,6 +117,18 @@ Deno.test("init asks on a terminal, repeats a question after a bad answer, and w
   );
 });
 
+Deno.test("init asks again for a certificate or key file that is missing or has other contents", async () => {
+  using f = fixture();
+  const { certFile, keyFile } = await makeCertificates(f.path);
+  const lines = ["eu", "https://localhost", "files", "typo.pem", certFile, certFile, keyFile, "none", "", "", ""];
+  const { code, stderr } = await f.init("", {
+    io: { stdinIsTerminal: true, readLine: () => Promise.resolve(lines.shift()) },
+  });
+  assert.equal(code, 0, stderr);
+  assert.match(stderr, /must be a readable file: No such file.*must be a file with a PEM PRIVATE KEY/s);
+  assert.deepEqual(f.server().tls, { cert_file: certFile, key_file: keyFile });
+});
+
 Deno.test("of two commands at once, the second does not replace the key of the first", async () => {
   using f = fixture();
   const results = await Promise.all([f.init(""), f.init("")]);

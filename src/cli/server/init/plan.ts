@@ -22,7 +22,7 @@ import { CommandFailure, readable } from "../../failure.ts";
 import type { Io } from "../../io/io.ts";
 import { addConfigOptions, flagsOf } from "../../settings.ts";
 import { generateKey } from "../genkey.ts";
-import { askForSettings, choose, hasCertificateSource, websocketAddress } from "./questions.ts";
+import { absolutePath, askForSettings, choose, hasCertificateSource, websocketAddress } from "./questions.ts";
 import { type Engine, findSystemService, SERVICE_DIRECTORIES, type SystemService } from "./system_service.ts";
 
 /**
@@ -221,11 +221,11 @@ function toSettings(values: readonly { key: Key; value: unknown }[]): Settings {
 }
 
 /** Makes paths absolute, because the server may run in another directory. */
-function absolutePaths(settings: Settings, { cwd, home }: Io): Settings {
+function absolutePaths(settings: Settings, io: Io): Settings {
   return Object.fromEntries(
     Object.entries(settings).map(([key, value]) => {
       const isPath = (definitionOf(key as Key).form === "path" || key.endsWith("_file")) && value !== "";
-      return [key, isPath ? resolve(cwd, String(value).replace(/^~(?=\/|$)/, home ?? "~")) : value];
+      return [key, isPath ? absolutePath(String(value), io) : value];
     }),
   );
 }

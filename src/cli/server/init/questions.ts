@@ -1,6 +1,13 @@
+import { resolve } from "node:path";
 import { definitionOf, type Key, type Settings, type SettingValue } from "../../../config/mod.ts";
-import { CommandFailure } from "../../failure.ts";
+import { CommandFailure, readable } from "../../failure.ts";
 import type { Io } from "../../io/io.ts";
+
+/** What the file of each setting must contain. */
+const PEM_LABELS: Partial<Record<Key, string>> = {
+  "server.tls.cert_file": "CERTIFICATE",
+  "server.tls.key_file": "PRIVATE KEY",
+};
 
 /**
  * Asks one question until the answer is acceptable. Enter accepts the suggestion, and "none" gives "".
@@ -45,7 +52,9 @@ export async function askForSettings(
     const { schema, form } = definitionOf(key);
     const parsed = (answer: string) => form === "list" ? answer.split(/[\s,]+/) : answer;
     const problemOf = (answer: string) =>
-      isRequired && answer === "" ? "not be empty" : schema.safeParse(parsed(answer)).error?.issues[0].message;
+      isRequired && answer === ""
+        ? "not be empty"
+        : schema.safeParse(parsed(answer)).error?.issues[0].message ?? problemOfPemFile(key, answer, io);
     answers[key] = parsed(await ask(io, question, { suggestion: String(suggestion), problemOf }));
   };
 
@@ -72,6 +81,22 @@ export async function askForSettings(
   await askFor("server.snapshots.dir", 'Directory for snapshots of spaces, or "none"');
   await askFor("server.backup.dir", 'Directory for daily backups of the database, or "none"');
   return answers;
+}
+
+/** Checks the answer to a question for a PEM file immediately, so that a typo does not cost all other answers. */
+function problemOfPemFile(key: Key, path: string, io: Io): string | undefined {
+  const label = PEM_LABELS[key];
+  if (label === undefined) return undefined;
+  try {
+    return io.readFile(absolutePath(path, io)).includes(`${label}-----`) ? undefined : `be a file with a PEM ${label}`;
+  } catch (error) {
+    return `be a readable file: ${readable(error)}`;
+  }
+}
+
+/** Resolves a path that no shell has expanded, such as `~/chain.pem`. */
+export function absolutePath(path: string, { cwd, home }: Io): string {
+  return resolve(cwd, path.replace(/^~(?=\/|$)/, home ?? "~"));
 }
 
 /** Checks whether the settings say who terminates TLS: this server, with ACME or files, or a proxy. */
