@@ -34,7 +34,7 @@ export function connectCommand(io: Io): Command {
     .addHelpText("after", HELP)
     .action(async (url: string, { email, browser, caFile = io.env.KNOT_CA_FILE, json }: ConnectOptions) => {
       const server = normalizeServerUrl(url);
-      const ca = caFile ? readCaFile(io, caFile) : undefined;
+      const ca = caFile ? readCaFile(io, caFile) : previousConnection(io, server)?.ca;
       const errorPrefix = `Cannot connect to ${server}`;
       const anonymous = remoteOf(io, { server, ca });
       const { using_totp: usesCodes, using_sso: usesSso } = await anonymous.request("GET /api/auth/using-totp", {
@@ -114,7 +114,7 @@ async function saveToken(io: Io, connection: Connection, errorPrefix: string): P
         () => {},
       );
   try {
-    const previous = previousToken(io, connection.server);
+    const previous = previousConnection(io, connection.server)?.token;
     const file = saveConnection(io, connection);
     const members = new Members(io, connection, { isPinned: false });
     members.cache.clear();
@@ -127,10 +127,11 @@ async function saveToken(io: Io, connection: Connection, errorPrefix: string): P
   }
 }
 
-function previousToken(io: Io, server: string): string | undefined {
+/** Returns the saved connection if it is to this server. */
+function previousConnection(io: Io, server: string): Connection | undefined {
   try {
     const saved = savedConnection(io);
-    return saved?.server === server ? saved.token : undefined;
+    return saved?.server === server ? saved : undefined;
   } catch {
     return undefined; // A corrupt file will be overwritten.
   }

@@ -29,6 +29,18 @@ Deno.test("knot connect stores a token, ends its session and revokes the previou
   assert.deepEqual((await ann.server.send("GET", "/api/sessions", { as: kept().token })).body, []);
 });
 
+Deno.test("knot connect keeps the private CA of the same server, and not for another one", async () => {
+  await using ann = await cliFixture();
+  const connect = async (url: string, ...flags: string[]) => {
+    assert.equal((await ann.run(["connect", url, ...flags], "ann@example.com\ncorrect horse\n")).code, 0);
+    return JSON.parse(ann.files.get(CONNECTION)!).ca;
+  };
+  ann.files.set("/ca.pem", "our CA");
+  assert.equal(await connect(URL, "--ca-file", "/ca.pem"), "our CA");
+  assert.equal(await connect(URL), "our CA");
+  assert.equal(await connect("http://localhost:3000"), undefined);
+});
+
 Deno.test("knot connect shows a new TOTP secret, and prompts for a code afterwards", async () => {
   await using ann = await cliFixture({
     connected: false,
