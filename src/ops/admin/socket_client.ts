@@ -120,7 +120,10 @@ async function sendRequest<T>({ client, path, request, responseSchema, withinMs 
       cause,
     });
   }
-  if (!response.ok) throw new AdminError(`Request to the server at "${path}" failed: ${errorOf(content)}`);
+  if (!response.ok) {
+    const remedy = response.status === 404 ? ". It is probably older than this command: upgrade and restart it" : "";
+    throw new AdminError(`Request to the server at "${path}" failed: ${errorOf(content)}${remedy}`);
+  }
   const checked = responseSchema.safeParse(content);
   if (checked.success) return checked.data;
   throw new AdminError(

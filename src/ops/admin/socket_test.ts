@@ -133,10 +133,12 @@ Deno.test("a server failure, version mismatch or malformed response gives a read
     const app = pingOnly();
     app.post("/members", (c) => c.json({ nodeId: 7 }));
     app.post("/createUser", (c) => c.text("<html>"));
+    app.post("/inspect", (c) => c.json({ error: 'This server does not support "POST /inspect"' }, 404));
     app.post("/setPassword", (c) => c.json({ error: "Internal server error; see the server log for details" }, 500));
     await using _socket = await serveAdminSocket({ path, app });
     await using admin = await connected(dataDir);
     await rejects(admin.admin.members(), namesPath(path, /version mismatch/));
+    await rejects(admin.admin.inspect(), namesPath(path, /older than this command: upgrade and restart it/));
     await rejects(admin.admin.createUser(anna), namesPath(path, /closed before the response was complete/));
     await rejects(admin.admin.setPassword({ user: "anna", password: "x" }), namesPath(path, /see the server log/));
     await rejects(admin.stop(), AdminError);
