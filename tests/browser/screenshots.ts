@@ -13,7 +13,7 @@ import { visitFirstHour } from "../support/browser/first_hour.ts";
 import { loseEdit } from "../support/in_process/concurrent_edit.ts";
 import { addPrebuilds } from "../support/in_process/prebuilds_fixture.ts";
 import { addSnapshots } from "../support/in_process/snapshots_fixture.ts";
-import { addOperations, spaceScene } from "../support/browser/space_scene.ts";
+import { addOperations, addRestrictedSpace, spaceScene } from "../support/browser/space_scene.ts";
 import { readmeScene } from "../support/browser/readme_scene.ts";
 import { serveUi } from "../support/browser/ui_server.ts";
 
@@ -169,7 +169,9 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
     "operations-move": "/spaces/ana--playground/move/status",
     "operations-dashboard": "/",
   };
+  const restricted = { "egress-space": "/spaces/review", "egress-edit": "/spaces/review/edit" };
   const all = {
+    ...restricted,
     ...busy,
     "spaces-selection": "/spaces",
     "spaces-filters": "/spaces",
@@ -196,6 +198,8 @@ export async function captureSpaces(variantPages: readonly VariantPage[]): Promi
   });
   const filtered = { "spaces-filters": "/spaces?outdated=true" };
   await capture(variantPages, scene.url, filtered, (page) => page.getByText("Filters").click());
+  await addRestrictedSpace(scene);
+  await capture(variantPages, scene.url, restricted);
   for (const { page } of variantPages) await signInAs(page, await newSender(scene));
   await capture(variantPages, scene.url, administered);
   await addOperations(scene);

@@ -3,7 +3,7 @@ import type { Page } from "playwright-core";
 import { SESSION_COOKIE } from "../../src/server/http/mod.ts";
 import { accessibilityProblems, openBrowser, problemsAt } from "../support/browser/browser.ts";
 import { addSnapshots } from "../support/in_process/snapshots_fixture.ts";
-import { type SpaceScene, spaceScene } from "../support/browser/space_scene.ts";
+import { addRestrictedSpace, type SpaceScene, spaceScene } from "../support/browser/space_scene.ts";
 
 /** All space pages that a developer can open. */
 const PATHS = [
@@ -18,6 +18,8 @@ const PATHS = [
   "/spaces/notebook/update",
   "/spaces/legacy-shop",
   "/spaces/load-test",
+  "/spaces/review",
+  "/spaces/review/edit",
   "/spaces/web-shop/snapshots",
   "/spaces/web-shop/snapshots/3fa85f64?path=/home/dev/shop",
   "/spaces/web-shop/snapshots/search?path=/home/dev/.env",
@@ -195,6 +197,7 @@ Deno.test("the space pages work in a real browser", async (test) => {
   });
 
   await test.step("no page has accessibility violations or scrolls horizontally", async () => {
+    await addRestrictedSpace(scene);
     for (const path of PATHS) {
       await page.goto(scene.url + path);
       assert.deepEqual(await problemsAt(page, [1280, 800, 390]), [], path);

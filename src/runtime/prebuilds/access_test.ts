@@ -16,7 +16,10 @@ async function check(remote: string, script = "echo readable 1"): Promise<Worker
   const jobOf = (userId: string) => {
     const mounts = ["/etc/ssl", `/keys/${userId}`].map((source) => ({ source, target: source, modes: [] }));
     const container = { ...containerSpec(userId), environment: ["HTTPS_PROXY=proxy", `TOKEN=${userId}`], mounts };
-    return { driver, workload: { userId, job: { container } } } as unknown as SpaceJob;
+    return {
+      driver,
+      workload: { userId, egress: [{ text: `${userId}.org` }], job: { container } },
+    } as unknown as SpaceJob;
   };
   await assertCanRead({ ...all, ...all.resources }, {
     space: { space_id: "web", user_id: "ben", clone_url: remote } as Space,
@@ -32,6 +35,7 @@ Deno.test("the check runs in the user's network, without either user's own varia
   const [{ workload, volumes }, ...others] = await check("https://git.example.com/shop.git");
   const { environment, mounts } = (workload.job as ContainerJob).container;
   assert.deepEqual([workload.userId, volumes, others], ["ben", {}, []]);
+  assert.deepEqual(workload.egress, [{ text: "ben.org" }], "the user's own restriction applies");
   assert.deepEqual([environment, mounts.map(({ source }) => source)], [["HTTPS_PROXY=proxy"], ["/etc/ssl"]]);
 });
 

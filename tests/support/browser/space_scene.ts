@@ -1,6 +1,7 @@
 import { OPERATOR, Permission, type Principal } from "../../../src/model/accounts/mod.ts";
 import type { Value } from "../../../src/cluster/node/mod.ts";
 import { hangingSetup } from "../../fakes/echo_shell.ts";
+import { gatewayDenials } from "../../fakes/gateway_denials.ts";
 import { memberStatus } from "../in_process/ui_fixture.ts";
 import { serveUi, type UiServer } from "./ui_server.ts";
 
@@ -130,6 +131,27 @@ export async function spaceScene(options: Parameters<typeof serveUi>[0] = {}): P
   await templates.update(OPERATOR, nodeJs, { job: job("node:24") });
   await spaces.service.act(ana, ids["api-tests"], "start");
   return { ...server, ana, ids, pulls };
+}
+
+/** Adds the running space `review`, which is restricted and has denials. */
+export async function addRestrictedSpace(scene: SpaceScene): Promise<void> {
+  const { node, engine, spaces: { service }, resources: { templates }, ana } = scene;
+  const members = node.status().members.map((member) => ({
+    ...member,
+    metadata: { ...member.metadata!, protocolMax: 5, capabilities: undefined },
+  }));
+  node.setStatus({ members });
+  const names = ["dns 0 telemetry.a-very-long-name-of-some-vendor.example.com", "tcp 443 registry.npmjs.org"];
+  engine.interpret = gatewayDenials(names, [["10.1.2.3", "tcp", 5432]]);
+  const input = { name: "Sandbox", platform: "container", job: job("node:22"), volumes: VOLUMES, egress: "internet" };
+  const template_id = idOf(await templates.create(OPERATOR, input));
+  const egress = "pypi.org, files.pythonhosted.org, github.com:22";
+  const id = idOf(await service.create(ana, { name: "review", template_id, egress }));
+  const hangingPull = engine.pull;
+  Reflect.deleteProperty(engine, "pull");
+  await service.act(ana, id, "start");
+  await runs(scene, [id]);
+  engine.pull = hangingPull;
 }
 
 /** Gives web-shop a hanging setup, notebook a failed one, and playground a move that is copying its volumes. */
