@@ -103,6 +103,10 @@ Deno.test("knot doctor", { sanitizeOps: false, sanitizeResources: false }, async
   await names("a certificate for other names", "names", "certificate", /does not cover eu.test/);
   plant("names", original.replace("[server]", '[server]\nwildcard_domain = "*.spaces.test"'));
   await names("a certificate without the wildcard", "names", "certificate", /does not cover \*.spaces.test/);
+  await t.step("accepts a certificate that has the wildcard", async () => {
+    plant("names", original.replace("[server]", '[server]\nwildcard_domain = "*.ports.test"'));
+    assert.match((await run("names", "doctor")).stdout, /^ok +certificate +The certificate for \*\.ports\.test /m);
+  });
   plant("peer", original.replace("[server.cluster]", `[server.cluster]\npeers = ["127.0.0.1:${unusedPort}"]`));
   await names("a peer whose port is closed", "peer", "peers", /The peer .* is unreachable/);
 

@@ -93,7 +93,10 @@ Deno.test("the tutorial leads from installed packages to a space in each of thre
         (commandsOn[name] ??= []).push(command);
         const input = command.includes("knot connect") ? ADMIN.password : invitation;
         const privateCa = /knot (init|cluster join|connect)/.test(command) ? "--ca-file /mnt/tls.pem" : "";
-        const output = await machines[name].run(`echo '${input}' | HOME=/root ${command} ${privateCa}`)
+        const output = await machines[name]
+          .run(
+            `out=$(echo '${input}' | HOME=/root ${command} ${privateCa}) || { echo "$out" >&2; exit 1; }; echo "$out"`,
+          )
           .catch(async (error) => {
             console.log(await machines[name].run("journalctl -u knot -n 30 --no-pager"));
             throw error;

@@ -15,7 +15,7 @@ const CA_NAME = "CN=knot test authority";
 /** 30 days: longer than any demo, shorter than the limit that browsers set. */
 const VALIDITY_MS = 30 * 24 * 3_600_000;
 
-/** Creates a private CA in `directory`, and a certificate for `localhost`, `knot1.internal`, `127.0.0.1` and `::1`. */
+/** Creates a private CA in `directory`, and a certificate for loopback, `knot1.internal` and `*.ports.test`. */
 export async function makeCertificates(directory: string): Promise<Certificates> {
   const ca = await x509.X509CertificateGenerator.createSelfSigned({
     ...validity(),
@@ -48,6 +48,7 @@ export async function renewCertificate(directory: string, period = validity()): 
       new x509.SubjectAlternativeNameExtension([
         { type: "dns", value: "localhost" },
         { type: "dns", value: "knot1.internal" },
+        { type: "dns", value: "*.ports.test" },
         { type: "ip", value: "127.0.0.1" },
         { type: "ip", value: "::1" },
       ]),

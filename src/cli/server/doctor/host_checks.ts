@@ -5,6 +5,8 @@ const HOUR_MS = 3_600_000;
 /** A disk with less than this share free, and less than {@link LOW_DISK_BYTES}, will be full soon. */
 const LOW_DISK_SHARE = 0.05;
 const LOW_DISK_BYTES = 10 * 1024 ** 3;
+/** The errors of an engine that was only looked for. The packaged service may not enter /run/user at all. */
+const NOT_INSTALLED = /No such file or directory|\(rootless\).*Permission denied/;
 
 /** Checks that a runtime for spaces responds. One that was only looked for may be missing while another works. */
 export function checkEngine({ drivers, running }: Subject): Result[] {
@@ -19,7 +21,7 @@ export function checkEngine({ drivers, running }: Subject): Result[] {
     if (error === undefined) {
       return running ? ok(`${name} responds`) : skipped(`${name} responds to this user; the server's is not checked`);
     }
-    if (!isExplicit && error.split("; ").every((attempt) => attempt.includes("No such file or directory"))) return [];
+    if (!isExplicit && error.split("; ").every((attempt) => NOT_INSTALLED.test(attempt))) return [];
     const remedy = /permission denied/i.test(error) && ["docker", "podman"].includes(name)
       ? `Give the server's user access to the socket. With the package: sudo knot init --engine ${name} --yes`
       : `Start ${name}, or correct its address under [server.${name}].`;

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { connect as connectTcp, isIP, type Socket } from "node:net";
-import { connect as connectTls } from "node:tls";
+import { checkServerIdentity, connect as connectTls, type PeerCertificate } from "node:tls";
 import { z } from "zod";
 import { isLoopback } from "../../../base/mod.ts";
 import { parseHostPort } from "../../../config/mod.ts";
@@ -95,8 +95,8 @@ export async function checkCertificate(subject: Subject): Promise<Result[]> {
     } catch (error) {
       return skipped(`Cannot obtain the certificate for ${name}: ${readable(error)}`);
     }
-    // Clients ignore the common name.
-    if (!(isIP(host) ? certificate.checkIP(host) : certificate.checkHost(host, { subject: "never" }))) {
+    // Clients ignore the common name. Deno's `certificate.checkHost()` would not match wildcards.
+    if (checkServerIdentity(host, { subjectaltname: certificate.subjectAltName } as PeerCertificate) !== undefined) {
       const message = `The certificate does not cover ${name}, only ${certificate.subjectAltName ?? "a common name"}`;
       return failed(message, `Use a certificate that lists ${name}.`);
     }
