@@ -84,6 +84,12 @@ export const SUITES: readonly Suite[] = [
     nightly: ["first_ssh", "operations", "snapshot_disk", "snapshot_upgrade", "podman5_volumes"],
     needs: [...ENGINES, ...NAMESPACES, "chromium", "code-server", "restic", "ssh", "rsync", "git", "vite"],
   },
+  {
+    name: "egress",
+    tier: "system",
+    nightly: ["dev_container", "operations", "prebuilds", "restarts", "tools"],
+    needs: [...DEV_CONTAINERS, ...NAMESPACES, "dnsmasq", "curl", "restic", "ssh", "sshd", "git", "apt-get", "python3"],
+  },
   { name: "spaces", tier: "system", nightly: ["podman5_behavior"], needs: ENGINES },
   { name: "s3", tier: "system", nightly: ["purge"], needs: [...DOCKER, "chromium", "restic", "weed"] },
   { name: "browser", tier: "system", needs: ["chromium"] },
