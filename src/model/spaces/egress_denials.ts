@@ -14,7 +14,7 @@ import {
 import { invalid } from "./admission.ts";
 import { authorize } from "./authorize.ts";
 import { mergeSpaceEdit } from "./conditional_update.ts";
-import { isWider, templateEgressOf } from "./egress.ts";
+import { checkWidening, isWider, templateEgressOf } from "./egress.ts";
 import type { QuotaDeps } from "./quota.ts";
 import type { Space } from "./space.ts";
 import type { SpaceService } from "./space_service.ts";
@@ -78,6 +78,9 @@ export async function allowEgress(
   );
   const access = authorize(node, principal, space, forSpace.length > 0 ? "manage" : "view");
   if (access.kind !== "allowed") return access;
+  // The edit of the template has no such check, and a token with only the "spaces" scope gets here.
+  const scoped = checkWidening(principal, { before: "none", after: entries });
+  if (scoped !== undefined) return scoped;
   const edit = (policy: EgressPolicy, added: readonly string[]) => ({
     input: { egress: [...typeof policy === "string" ? [] : policy, ...added] },
     read: { egress: policy },

@@ -3,7 +3,7 @@ import { fleetFixture } from "../../../tests/support/in_process/fleet_fixture.ts
 import { applyWrite, egressRegisters, viewRecord } from "../../cluster/records/mod.ts";
 import { OPERATOR } from "../accounts/mod.ts";
 import type { EgressPolicy } from "../templates/mod.ts";
-import { effectivePolicyOf, recoverSpace } from "./mod.ts";
+import { allowEgress, effectivePolicyOf, recoverSpace } from "./mod.ts";
 
 /** A template `box` with a policy, and Ann's space `web` with one of its own. */
 async function fixture(template: EgressPolicy = "open", own: EgressPolicy = "open") {
@@ -108,6 +108,10 @@ Deno.test("neither a guest nor a scoped token widens a space's list, not even by
     assert.equal(await edit({ egress }), "forbidden");
   }
   assert.equal(await edit({ egress: "a.org" }), "updated");
+  const admin = Object.create(OPERATOR, { credential: { value: scoped.credential } });
+  const input = { entries: "10.0.0.0/8", template: true };
+  assert.equal((await allowEgress(fleet, admin, { space: fleet.space("web"), input })).kind, "forbidden");
+  assert.deepEqual(fleet.resources.templates.get(OPERATOR, "box")?.egress, ["internet"]);
 
   await fleet.edit("ann", { egress: "open" });
   const template_id = await fleet.addTemplate("wide");
@@ -172,6 +176,16 @@ Deno.test("schedulers reject what they cannot enforce", async () => {
     members: [{ ...self, metadata: { ...self.metadata!, services: { drivers: ["kubernetes"] } } }],
   });
   assert.match((await fleet.edit("ann", { egress: "a.org" })).body.error, /cannot be enforced on the space's server/);
+});
+
+Deno.test("a restricted space does not move to a server that would run it on a scheduler", async () => {
+  await using fleet = await fixture("open", ["a.org"]);
+  const [self] = fleet.node.status().members;
+  const others = ["docker", "kubernetes"].map((id) => (
+    { ...self, id, self: false, metadata: { ...self.metadata!, services: { drivers: [id] } } }
+  ));
+  fleet.node.setStatus({ members: [self, ...others] });
+  assert.deepEqual(fleet.spaces.moves.targets(fleet.space("web")).map(({ node_id }) => node_id), ["docker"]);
 });
 
 Deno.test("a restriction is rejected while a member runs knot 0.4", async () => {
