@@ -9,6 +9,8 @@ prepare_volumes() {
   fi
   rm -rf $SHARED/run
   install -d -o dev -g dev /var/lib/engine/state $SHARED/run
+  # Personal secrets stay off the disk, and so does the output of start commands, which may contain them.
+  mount --mkdir -t tmpfs -o mode=1777,size=64m,nosuid,nodev tmpfs $SHARED/run/output
   mount --mkdir -t tmpfs -o mode=1777,size=16m,nosuid,nodev tmpfs $SHARED/run/secrets
   install -d -o dev -g dev -m 1777 /workspaces # The dev container's user can have any ID.
   mount --mkdir --bind /var/lib/engine/state $STATE

@@ -205,7 +205,8 @@ start() {
     trap - EXIT
     start_target
     refresh_settings
-    rm -f $SHARED/run/start-*/postStartCommand.failed # The lifecycle step repeats a start command that has failed.
+    # The lifecycle step repeats a start command that has failed.
+    rm -f $SHARED/run/{,output/}start-*/postStartCommand.failed
   fi
 }
 

@@ -136,7 +136,8 @@ unmark_unfinished_command() {
 # while they run, and write to "log". "started" appears when postStartCommand has succeeded, and "HOOK.failed" on a failure.
 locate_background() {
   [[ $inspected =~ \"StartedAt\":\"([^\"]*) ]]
-  background=$SHARED/run/start-${BASH_REMATCH[1]}
+  background=$SHARED/run/output/start-${BASH_REMATCH[1]}
+  [ -d $SHARED/run/output ] || background=$SHARED/run/${background##*/} # The runner was started by knot 0.4.
 }
 
 supervise_start_commands() {
@@ -179,7 +180,7 @@ run_start_commands() {
     echo "The start commands have already run, or are still running."
     return
   fi
-  rm -f $background/{*.failed,log,log.old}
+  rm -f $background/*.failed ${background%/*}/start-*/log*
   supervise_start_commands "$start" "$attach" &>/dev/null &
   wait_for=$(jq -r .mergedConfiguration.waitFor $RESULT)
   while kill -0 $! 2>/dev/null && [ ! -e $background/started ]; do
