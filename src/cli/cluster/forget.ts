@@ -83,7 +83,8 @@ function describeRollout(stillTrusting: Removed["stillTrusting"]): string[] {
 
 /** Lists each exposed secret with its remedy. */
 function exposed(
-  { passwords, oneTimeCodes, servicePasswords, gitSecrets, snapshotPasswords, variables }: Removed["exposure"],
+  { passwords, oneTimeCodes, servicePasswords, gitSecrets, personalSecrets, snapshotPasswords, variables }:
+    Removed["exposure"],
 ): string[] {
   return [
     "The stolen disk exposes:",
@@ -93,6 +94,7 @@ function exposed(
       ? [`  ${servicePasswords} service passwords: ask users to run knot users service-password --generate`]
       : []),
     ...(gitSecrets ? [`  ${gitSecrets} Git keys and credentials: ask users to revoke them at their Git hosts`] : []),
+    ...(personalSecrets ? [`  ${personalSecrets} personal secrets: ask users to revoke and replace them`] : []),
     ...(snapshotPasswords ? [`  ${snapshotPasswords} snapshot passwords: replace the storage's credentials`] : []),
     ...(variables.length > 0 ? [`  ${variables.length} template variables: ${variables.join(", ")}`] : []),
     "  the configuration, including server.encrypt and the TLS private key",

@@ -53,6 +53,7 @@ Deno.test("knot cluster forget --stolen rotates the key and lists the exposed se
         oneTimeCodes: 3,
         servicePasswords: 0,
         gitSecrets: 5,
+        personalSecrets: 6,
         snapshotPasswords: 4,
         variables: ["db", "smtp"],
       };
@@ -67,6 +68,7 @@ Deno.test("knot cluster forget --stolen rotates the key and lists the exposed se
       /12 password hashes/,
       /3 TOTP/,
       /5 Git keys/,
+      /6 personal secrets/,
       /4 snapshot passwords/,
       /new backup/,
       /2 template variables: db, smtp/,

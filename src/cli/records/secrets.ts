@@ -100,7 +100,8 @@ function deleteCommand(io: Io): Command {
 }
 
 async function listSecrets(io: Io, errorPrefix: string) {
-  return (await remoteOf(io).request(`GET ${PATH}`, { errorPrefix })).secrets;
+  const notFoundHint = "Personal secrets require knot 0.5 on the server";
+  return (await remoteOf(io).request(`GET ${PATH}`, { errorPrefix, notFoundHint })).secrets;
 }
 
 /** Undoes the local shell's expansion of an unquoted `~/.npmrc`, because the space has another home directory. */

@@ -286,7 +286,7 @@ export class PersonalSecrets {
 
   #oldHost(name: string, { fields }: RecordView): string[] {
     const host = this.#deps.node.status().members.find(({ id }) => id === fields.node_id);
-    if (host?.metadata === undefined || hasCapability(host.metadata, "personal_secrets")) return [];
+    if (host?.metadata === undefined || host.self || hasCapability(host.metadata, "personal_secrets")) return [];
     return [
       `Space "${fields.name}" does not receive the secret ${name}, because its server ${serverName(host)} runs knot ` +
       `${host.metadata.version}. Move the space, or ask an operator to upgrade that server`,

@@ -110,8 +110,9 @@ export const CALLS = {
           oneTimeCodes: number,
           servicePasswords: number,
           variables: texts,
-          /** Both are absent when the server runs knot 0.4. */
+          /** These are absent when the server runs knot 0.4. */
           gitSecrets: number.optional(),
+          personalSecrets: number.optional(),
           snapshotPasswords: number.optional(),
         }),
         endedSessions: number.optional(),

@@ -68,6 +68,7 @@ export async function visitFirstHour(page: Page, seen: (name: string) => Promise
   await saveSecret({ name: "PATH", value: "t" });
   await page.getByRole("alert").filter({ hasText: "reserved" }).waitFor();
   await seen("start-account-secrets-rejected");
+  await visit("account-secrets-delete", "/account/secrets/NPMRC/delete");
   for (const { path } of ACCOUNT_SECTIONS) await visit(path.slice(1).replace("/", "-"), path);
   await visit("used-link", pathname + search);
 }

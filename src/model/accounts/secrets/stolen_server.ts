@@ -16,6 +16,7 @@ export interface Exposure {
   readonly servicePasswords: number;
   /** Number of users' Git keys and Git credentials. */
   readonly gitSecrets: number;
+  readonly personalSecrets: number;
   /** Number of snapshot repositories, each with its own password. */
   readonly snapshotPasswords: number;
   /** Names of exposed template variables. */
@@ -32,6 +33,7 @@ export function exposureOf(node: Node): Exposure {
     oneTimeCodes: countUsersWith("totp_secret"),
     servicePasswords: countUsersWith("service_password"),
     gitSecrets: users.flatMap(sealedValuesOf).filter(({ field }) => field.label.startsWith("Git ")).length,
+    personalSecrets: node.count("personal_secret"),
     snapshotPasswords: node.list("snapshot_repository").flatMap(sealedValuesOf).length,
     variables: node.list("template_variable").map((variable) => readFields(variable, { name: "" }).name).sort(),
   };

@@ -4,6 +4,7 @@ import { describeSecretScope, type PersonalSecretSummary } from "../../../model/
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
+import { confirmationPage } from "../parts/confirmation_page.tsx";
 import { CheckField, CheckGroup, ErrorSummary, TextArea, TextField } from "../parts/fields.tsx";
 import type { SignedIn, Site } from "../site.ts";
 import { accountSectionPage } from "./account_layout.tsx";
@@ -47,8 +48,20 @@ export function secretPages(site: Site): Hono<SignedIn> {
     setFlash(c, `Stored the secret ${draft.name}. New terminals and commands get it.`);
     return c.redirect(PATH, 303);
   });
-  routes.post("/delete", async (c) => {
-    const outcome = await personalSecrets.remove(c.var.principal, (await readForm(c)).line("name"));
+  routes.get("/:name/delete", (c) => {
+    const secret = personalSecrets.list(c.var.principal.userId).find(({ name }) => name === c.req.param("name"));
+    if (secret === undefined) return c.redirect(PATH, 303);
+    return confirmationPage(c, site, {
+      title: `Delete the secret ${secret.name}?`,
+      up: { label: "Secrets", path: PATH },
+      active: "/account",
+      text: <p>Its value cannot be recovered. Processes that are already running keep a variable's value.</p>,
+      yes: "Delete secret",
+      no: { label: "Cancel", path: PATH },
+    });
+  });
+  routes.post("/:name/delete", async (c) => {
+    const outcome = await personalSecrets.remove(c.var.principal, c.req.param("name"));
     if (outcome.kind === "updated" || outcome.kind === "not_found") setFlash(c, "Deleted the secret.");
     else setFlash(c, rejectionText(outcome, "secret"), { problem: true });
     return c.redirect(PATH, 303);
@@ -132,14 +145,14 @@ const SecretRow: FC<PersonalSecretSummary> = (secret) => {
   const { name, file, warnings } = secret;
   return (
     <>
-      <form class="row" method="post" action={`${PATH}/delete`}>
+      <div class="row">
         <span class="grow">
           <strong>{name}</strong>{" "}
           <span class="quiet">{`${file ? `file ${file}` : "variable"}, for ${describeSecretScope(secret)}`}</span>
         </span>
         <a class="button" href={`${PATH}?name=${name}#secret-form`} aria-label={`Replace ${name}`}>Replace</a>
-        <button class="button" type="submit" name="name" value={name} aria-label={`Delete ${name}`}>Delete</button>
-      </form>
+        <a class="button" href={`${PATH}/${name}/delete`} aria-label={`Delete ${name}`}>Delete</a>
+      </div>
       {warnings.map((warning) => <p class="notice warn">{`${warning}.`}</p>)}
     </>
   );

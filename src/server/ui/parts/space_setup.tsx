@@ -106,8 +106,8 @@ export const RepositoryFields: FC<{ repo: string; branch: string; errors: Errors
     </div>
     <p class="small quiet">
       For a private repository, add <a href="/account/git-key">your Git key</a> to the Git server, or store{" "}
-      <a href="/account/git-credentials">an access token</a>. Setup may run the repository's code with them, so use only
-      repositories that you trust.
+      <a href="/account/git-credentials">an access token</a>. Setup may run the repository's code with them and with
+      your secrets, so use only repositories that you trust.
     </p>
   </div>
 );
