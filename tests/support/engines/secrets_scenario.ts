@@ -73,7 +73,7 @@ export async function checkSecrets(scene: SecretsScene): Promise<void> {
   await machine.run("knot secrets delete API_TOKEN --yes; knot secrets delete KEY --yes");
   await until("the secrets are gone", DEADLINE_MS, async () => {
     const left = `${PRINT_TOKEN}; ls -A ~/.config/tool; find /dev/shm /.knot-runner/run -name ".knot-secrets-*"`;
-    assert.equal(await run(`(${left}) 2>/dev/null; true`), "");
+    assert.equal((await run(`(${left}) 2>/dev/null; true`)).trim(), ""); // A remoteEnv can leave the variable empty.
     return true;
   });
   assert.deepEqual([...watch.found], []);
