@@ -14,6 +14,7 @@ const USAGE = `Usage: deno task bench [cluster]
        deno task bench backup
        deno task bench cli
        deno task bench devcontainer
+       deno task bench egress
        deno task bench ready [plain|devcontainer]
        deno task bench latency [PATH…]
        deno task bench move [--files N] [--mbit N]
@@ -36,6 +37,7 @@ async function main([name = "cluster", ...args]: readonly string[]): Promise<num
   if (name === "cli" && args.length === 0) return await (await import("./cli.ts")).benchCli();
   if (name === "backup" && args.length === 0) return await (await import("./backup.ts")).benchBackup();
   if (name === "devcontainer") return await (await import("./devcontainer.ts")).benchDevContainer();
+  if (name === "egress" && args.length === 0) return await (await import("./egress.ts")).benchEgress();
   if (name === "ready") return await (await import("./ready.ts")).benchReady(args);
   if (name === "access") return await (await import("./access.ts")).benchAccess(args);
   if (name === "wan") return await (await import("./wan.ts")).benchWan(args);
