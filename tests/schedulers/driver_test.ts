@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { effectiveEgress } from "../../src/model/templates/mod.ts";
+import { renderWorkload } from "../fakes/rendered_workload.ts";
 import { until } from "../support/mod.ts";
 import { IMAGE, openDriver, SCHEDULER } from "./sandbox.ts";
 import { TestSpace } from "./test_space.ts";
@@ -113,4 +115,18 @@ Deno.test(`${SCHEDULER}: of ten concurrent claim swaps exactly one wins, and oth
   assert.deepEqual(await other.claims!.list(), []);
   assert.equal(await claims.swap("key", (await claims.read("key"))!.version, undefined), true);
   assert.equal(await claims.read("key"), undefined);
+});
+
+Deno.test(`${SCHEDULER}: an egress list is rejected, and only Nomad enforces "none"`, async () => {
+  using driver = openDriver();
+  const workload = await renderWorkload({ job: `${JOB}ports: ["18081:80"]\ndns: [10.99.0.1]` });
+  const rejection = { kind: "rejected", message: /cannot enforce the space's egress restriction/ };
+  const listed = new TestSpace(driver, { ...workload, egress: effectiveEgress(["pypi.org"], "open") });
+  await assert.rejects(listed.submit(), rejection);
+  await using space = new TestSpace(driver, { ...workload, egress: [] });
+  if (driver.name !== "nomad") return await assert.rejects(space.submit(), rejection);
+  await space.submit();
+  assert.equal(await space.run("ip -o address | awk '$2 != \"lo\"'; ip route; echo end"), "end\n");
+  const { isRestricted, ports } = await space.reaches("running");
+  assert.deepEqual([isRestricted, ports], [true, []]);
 });

@@ -2,7 +2,13 @@
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { WebSocket } from "ws";
-import { GUEST_TIMEOUT_MS, PREBUILT_RUNNER, startVirtualMachine } from "../support/devcontainers/virtual_machine.ts";
+import {
+  GUEST_TIMEOUT_MS,
+  PREBUILT_GATEWAY,
+  PREBUILT_RUNNER,
+  startVirtualMachine,
+} from "../support/devcontainers/virtual_machine.ts";
+import { ADDRESSES } from "../support/egress/outside.ts";
 import { HostedSpace, WEB_JOB } from "../support/engines/space_host.ts";
 import { setupLog } from "../support/engines/space_setup.ts";
 import {
@@ -103,6 +109,22 @@ async function testSpaces(test: Deno.TestContext, server: Server, api: ApiClient
   });
 }
 
+async function testRestrictedSpace(test: Deno.TestContext, api: ApiClient): Promise<void> {
+  await test.step("a restricted space reaches only its list, and shows what was denied", async () => {
+    const space = await launch(api, "restricted", WEB_JOB, { egress: ["shop.test"] });
+    assert.equal((await settled(space)).reason, "");
+    assert.match(await space.run("cat /proc/self/attr/current"), /default.* \(enforce\)/);
+    const hosts = ["shop.test", "neighbor.test", ADDRESSES.shared, ADDRESSES.lan];
+    const probe = `for host in ${
+      hosts.join(" ")
+    }; do ! wget -qO /dev/null http://$host 2>/dev/null || echo $host; done`;
+    assert.equal(await space.run(probe), "shop.test");
+    const { denials, denials_error } = await api.get(`${space.path}/egress`);
+    assert.deepEqual(denials.map(({ host }: { host: string }) => host).sort(), hosts.slice(1).sort(), denials_error);
+    await space.act("stop");
+  });
+}
+
 async function testRunner(test: Deno.TestContext, api: ApiClient): Promise<void> {
   await test.step("a privileged dev container is built and runs under the knot-runner profile", async () => {
     const space = await launch(api, "dev", RUNNER_JOB, { repo: "/opt/sample" }),
@@ -124,7 +146,11 @@ Deno.test("engines on cgroup v2 with AppArmor", async (test) => {
       withServer(async (server) => {
         const api = await server.api.signIn(ADMIN.email, ADMIN.password);
         await testSpaces(test, server, api);
+        await testRestrictedSpace(test, api);
         await testRunner(test, api);
-      }, { args: [`--${name}-host`, host], progress: new ProgressWatch({ stalledAfterMs: GUEST_TIMEOUT_MS }) }));
+      }, {
+        args: [`--${name}-host`, host, "--gateway-image", PREBUILT_GATEWAY],
+        progress: new ProgressWatch({ stalledAfterMs: GUEST_TIMEOUT_MS }),
+      }));
   }
 });

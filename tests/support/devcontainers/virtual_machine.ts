@@ -2,6 +2,8 @@
 import profile from "../../../deploy/runner/knot-runner.apparmor" with { type: "text" };
 import { RUNNER_IMAGE } from "../../../src/model/templates/mod.ts";
 import { type EngineName, openEngine } from "../../../src/runtime/drivers/mod.ts";
+import { gatewayRoot } from "../egress/lab.ts";
+import { ADDRESSES } from "../egress/outside.ts";
 import { programRoot } from "../engines/postgres_image.ts";
 import { startEngine, TEST_IMAGE } from "../engines/real_engine.ts";
 import { FatalCheckError, freePorts, until } from "../mod.ts";
@@ -13,6 +15,8 @@ import { type Files, writeFiles } from "./forge.ts";
 export const GUEST_TIMEOUT_MS = 30 * 60_000;
 /** The runner's image in both engines. It also holds the repository `/opt/sample` and the test image as `/opt/box.tar`. */
 export const PREBUILT_RUNNER = "localhost/prebuilt-runner:latest";
+/** The gateway's image in both engines. */
+export const PREBUILT_GATEWAY = "localhost/prebuilt-gateway:latest";
 
 const PACKAGES =
   `linux-image-cloud-amd64 tiny-initramfs systemd-sysv udev dbus apparmor docker.io docker-cli podman crun
@@ -26,6 +30,8 @@ const GUEST_FILES: Files = {
   "etc/systemd/system/lab.service": `[Unit]\nAfter=docker.service
 [Service]\nExecStart=/lab/start\nExecStopPost=echo LAB FAILED\nDelegate=yes\nStandardOutput=tty\nTTYPath=/dev/ttyS0
 [Install]\nWantedBy=multi-user.target\n`,
+  "lab/outside/www/index.html": "reached\n",
+  // The guest also stands in for outside hosts, with a resolver and a web server.
   // Moving the runner's files into an almost empty layer avoids hashing 700 MB under emulation.
   "lab/start": `#!/bin/sh -e
     ip address add 10.0.2.15/24 dev eth0; ip link set eth0 up
@@ -35,7 +41,12 @@ const GUEST_FILES: Files = {
       tar -C /lab -c start | $engine import - ${PREBUILT_RUNNER}
       layer=$($engine image inspect -f '{{.GraphDriver.Data.UpperDir}}' ${PREBUILT_RUNNER})
       mv /lab/$engine/* /lab/$engine/.knot-runner "$layer"
+      tar -C /etc -c hosts | $engine import - ${PREBUILT_GATEWAY}
+      mv /lab/$engine-gateway/* "$($engine image inspect -f '{{.GraphDriver.Data.UpperDir}}' ${PREBUILT_GATEWAY})"
     done
+    for address in ${ADDRESSES.shared} ${ADDRESSES.lan}; do ip address add $address/32 dev lo; done
+    chroot /lab/outside dnsmasq -R -z -a 127.0.0.1 -u root -x /tmp/pid --address=/test/${ADDRESSES.shared} --local=/#/
+    chroot /lab/outside /busybox httpd -h /www
     echo LAB READY
     exec podman system service --time=0 tcp://0.0.0.0:2376`,
 };
@@ -87,6 +98,8 @@ async function buildDisk(directory: string, repository: Files): Promise<void> {
     tar -C box -cf $runner/opt/box.tar .
     (cd $runner/opt/sample; git init -q; git add .; git -c user.name=a -c user.email=a commit -qm first)
     cp -al $runner root/lab/podman
+    cp -a "$3/." box/bin/busybox root/lab/outside
+    for engine in docker podman; do cp -al root/lab/outside root/lab/$engine-gateway; done
     chroot root sh -ec 'systemctl enable lab; systemd-machine-id-setup
       systemctl mask getty.target timers.target ldconfig podman.service podman-auto-update podman-restart \\
         podman-clean-transient netavark-dhcp-proxy'
@@ -94,5 +107,6 @@ async function buildDisk(directory: string, repository: Files): Promise<void> {
     mke2fs -q -t ext4 -O ^has_journal -d root disk.img 6G`,
     directory,
     builder.host,
+    await gatewayRoot(),
   );
 }
