@@ -59,7 +59,8 @@ function scriptSpec({ name, image, labels }: Identity, args: readonly string[]):
     stopSignal: "SIGKILL",
     pidsLimit: PIDS_MAX,
     readOnly: true,
-    securityOpt: ["no-new-privileges"],
+    // The image has no setuid programs instead of no-new-privileges. With that option, crun stacks its own AppArmor
+    // profile on the container's, which then does not let the cable open the gateway's network namespace.
     capDrop: ["ALL"],
     // The gateway's programs need the last two to give up root. The cable needs the same set to open /proc/1/ns/net.
     capAdd: ["CAP_NET_ADMIN", "CAP_SETUID", "CAP_SETGID"],
