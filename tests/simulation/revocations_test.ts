@@ -46,6 +46,8 @@ interface Model {
   /** The value that a transfer writes. With `onlyTransfer`, no other removal counts as a revocation. */
   readonly transferred?: Value;
   readonly onlyTransfer?: true;
+  /** No server with knot 0.4 is a member while the field is in use. */
+  readonly needsUpgrade?: true;
 }
 
 const subsets = <T>(items: T[]): T[][] =>
@@ -55,9 +57,19 @@ const widened = (before: string, after: string) =>
   audiences(after).length > audiences(before).length ? audiences(after) : [];
 const LEVELS = ["private", "authenticated", "public"], SCOPES = ["read", "users", "spaces"];
 const KEYS = [1, 2, 3].map(sshKey);
+const HOSTS = ["a.org", "b.org", "c.org"];
+
+/** Lifting a restriction grants only what was denied, and a first restriction grants nothing. */
+const EGRESS: Model = {
+  values: ["open", "open", "open", "none", ...subsets(HOSTS).slice(1)],
+  access: (policy) => policy === "open" ? [...HOSTS, "others"] : HOSTS.filter((host) => policy.includes(host)),
+  needsUpgrade: true,
+};
 
 /** A model of each list, written without the code under test. */
 const LISTS: Record<string, Model> = {
+  "template.egress": EGRESS,
+  "space.egress": EGRESS,
   "role.permissions": { values: subsets([0, 1, 12]), access: (numbers) => numbers.map(String) },
   "user.ssh_public_key": {
     values: subsets(KEYS).flatMap((keys) => [keys.join("\n"), keys.map((key) => ` ${key} renamed\r\n`).join("")])
@@ -212,6 +224,7 @@ function checkHistory(kind: string, fields: ReturnType<typeof fieldsOf>, first: 
     if (action < 3) replica.receive(replicas[from]);
     else {
       const isTransfer = action === 9 && kind === "space" && !replica.isOld, target = fields[field % fields.length];
+      if (replica.isOld && target.model.needsUpgrade) continue;
       const before = new Map(fields.map(({ name }) => [name, replica.read(name)])), after = new Set(replica.seen);
       // Like a form or a full PUT, each write resends all the fields that it does not change.
       const valueOf = ({ name, model }: typeof target) =>

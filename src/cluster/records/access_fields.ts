@@ -54,12 +54,13 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
     sets: "groups zones",
     // A job is one document. History flags an edit of it that loses a merge.
     values: `active with_terminal with_code_server with_ssh with_run_command run_command_enforced job volumes
-      on_create_script on_start_script prebuilds egress_lifted`,
+      on_create_script on_start_script prebuilds`,
     other: `name description platform icon_url with_vscode_tunnel port_host_header allow_node_migration
       disable_user_activity disable_snapshots require_update compute_units storage_units max_uptime max_uptime_unit
       idle_timeout_minutes schedule_enabled schedule auto_start custom_fields ports startup_script_id health_check_type
       health_check_config health_check_skip_ssl_verify health_check_timeout health_check_interval
-      health_check_max_failures health_check_auto_restart shutdown_script_id setup_timeout_seconds former_ids`,
+      health_check_max_failures health_check_auto_restart shutdown_script_id setup_timeout_seconds former_ids
+      egress_edit_*`,
   },
   template_variable: {
     sets: "zones",
@@ -86,9 +87,9 @@ export const ACCESS_FIELDS: Readonly<Record<RecordKind, AccessFields>> = {
       egress: EGRESS_LIST,
     },
     sets: "shares",
-    values: "user_id template_id node_id prebuild egress_lifted",
+    values: "user_id template_id node_id prebuild",
     other: `name description note shell icon_url branch zone wanted state details services port_settings last_used_ms
-      no_prebuild prebuild_notice offline
+      no_prebuild prebuild_notice offline egress_edit_*
       idle_warning keep_until_ms setup setup_request setup_cancelled rebuild devcontainer former_owners former_ids
       upstream_container_id upstream_paths volume_data volume_loss volume_loss_dismissed volume_replacement
       move move_state move_cancelled move_proven aborted_transfers

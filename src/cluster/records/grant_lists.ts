@@ -17,6 +17,8 @@ export interface GrantList {
   without(value: Value, revoked: ReadonlySet<string>): Value;
   /** Lists the narrower grants that are part of `grant`. Giving it gives them too, even if they were revoked. */
   includes?(grant: string): readonly string[];
+  /** The value that allows everything. It names no grant, yet writing it revokes none. */
+  readonly unlimited?: Value;
   /** The grants belong to the record's owner. A transfer revokes all of them, including concurrent ones. */
   readonly isPerOwner?: true;
   /** The values are the owner's credentials. Only a transfer revokes them; other removals are ordinary edits. */
@@ -106,6 +108,7 @@ function portGrants(port: string, visibility: Value): string[] {
 
 /** The destinations that a template or space may reach. See `egress_register.ts` for its other values. */
 export const EGRESS_LIST: GrantList = {
+  unlimited: "open",
   grants: (value) => arrayOf(value).map(String),
   without: (value, revoked) => arrayOf(value).filter((entry) => !revoked.has(String(entry))),
 };

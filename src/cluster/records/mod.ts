@@ -5,7 +5,7 @@
 export { hasGrantLists } from "./access_fields.ts";
 export { NOBODY } from "./allowlist.ts";
 export type { WriteBase } from "./edit.ts";
-export { egressRegisters, restrictsEgress } from "./egress_register.ts";
+export { egressRegisters, restrictsEgress, wasEgressLifted } from "./egress_register.ts";
 export { editorsOf, editTimestamp, isEditMetadata } from "./edit_trail.ts";
 export { GRANTING_SCOPES, PORT_VISIBILITIES, URL_USER } from "./grant_lists.ts";
 export { ADMIN_ROLE_ID, idsFrom, idTimeMs, RECORD_ID_ENTROPY_BYTES, recordId } from "./ids.ts";

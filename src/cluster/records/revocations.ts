@@ -10,6 +10,7 @@
  * writes [1, 2, 3]. That list wins the merge, but the element is still present, so the role has [2, 3].
  */
 import { ACCESS_FIELDS, grantListOf, namesField } from "./access_fields.ts";
+import { correctedEgress } from "./egress_register.ts";
 import type { GrantList } from "./grant_lists.ts";
 import { correctedByReset, NO_PASSWORD } from "./password_epoch.ts";
 import type { RecordState, RecordView, SetElement, Timestamp, Value } from "./record.ts";
@@ -154,8 +155,9 @@ function compareLists(
     return new Map(grantsOf(state, field, list).map((grant) => [prefix + grant, grant]));
   };
   const had = byElement(before), has = byElement(after);
+  const isUnlimited = list.unlimited !== undefined && readRegister(after, field) === list.unlimited;
   return {
-    removed: [...had.keys()].filter((element) => !has.has(element)),
+    removed: isUnlimited ? [] : [...had.keys()].filter((element) => !has.has(element)),
     added: [...has].flatMap(([element, grant]) => had.has(element) ? [] : [grant, ...list.includes?.(grant) ?? []]),
   };
 }
@@ -219,7 +221,9 @@ function correctionsOf(state: RecordState): Correction[] {
     if (revoked.length === 0) continue;
     corrections.push({ field, value: list.without(readRegister(state, field)!, new Set(revoked)), revoked });
   }
-  return corrections;
+  const ofList = corrections.find(({ field }) => field === "egress"), value = correctedEgress(state, ofList?.value);
+  if (value === undefined) return corrections;
+  return [...corrections.filter((one) => one !== ofList), { field: "egress", value, revoked: ofList?.revoked ?? [] }];
 }
 
 function grantsOf(state: RecordState, field: string, list: GrantList): string[] {

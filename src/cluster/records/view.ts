@@ -1,6 +1,5 @@
 import { assert } from "../../base/mod.ts";
 import { allowlistEntries, presentElements } from "./allowlist.ts";
-import { isEgressLifted } from "./egress_register.ts";
 import { idTimeMs } from "./ids.ts";
 import { isAllowlist, kindDefinition } from "./kinds.ts";
 import type { RecordState, RecordView, Value, Version } from "./record.ts";
@@ -14,7 +13,6 @@ export function viewRecord(state: RecordState, version: Version): RecordView {
   const fields: Record<string, Value> = {};
   for (const [name, register] of state.fields) fields[name] = decodeValue(register.value);
   Object.assign(fields, correctedFields(state));
-  if (isEgressLifted(state)) fields.egress = "open";
   const sets: Record<string, string[]> = {};
   for (const name of kindDefinition(state.kind)?.sets ?? []) sets[name] = [];
   for (const [name, elements] of state.sets) {

@@ -2,6 +2,7 @@ import { assert } from "../../base/mod.ts";
 import { FormatError } from "../../codec/mod.ts";
 import { edit, type WriteBase } from "./edit.ts";
 import { withEditTrails } from "./edit_trail.ts";
+import { recordEgressEdit } from "./egress_register.ts";
 import type { RecordKind, RecordState, Value, Version } from "./record.ts";
 import { bytesOf, checkNames, sizeProblem } from "./record_check.ts";
 import { recordRevocations, repairRevocations } from "./revocations.ts";
@@ -88,7 +89,10 @@ function applyEdit(current: RecordState, write: Write & { op: "create" | "update
     if (editor !== undefined && state !== before) {
       state = withEditTrails({ before, after: state }, { editor, timestamp });
     }
-    if (!isNew) state = recordRevocations({ before: repaired, after: state }, { timestamp, isReview: !!write.base });
+    if (!isNew) {
+      state = recordEgressEdit({ before: repaired, after: state }, timestamp);
+      state = recordRevocations({ before: repaired, after: state }, { timestamp, isReview: !!write.base });
+    }
     if (state === before) return { kind: "applied", state: current, changed: false };
     state = repairRevocations(state); // The edit may have changed a password.
     checkNames(state);

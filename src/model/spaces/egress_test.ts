@@ -22,6 +22,8 @@ const CONCURRENT_EDITS: ReadonlyArray<[what: string, ...Array<EgressPolicy>]> = 
   ["an extended list does not undo none", ["a.org"], "none", ["a.org", "c.org"]],
   ["open loses against a shorter list", ["a.org", "b.org"], ["a.org"], "open"],
   ["open loses against none", ["a.org"], "none", "open"],
+  ["two first restrictions keep their common entries", "open", ["a.org"], ["a.org", "b.org"]],
+  ["a first list does not undo a first none", "open", "none", ["internet"]],
 ];
 
 for (const kind of ["template", "space"]) {

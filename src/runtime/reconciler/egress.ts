@@ -1,6 +1,7 @@
 /** Keeps the gateway of a restricted space in line with the space's egress policy. */
 import { type Logger, printable } from "../../base/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
+import { wasEgressLifted } from "../../cluster/records/mod.ts";
 import { egressOf, type Space } from "../../model/spaces/mod.ts";
 import { effectiveEgress } from "../../model/templates/mod.ts";
 import type { DriverInstance, Instance, PrepareOptions, SpaceIdentity } from "../drivers/mod.ts";
@@ -20,7 +21,7 @@ const EVERYTHING = effectiveEgress(["internet", "0.0.0.0/0"], "open");
  */
 export function identityFor(node: Pick<Node, "get">, space: Space, { isRestricted }: Instance): SpaceIdentity {
   const wasLifted = [node.get("space", space.space_id), node.get("template", space.template_id)]
-    .some((record) => record?.fields.egress_lifted);
+    .some((record) => record && wasEgressLifted(record));
   return { ...identityOf(space), egress: egressOf(node, space) ?? (isRestricted && (wasLifted ? EVERYTHING : [])) };
 }
 
