@@ -66,7 +66,7 @@ async function exerciseCli(api: ApiClient): Promise<void> {
     assert.deepEqual([body.error, body.code], ["The command timed out after 1 s", "command_timeout"]);
     await until("abandoned commands have exited", STATE_MS_MAX, async () => {
       const { stdout } = await run("exec", "web-shop", "--", "ps");
-      return stdout.includes("PID") && !/yes|4321/.test(stdout);
+      return stdout.includes("PID") && !/[{ ]yes(\}|$)|sleep 4321/m.test(stdout);
     });
   } finally {
     await Deno.remove(directory, { recursive: true });

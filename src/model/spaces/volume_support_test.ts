@@ -10,7 +10,8 @@ function choose(directories: string[], zone?: string) {
   });
   const node = { status: () => ({ members }), list: () => [], get: () => undefined };
   const resources = { templates: { get: () => ({ platform: "container", zones: [] }) } };
-  const source = { name: "shop", node_id: "lost", zone: "away", details: { is_runner: true, directories } };
+  const details = { is_runner: true, directories };
+  const source = { name: "shop", node_id: "lost", zone: "away", egress: "open", details };
   const host = hostForCopy({ node, resources } as never, source as never, zone);
   return "kind" in host ? JSON.stringify(host) : host.hostname;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { launch } from "../connect/mod.ts";
 import { INSTALL_SECRETS, installationInput } from "./secret_delivery.ts";
 
@@ -36,7 +36,8 @@ function localSpace() {
       );
       return output;
     },
-    [Symbol.dispose]: () => [HOME, directory].forEach((path) => rmSync(path, { recursive: true, force: true })),
+    // Deno lets only a process with all permissions touch /dev.
+    [Symbol.dispose]: () => void spawnSync("rm", ["-rf", HOME, directory]),
   };
 }
 
@@ -64,10 +65,10 @@ Deno.test("a file secret never replaces a user's file, and its link goes with it
   await space.run("rm ~/replaced; echo edited >~/replaced");
   space.install([{ name: "old", value: "v", file: "~/new" }]);
   assert.equal(await space.run("ls ~; cat ~/new"), "dangling\nnew\nreplaced\ntaken\nv");
-  assert.equal(readdirSync(`${space.directory}/files`).length, 1);
+  assert.equal(await space.run(`ls ${space.directory}/files | wc -l`), "1\n");
   space.install([]);
   assert.equal(await space.run("ls -A ~"), "dangling\nreplaced\ntaken\n");
-  assert.ok(!existsSync(space.directory));
+  assert.equal(await space.run(`test -e ${space.directory} || echo gone`), "gone\n");
 });
 
 Deno.test(
