@@ -2,20 +2,25 @@
 import assert from "node:assert/strict";
 import { importRunnerBase } from "../support/devcontainers/debian_root.ts";
 import { writeFiles } from "../support/devcontainers/forge.ts";
-import { ALLOWED, EVERYTHING, isListed, LIST } from "../support/egress/confinement.ts";
+import { ALLOWED, EVERYTHING, INTERNAL, isListed, LIST, UNLISTED } from "../support/egress/confinement.ts";
 import { linkedGateway, probeScript, reached, startEgressLab } from "../support/egress/lab.ts";
 import { programRoot } from "../support/engines/postgres_image.ts";
 import { expectSetup } from "../support/engines/space_setup.ts";
 import { startSpace } from "../support/engines/web_cluster.ts";
+import { DEADLINE_MS } from "../support/engines/space_host.ts";
+import { until } from "../support/mod.ts";
 import { runShell } from "../support/run_shell.ts";
 
 const IMAGE = "shop.test/box";
+/** The dev container tries forbidden destinations throughout, and notes every success in its clone. */
+const WATCH = `touch leaks; while :; do for url in ${UNLISTED[0]} ${INTERNAL.at(-1)}; do
+  curl -fsm 2 $url >/dev/null 2>&1 && echo $url >>leaks; done; sleep 0.5; done`;
 
 Deno.test("a restricted dev container space", async (t) => {
   await using stack = new AsyncDisposableStack();
   const { hosts, outside } = await startEgressLab(stack, ["docker", "podman"]), { directory, certificate } = outside;
   await writeFiles(directory, {
-    "src/.devcontainer.json": { image: IMAGE, privileged: true, runArgs: ["--network=host"] },
+    "src/.devcontainer.json": { image: IMAGE, privileged: true, runArgs: ["--network=host"], postStartCommand: WATCH },
     "registry.yml": {
       version: "0.1",
       storage: { filesystem: { rootdirectory: `${directory}/registry` } },
@@ -41,7 +46,7 @@ Deno.test("a restricted dev container space", async (t) => {
   });
 
   for (const host of hosts) {
-    const { api, real, real: { name } } = host;
+    const { api, real, server, real: { name } } = host;
     await t.step(name, async () => {
       await importRunnerBase(real);
       const before = await outside.queries();
@@ -65,10 +70,25 @@ Deno.test("a restricted dev container space", async (t) => {
       );
       assert.deepEqual(nested.split("\n").sort(), ALLOWED.toSorted());
 
-      const gateway = await linkedGateway(host, space);
-      await host.engine.remove(gateway.id);
-      await linkedGateway(host, space, gateway);
-      assert.deepEqual(await reached(space, EVERYTHING), ALLOWED);
+      let gateway = await linkedGateway(host, space);
+      const restartKnotWithoutGateway = async () => {
+        await server.kill();
+        await host.engine.remove(gateway.id);
+        await server.start();
+      };
+      const disturbances = [
+        () => host.engine.remove(gateway.id),
+        restartKnotWithoutGateway,
+        () => space.act("restart"),
+        () => real.restart(),
+      ];
+      for (const disturb of disturbances) {
+        await disturb();
+        gateway = await linkedGateway(host, space, gateway);
+        await until("the dev container runs", DEADLINE_MS, () => space.run("test -e /ca.pem && echo yes"));
+        assert.deepEqual(await reached(space, EVERYTHING), ALLOWED);
+        assert.equal(await space.run("cat leaks"), "");
+      }
       assert.deepEqual((await outside.queries()).filter((name) => !isListed(name) && !before.includes(name)), []);
       await space.act("stop");
     });
