@@ -47,7 +47,7 @@ Deno.test("the release's artifacts", async (t) => {
     assert.ok(await knot("version", "--licenses") === notices);
   });
 
-  await t.step("the Dockerfile builds an image that serves as a non-root user", async () => {
+  await t.step("the Dockerfile builds an image that serves as a non-root user, and joins with a token", async () => {
     await using engine = await startEngine("docker");
     await Deno.copyFile(executable, `${outputDir}/knot`);
     const shell = (script: string) =>
@@ -63,9 +63,21 @@ Deno.test("the release's artifacts", async (t) => {
       ]);
     await shell(`tar -C "$1" -c . | docker import - base
       docker build --build-arg BASE_IMAGE=base -f deploy/Dockerfile -t knot "$2"
-      docker run --detach --name knot knot`);
+      docker network create cluster
+      docker run --detach --name knot --network cluster -e KNOT_CLUSTER_ADVERTISE_ADDR=knot:3100 \\
+        -e KNOT_CLUSTER_KEY="$(docker run --rm knot genkey)" knot`);
     await until("the server offers setup", TIMEOUT_MS, () => shell("docker exec knot cat /var/lib/knot/setup-token"));
     assert.equal(await shell("docker exec knot id -un"), "knot");
+
+    await shell("echo a-long-password | docker exec -i knot knot admin create-user ann ann@example.com --admin");
+    const token = await shell("docker exec knot knot cluster invite");
+    // The second container stands for an upgraded image: it has only the volumes of the first, and a spent token.
+    for (const _container of ["first", "second"]) {
+      await shell(`docker run --detach --name joiner --network cluster -v config:/etc/knot -v data:/var/lib/knot \\
+        -e KNOT_CLUSTER_ADVERTISE_ADDR=joiner:3100 -e KNOT_JOIN_TOKEN=${token} knot`);
+      await until("it has the user", TIMEOUT_MS, () => shell("docker exec joiner knot admin sign-in-link ann"));
+      await shell("docker stop joiner; docker rm joiner");
+    }
   });
 
   await t.step("the package installs, runs and upgrades under systemd, and removing it keeps the data", async () => {
