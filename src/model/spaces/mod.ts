@@ -14,6 +14,7 @@ export {
   effectivePolicyOf,
   egressOf,
   hasGateway,
+  offlineReasonOf,
   templateEgressOf,
   whyHostCannotEnforce,
 } from "./egress.ts";

@@ -140,7 +140,7 @@ export class SpaceConnector implements Connector {
           ? Promise.resolve(setupLogs(spaceId, { ...options, signal }))
           : inside((local) => Promise.resolve(local.driver.logs(containerOf(local, service), { ...options, signal }))),
       usage: () => inside(({ driver, instance }) => driver.usage(instance)),
-      denials: () => inside(async ({ driver, instance }) => await driver.gateways?.denials(instance) ?? []),
+      denials: () => localSpaces.denials(spaceId, signal),
       pullProgress: () => Promise.resolve(pullProgress(spaceId)),
       readFiles: (path) => inside(({ driver, instance }) => driver.files.read(instance, path)),
       writeFiles(target, archive) {

@@ -1,11 +1,14 @@
 import type { Login } from "../agent/mod.ts";
 import { type Clock, pause } from "../../base/mod.ts";
-import type { DriverInstance, DriverRegistry } from "../drivers/mod.ts";
+import type { DriverInstance, DriverRegistry, EgressDenial } from "../drivers/mod.ts";
 import type { Node } from "../../cluster/node/mod.ts";
 import {
   currentReasonOf,
+  egressOf,
   findSpace,
+  hasGateway,
   hasNewOwner,
+  offlineReasonOf,
   type Space,
   statusOf,
   waitForChange,
@@ -15,6 +18,8 @@ import { agentLogin, drainProcesses, launch, type LaunchDefaults, type LaunchedP
 
 /** Terminals reconnect to a restarted server before it has probed its drivers, which takes seconds at most. */
 const DRIVER_WAIT_MS = 10_000, DRIVER_POLL_MS = 100;
+/** Replacing a gateway takes about a second, unless its image must be built first. */
+const GATEWAY_WAIT_MS = 5_000, GATEWAY_POLL_MS = 200;
 /** Every account starts with this preference, so it does not override `chsh`. */
 const DEFAULT_SHELL = "bash";
 
@@ -76,6 +81,30 @@ export class LocalSpaces {
         throw reason ? new ConnectError("not_running", reason) : notRunning(space);
       } else if (!hasDriver && clock.monotonicMs() < deadlineMs) await pause(clock, DRIVER_POLL_MS, signal);
       else return this.get(spaceId);
+    }
+  }
+
+  /**
+   * Lists what a space's gateway has denied under the current list. A changed list replaces the gateway, which kills any
+   * command in it. This therefore waits for the new gateway, and reads again if the list changed during the read.
+   */
+  async denials(spaceId: string, signal: AbortSignal): Promise<EgressDenial[]> {
+    const { node, clock } = this.#deps, deadlineMs = clock.monotonicMs() + GATEWAY_WAIT_MS;
+    const currentList = () => egressOf(node, this.hosted(spaceId));
+    while (true) {
+      signal.throwIfAborted();
+      const { space, driver: { gateways }, instance } = this.get(spaceId), egress = currentList();
+      if (gateways === undefined || !hasGateway(node, space)) return [];
+      const isLastTry = offlineReasonOf(space) !== undefined || clock.monotonicMs() >= deadlineMs;
+      if (isLastTry) return await gateways.denials(instance);
+      if ((await gateways.observe(instance, { egress })).kind === "current") {
+        try {
+          return await gateways.denials(instance);
+        } catch (error) {
+          if (JSON.stringify(currentList()) === JSON.stringify(egress)) throw error;
+        }
+      }
+      await pause(clock, GATEWAY_POLL_MS, signal);
     }
   }
 

@@ -87,7 +87,7 @@ export interface Driver {
  */
 export interface DriverGateways {
   /** Compares the gateway of a running, restricted instance with `space.egress`. Changes nothing. */
-  observe(instance: InstanceRef, space: SpaceIdentity): Promise<GatewayStatus>;
+  observe(instance: InstanceRef, space: Pick<SpaceIdentity, "egress">): Promise<GatewayStatus>;
   /**
    * Makes the gateway of a running, restricted instance enforce `space.egress`. Idempotent: a current gateway keeps its
    * connections. Any other is removed first, so the space is offline if this throws. May have to build the gateway's

@@ -83,7 +83,7 @@ export class Gateways implements DriverGateways {
     if (container?.state === "running") await this.start(container, space, () => Promise.resolve());
   }
 
-  async observe({ id }: InstanceRef, space: SpaceIdentity): Promise<GatewayStatus> {
+  async observe({ id }: InstanceRef, space: Pick<SpaceIdentity, "egress">): Promise<GatewayStatus> {
     const [container, gateway] = await Promise.all([this.#engine.container(id), this.#find(id)]);
     if (!space.egress?.length) return { kind: gateway === undefined ? "current" : "outdated" };
     if (gateway === undefined) return { kind: "offline", reason: "the space has no gateway" };
@@ -180,7 +180,7 @@ export class Gateways implements DriverGateways {
     return line && sanitize(line.text);
   }
 
-  #rulesHash({ egress = [] }: SpaceIdentity): string {
+  #rulesHash({ egress = [] }: Pick<SpaceIdentity, "egress">): string {
     return shortHash(JSON.stringify(compileRules(egress, this.#configuredRanges())), 32);
   }
 
