@@ -33,7 +33,7 @@ export const EgressInput = z.union([z.string(), z.array(z.string())], SHAPE).tra
   for (const word of words) {
     const entry = parseEgressEntry(word);
     if (entry.kind === "invalid") {
-      return reject(`contains "${printable(word.slice(0, QUOTED_CHARACTERS_MAX))}", which ${entry.problem}`);
+      return reject(`cannot contain "${printable(word.slice(0, QUOTED_CHARACTERS_MAX))}", which ${entry.problem}`);
     }
     if (texts.add(entry.text).size > ENTRIES_MAX) return reject(`can have at most ${ENTRIES_MAX} entries`);
   }

@@ -25,7 +25,7 @@ Deno.test("a space's forms narrow its list, and its page allows a denied destina
   await ann.submit("/spaces/create", { name: "web", egress_mode: "list", egress: "a.org" });
   await fleet.settle();
   const html = await (await ann.get("/spaces/web")).text();
-  assert.match(html, /Only to a\.org\..*c\.org.*Ask a template manager.*value="b\.org">Allow/s);
+  assert.match(html, /Only to a\.org\..*c\.org.*Ask a template manager.*value="b\.org"><span>Allow/s);
   const allow = `/spaces/${fleet.space("web").space_id}/egress/allow`;
   await ann.post(allow, { entry: "b.org" });
   await ann.post(allow, { entry: "c.org", template: "true" });
@@ -34,4 +34,12 @@ Deno.test("a space's forms narrow its list, and its page allows a denied destina
   assert.deepEqual(fleet.space("web").egress, ["a.org", "b.org", "c.org"]);
   await ann.submit("/spaces/web/edit", { egress_mode: "none" });
   assert.match(await (await fleet.during(ann.get("/spaces/web"))).text(), /This space has no network access/);
+});
+
+Deno.test("a space's form offers only the ready-made lists that its template allows", async () => {
+  await using fleet = await fleetFixture({ egress: ["pypi.org", "*.pythonhosted.org", "github.com"] });
+  await fleet.addSpaces("ann", { web: "new" });
+  const html = await (await (await fleet.visitor("ann")).get("/spaces/web/edit")).text();
+  const boxes = html.match(/<input[^>]*name="egress_presets"[^>]*>/g)!;
+  assert.deepEqual(boxes.map((box) => /value="(.*?)"/.exec(box)![1]), ["PyPI"]);
 });

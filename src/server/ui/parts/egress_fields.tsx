@@ -1,4 +1,5 @@
 import type { FC } from "hono/jsx";
+import { egressCovers, egressEntries, type EgressPolicy } from "../../../model/templates/mod.ts";
 import type { FormBody } from "../form_body.ts";
 import { wordsOf } from "../values.ts";
 import { CheckGroup, type Errors, Part, SelectField, TextArea } from "./fields.tsx";
@@ -12,6 +13,8 @@ const PRESETS: Readonly<Record<string, readonly string[]>> = {
   "npm and Yarn": ["registry.npmjs.org", "registry.yarnpkg.com", "repo.yarnpkg.com"],
   "PyPI": ["pypi.org", "files.pythonhosted.org"],
   "Go modules": ["proxy.golang.org", "sum.golang.org"],
+  // The proxy redirects large modules there. It is a choice of its own, because anyone can have a bucket on that host.
+  "Large Go modules": ["storage.googleapis.com"],
   "Rust": ["crates.io", "index.crates.io", "static.crates.io", "static.rust-lang.org"],
   "Maven and Gradle": ["repo.maven.apache.org", "repo1.maven.org", "*.gradle.org"],
   "RubyGems": ["rubygems.org", "index.rubygems.org"],
@@ -24,6 +27,7 @@ const PRESETS: Readonly<Record<string, readonly string[]>> = {
     "auth.docker.io",
     "production.cloudflare.docker.com",
     "production.cloudfront.docker.com",
+    "docker-images-prod.6aa30f8b08e16409b46e0173d6de2f56.r2.cloudflarestorage.com", // Anonymous and free accounts.
   ],
   "Dev container images": [
     "mcr.microsoft.com",
@@ -53,13 +57,16 @@ export function egressSummary(policy: unknown): string {
 }
 
 /** The form section for a policy. `template` is set in a space's form, whose policy can only narrow its template's. */
-export const EgressFields: FC<{ value: unknown; errors: Errors; template?: unknown; open?: boolean }> = (
-  { value, errors, template, open = false },
+export const EgressFields: FC<{ value: unknown; errors: Errors; template?: EgressPolicy; open?: boolean }> = (
+  { value, errors, template = "open", open = false },
 ) => {
   const entries = wordsOf(value), mode = Array.isArray(value) ? "list" : egressSummary(value);
   const chosen = Object.keys(PRESETS).filter((name) => PRESETS[name].every((entry) => entries.includes(entry)));
   const others = entries.filter((entry) => !chosen.some((name) => PRESETS[name].includes(entry)));
-  const isLimited = template !== undefined && template !== "open";
+  const isLimited = template !== "open";
+  const offered = Object.keys(PRESETS).filter((name) =>
+    chosen.includes(name) || egressEntries(PRESETS[name])!.every((entry) => egressCovers(template, entry))
+  );
   return (
     <Part
       title="Outbound access"
@@ -81,13 +88,15 @@ export const EgressFields: FC<{ value: unknown; errors: Errors; template?: unkno
           "update, which discards files outside volumes."}
         errors={errors}
       />
-      <CheckGroup
-        name="egress_presets"
-        label="Common destinations"
-        choices={Object.keys(PRESETS).map((name) => ({ value: name, label: name, hint: PRESETS[name].join(", ") }))}
-        chosen={chosen}
-        errors={errors}
-      />
+      {offered.length > 0 && (
+        <CheckGroup
+          name="egress_presets"
+          label="Common destinations"
+          choices={offered.map((name) => ({ value: name, label: name, hint: PRESETS[name].join(", ") }))}
+          chosen={chosen}
+          errors={errors}
+        />
+      )}
       <TextArea
         name="egress"
         label="Destinations"

@@ -28,7 +28,9 @@ export async function egressCard({ site, principal, view }: SpaceProps): Promise
   return (
     <Card id="egress" title="Outbound access" more={more} live>
       <div class="body stack tight">
-        <p>{policy === "none" ? "This space has no network access." : `Only to ${policy.join(", ")}.`}</p>
+        <p>
+          {policy === "none" ? "This space has no network access." : `Only to ${policy.map(describeEntry).join(", ")}.`}
+        </p>
         {policy !== "none" && state && <p class="quiet">{state}</p>}
       </div>
       {denials.length > 0 && Table({
@@ -50,6 +52,10 @@ export async function egressCard({ site, principal, view }: SpaceProps): Promise
   );
 }
 
+function describeEntry(entry: string): string {
+  return entry === "internet" ? "the public internet" : entry;
+}
+
 const Allow: FC<{ spaceId: string; denial: Denial }> = ({ spaceId, denial: { entry, denied_by, can_allow } }) => {
   const isTemplate = denied_by === "template";
   if (!can_allow) {
@@ -60,8 +66,10 @@ const Allow: FC<{ spaceId: string; denial: Denial }> = ({ spaceId, denial: { ent
     <form method="post" action={`/spaces/${spaceId}/egress/allow`} id={`allow-${entry}`}>
       {isTemplate && <input type="hidden" name="template" value="true" />}
       <button class="button" type="submit" name="entry" value={entry}>
-        Allow<span class="visually-hidden">{` ${entry}`}</span>
-        {isTemplate && " in the template"}
+        <span>
+          Allow<span class="visually-hidden">{` ${entry}`}</span>
+          {isTemplate && " in the template"}
+        </span>
       </button>
     </form>
   );
