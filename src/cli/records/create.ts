@@ -8,6 +8,7 @@ import type { Kind } from "./kinds.ts";
 import { Names } from "./names.ts";
 import { sendable } from "./record.ts";
 import { printSignInLink, requestSignInLink } from "./sign_in_link.ts";
+import { checkTemplateEgress } from "./template_egress.ts";
 import { remoteOf } from "../client/remote.ts";
 
 /** `knot KIND create NAME`. */
@@ -41,6 +42,7 @@ export function createCommand(io: Io, kind: Kind): Command {
         );
         const given = { ...Object.fromEntries(fields), [nameField]: name };
         for (const field of Object.keys(given)) known(field, task);
+        await checkTemplateEgress(remote, given, errorPrefix);
         const body = await sendable(kind, given, { names: new Names(remote), errorPrefix });
         const created = await remote.read({ method: "POST", path, json: body, errorPrefix });
         const link = signInLink &&

@@ -7,6 +7,8 @@ import type { Fields, Remote } from "../client/remote.ts";
 /** A record that is being edited. */
 export interface OpenRecord {
   readonly id: string;
+  /** The record as the API returned it. */
+  readonly stored: Fields;
   /** The editable fields, with references as names. */
   readonly fields: Fields;
   /** Returns the fields that differ from the record. Throws if one is read-only. */
@@ -27,6 +29,7 @@ export async function openRecord(
   const id = String(record[kind.idName]);
   return {
     id,
+    stored: record,
     fields,
     changesIn(edited) {
       const changes = Object.entries(edited).filter(([field, value]) =>

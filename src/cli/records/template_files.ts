@@ -6,7 +6,8 @@ import type { Io } from "../io/io.ts";
 import { printJson } from "../io/print_json.ts";
 import { fieldsIn, readText } from "./given_fields.ts";
 import type { Kind } from "./kinds.ts";
-import { remoteOf } from "../client/remote.ts";
+import { checkTemplateEgress } from "./template_egress.ts";
+import { type Fields, remoteOf } from "../client/remote.ts";
 
 interface Issue {
   readonly field: string;
@@ -46,14 +47,24 @@ function importCommand(io: Io, { path }: Kind): Command {
     .addHelpText("after", "\nExample:\n  knot templates import debian.yaml")
     .action(async (file: string, { json }: { json?: true }) => {
       const errorPrefix = `Cannot import "${file}"`;
-      const yaml = await readText(io, file, errorPrefix);
-      const { response, body: result } = await remoteOf(io)
+      const remote = remoteOf(io), yaml = await readText(io, file, errorPrefix);
+      await checkTemplateEgress(remote, fieldsOrNone(yaml), errorPrefix);
+      const { response, body: result } = await remote
         .readWithResponse({ method: "POST", path: `${path}/import`, yaml, errorPrefix });
       printWarnings(io, file, result.warnings);
       if (json) return printJson(io, result);
       const done = response.status === 201 ? "Created" : "Updated";
       io.stdout(`${done} template ${printable(String(result.template_id))} from "${file}"\n`);
     });
+}
+
+/** Parses a template file. Invalid YAML has no fields, because the server reports that error with its line. */
+function fieldsOrNone(yaml: string): Fields {
+  try {
+    return Object(load(yaml));
+  } catch {
+    return {};
+  }
 }
 
 function validateCommand(io: Io, kind: Kind): Command {

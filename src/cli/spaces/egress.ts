@@ -23,8 +23,12 @@ export function egressOption(): Option {
 
 /** Rejects an older server, whose spaces and templates have no `egress`. It would ignore a restriction. */
 export function checkEgressSupport(spaceOrTemplate: object, errorPrefix: string): void {
-  if ("egress" in spaceOrTemplate) return;
-  throw new CommandFailure(
+  if (!("egress" in spaceOrTemplate)) throw egressUnsupported(errorPrefix);
+}
+
+/** Returns the error for a server before 0.5. */
+export function egressUnsupported(errorPrefix: string): CommandFailure {
+  return new CommandFailure(
     `${errorPrefix}: the server cannot restrict outbound access. Upgrade it to knot 0.5 or later`,
   );
 }
@@ -53,12 +57,12 @@ export function egressCommand(io: Io): Command {
         const request = { entries: allow.join(","), template: forTemplate };
         await remote.call({ method: "POST", path: `${addressOf(name)}/egress/allow`, json: request, errorPrefix });
       }
-      const egress = await readEgress(remote, name);
+      const egress = await readEgress(remote, name); // Waits until the host has applied a changed list.
       if (json) return printJson(io, egress);
       const rows = (["effective", "template", "space"] as const).map((list) => [`${list}:`, egressCell(egress[list])]);
       if (space.status.code === "offline") rows.push(["offline:", space.status.reason]);
       io.stdout(tableOf(rows));
-      if (allow) return; // The gateway is being replaced, which clears its denials.
+      if (allow) return; // The new gateway has no denials yet.
       if (egress.denials_error) throw new CommandFailure(`${errorPrefix}: ${printable(egress.denials_error)}`);
       if (Array.isArray(egress.effective)) printDenials(io, egress, { name, isRunning: space.state === "running" });
     });
@@ -82,7 +86,11 @@ function printDenials(
   );
   io.stdout(`\n${tableOf([["DENIED", "PORT", "COUNT", "BY", "ENTRY"], ...rows])}`);
   const first = denials.find(({ can_allow }) => can_allow);
-  if (first === undefined) return;
-  const flag = first.denied_by === "template" ? " --for-template" : "";
-  io.stderr(`Allow one with knot spaces egress ${name} --allow ENTRY${flag}\n`);
+  if (first !== undefined) {
+    const flag = first.denied_by === "template" ? " --for-template" : "";
+    io.stderr(`Allow one with knot spaces egress ${name} --allow ENTRY${flag}\n`);
+  }
+  if (denials.some(({ denied_by, can_allow }) => denied_by === "template" && !can_allow)) {
+    io.stderr("For what the template denies, ask a user with the Manage Templates permission\n");
+  }
 }

@@ -142,7 +142,9 @@ export function editCommand(io: Io): Command {
         }
         await remote.call({ method: "PUT", path: addressOf(space.space_id), json: changes, errorPrefix });
         const shown = given.name ?? name,
-          hint = needsUpdate ? `. Give it a restricted container with knot spaces update ${shown}` : "";
+          hint = needsUpdate
+            ? `. It stays stopped until knot spaces update ${shown}, which discards files outside volumes`
+            : "";
         await printSpaceResult(io, { json }, { name: space.space_id, text: `Updated space "${shown}"${hint}` });
       },
     );

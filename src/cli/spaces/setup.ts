@@ -101,12 +101,12 @@ export async function followSetup(
   const path = addressOf(name), errorPrefix = `Cannot read the setup of space "${name}"`;
   using _note = noteOnInterrupt(io, continuesNote("setup", name));
   const waitWhile = async (status: string) => {
-    const { state, setup, is_prebuild, status: overall } = await follow(io, {
+    const { state, setup, is_prebuild, status: overall, effective_egress = "open" } = await follow(io, {
       read: () => remote.request("GET /api/spaces/:id", { id: name, errorPrefix }),
       isEnded: ({ state, setup }) => setup?.status !== status || !["starting", "running"].includes(state),
     });
     // Servers that run 0.2 report no setup, and those before 0.5 no overall status.
-    return { state, is_prebuild, code: overall?.code, ...setup ?? { status: "none" } };
+    return { state, is_prebuild, effective_egress, code: overall?.code, ...setup ?? { status: "none" } };
   };
   const { status: first } = await waitWhile("pending");
   if (first === "none" || first === "pending") return first;
@@ -124,7 +124,8 @@ export async function followSetup(
     if (!(error instanceof CommandFailure)) throw error;
     io.stderr(`knot: warning: ${error.message}\n`);
   }
-  const { state, is_prebuild, code, status, error, first_error, step, devcontainer_step } = await waitWhile("running");
+  const { state, is_prebuild, effective_egress, code, status, error, first_error, step, devcontainer_step } =
+    await waitWhile("running");
   if (status !== "failed") return status;
   // A space stays healthy after a failed run only if that was a rebuild which a user cancelled in time.
   if (code === "running") {
@@ -136,9 +137,15 @@ export async function followSetup(
     ...is_prebuild
       ? ["Its host retries in a new space. To build now, run knot templates prebuild TEMPLATE"]
       : state === "running"
-      ? remediesFor(name, devcontainer_step ?? step)
+      ? [...egressHints(name, effective_egress), ...remediesFor(name, devcontainer_step ?? step)]
       : [`The space is ${state}. The steps that have not completed run at its next start`],
   ]);
+}
+
+/** Tools report a denied name as one that does not exist, so their errors do not point to the restriction. */
+function egressHints(name: string, policy: string | readonly string[]): string[] {
+  if (policy === "open") return [];
+  return [`The space's outbound access is restricted. Check it with knot spaces egress ${name}`];
 }
 
 function remediesFor(name: string, step: string | undefined): string[] {

@@ -43,3 +43,17 @@ Deno.test("a rebuild that was cancelled before it changed anything is not report
   const { stderr } = await ann.run(["spaces", "setup", "web"], "", { fetch });
   assert.equal(stderr, 'knot: The rebuild of space "web" was cancelled. Its dev container is unchanged\n');
 });
+
+Deno.test("a failed setup points to the denials only if the space is restricted", async () => {
+  await using ann = await cliFixture();
+  for (const effective_egress of ["open", "none", ["a.org"]]) {
+    const space = {
+      state: "running",
+      effective_egress,
+      setup: { step: "clone", status: "failed", error: "It failed" },
+    };
+    const fetch = (url: string) => Promise.resolve(url.includes("/logs") ? new Response("") : Response.json(space));
+    const { stderr } = await ann.run(["spaces", "setup", "web"], "", { fetch });
+    assert.equal(stderr.includes("knot spaces egress web"), effective_egress !== "open", stderr);
+  }
+});
