@@ -71,11 +71,18 @@ const PROGRAM_EXAMPLES = "\n" +
   "  knot connect https://knot1.example.com       sign in to a server\n\n" +
   "Exit codes: 0 success, 1 failure, 2 invalid usage or configuration. Set KNOT_DEBUG=1 for stack traces.";
 
-/** Reformats a Commander error and its suggestion as one line. */
+/**
+ * Reformats a Commander error and its suggestion as one line. Leaves out excess arguments and the value of an unknown
+ * option, because either can be a secret, as in `knot cluster join TOKEN`.
+ */
 function oneLine(text: string, command: string): string {
-  const line = text.trimEnd().replace(/^error: /, "knot: ").replace(/\n\(Did you mean (.*)\?\)/, ": did you mean $1?");
+  const line = text.trimEnd().replace(/^error: /, "knot: ")
+    .replace(/^(knot: too many arguments.*? but got \d+):.*/s, "$1").replace(
+      /^(knot: unknown option '[^=]*)=.*'/s,
+      "$1'",
+    ).replace(/\n\(Did you mean (.*)\?\)/, ": did you mean $1?");
   if (/: (?:did you mean|there is) /.test(line)) return `${line}\n`;
-  const [, option] = /[ ,][–—]([a-z][a-z-]*)/.exec(line) ?? []; // Word processors turn two hyphens into a dash.
+  const [, option] = /[ ,][–—]([a-z][a-z-]*)/.exec(text) ?? []; // Word processors turn two hyphens into a dash.
   const hint = option === undefined ? `see ${command} --help` : `long options start with two hyphens: --${option}`;
   return `${line.replace(/\.$/, "")}: ${hint}\n`;
 }

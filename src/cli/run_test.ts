@@ -67,6 +67,8 @@ Deno.test("a usage error prints a one-line hint and exits with code 2", async ()
     [["users", "rm", "ann"], /^knot: unknown command 'rm': see knot users --help\n$/],
     [["users", "list", "—json"], /^knot: .*: long options start with two hyphens: --json\n$/],
     [["genkey", "x"], /^knot: too many arguments.*\n$/],
+    [["cluster", "join", "s3cret"], /^knot: too many arguments.* but got 1: see knot cluster join --help\n$/],
+    [["secrets", "set", "A", "--value=s3cret"], /^knot: unknown option '--value': see knot secrets set --help\n$/],
     [["scaffold"], /^knot: Specify which configuration to print: --server\n$/],
     [["admin", "create-user", "ann"], /^knot: missing required argument 'EMAIL': see knot admin create-user --help\n$/],
     [["completion", "tcsh"], /^knot: .*'tcsh'.*bash, zsh, fish.*\n$/],
