@@ -54,6 +54,13 @@ Deno.test("a command gets any text unchanged, as a variable or through a link", 
   );
 });
 
+Deno.test("a command names the remedy if a program has removed the secrets", onLinux, async () => {
+  using space = localSpace();
+  space.install([{ name: "A", value: "v" }]);
+  await space.run(`rm -r ${space.directory}`);
+  assert.match(await space.run("true"), /secrets are missing: .* does not exist. Restart the space/);
+});
+
 Deno.test("a file secret never replaces a user's file, and its link goes with its path", onLinux, async () => {
   using space = localSpace();
   await space.run("echo mine >~/taken; ln -s /nowhere ~/dangling");

@@ -16,4 +16,6 @@ if [ -n "$KNOT_SPACE_ID" ] && [ -f "$HOME/.knot-secret-links" ] && [ -w "$HOME/.
 fi 2>/dev/null
 [ -z "$KNOT_SECRETS_ERROR" ] || printf 'knot: %s\n' "$KNOT_SECRETS_ERROR" >&2
 if [ -r "$KNOT_SECRETS" ]; then . "$KNOT_SECRETS"
+elif [ -n "$KNOT_SECRETS" ] && [ ! -d "${KNOT_SECRETS%/*}" ]; then
+  echo "knot: Your personal secrets are missing: ${KNOT_SECRETS%/*} does not exist. Restart the space" >&2
 elif [ -n "$KNOT_SECRETS" ]; then echo "knot: Your personal secrets are missing: user $USER cannot read $KNOT_SECRETS" >&2; fi
