@@ -14,8 +14,8 @@ import type { ApiDeps, SignedIn } from "../deps.ts";
 /** A route's access rule, declared by its first handler. */
 export type Access =
   | { readonly kind: "open" }
-  /** `forEveryToken` admits tokens regardless of their scopes. */
-  | { readonly kind: "signed_in"; readonly forEveryToken: boolean }
+  /** `forEveryToken` admits tokens regardless of their scopes, and `unscoped` admits no token that has scopes. */
+  | { readonly kind: "signed_in"; readonly forEveryToken: boolean; readonly unscoped?: true }
   /**
    * `secret`: the response always contains secrets, so the `read` scope is not enough. `or`: alternative permissions,
    * which may be upstream-only.
@@ -48,9 +48,11 @@ export function createAuthMiddleware(deps: ApiDeps, used?: PermissionNumber) {
   const auth = (access: Access, decide: (c: Context<SignedIn>, principal: Principal) => void) => {
     const admit = (c: Context<SignedIn>) => {
       const caller = authenticate(c, deps);
+      const isUnscoped = access.kind === "signed_in" && access.unscoped;
+      const isSecret = isUnscoped || (access.kind === "permission" && access.secret);
       const request = {
-        permission: used,
-        reading: ["GET", "HEAD"].includes(c.req.method) && !(access.kind === "permission" && access.secret),
+        permission: isUnscoped ? undefined : used,
+        reading: ["GET", "HEAD"].includes(c.req.method) && !isSecret,
         forEveryToken: access.kind === "signed_in" && access.forEveryToken,
       };
       const principal = withinScopes(caller, request);
@@ -80,6 +82,8 @@ export function createAuthMiddleware(deps: ApiDeps, used?: PermissionNumber) {
     open: OPEN_ACCESS,
     /** Requires authentication. */
     signedIn: ({ forEveryToken = false } = {}) => auth({ kind: "signed_in", forEveryToken }, () => {}),
+    /** Requires a session or a token without scopes, for the caller's own credentials. */
+    unscoped: () => auth({ kind: "signed_in", forEveryToken: false, unscoped: true }, () => {}),
     /** Requires a permission. */
     permit: (
       permission: PermissionNumber,

@@ -1,9 +1,6 @@
-import type { Context } from "hono";
 import { z } from "zod";
-import { hasScopedToken } from "../../../model/accounts/mod.ts";
-import type { ApiDeps, SignedIn } from "../deps.ts";
+import type { ApiDeps } from "../deps.ts";
 import { readBody } from "../request/body.ts";
-import { ApiError } from "../response/api_error.ts";
 import { respondUpdated } from "../response/respond.ts";
 import type { AuthMiddleware } from "./auth_middleware.ts";
 import { route } from "../route.ts";
@@ -11,27 +8,25 @@ import { GitCredentialInput, GitCredentialSummary } from "../../../model/resourc
 
 /** Builds the routes for the caller's HTTPS Git credentials. No route returns a token. */
 export function gitCredentialRoutes({ resources: { gitCredentials } }: ApiDeps, auth: AuthMiddleware) {
-  const caller = ({ var: { principal } }: Context<SignedIn>) => {
-    if (hasScopedToken(principal)) {
-      throw new ApiError(403, "scope_missing", "Git credentials require a token without scopes");
-    }
-    return principal;
-  };
-  const access = auth.signedIn();
+  const access = auth.unscoped();
   return [
     route("GET /api/users/whoami/git-credentials", {
       access,
       summary: "List the caller's HTTPS Git credentials, without their tokens",
       response: z.object({ credentials: z.array(GitCredentialSummary) }),
-    }, (c) => ({ credentials: gitCredentials.list(caller(c).userId) })),
+    }, (c) => ({ credentials: gitCredentials.list(c.var.principal.userId) })),
     route("POST /api/users/whoami/git-credentials", {
       access,
       summary: "Store or replace the caller's credential for a Git host",
       body: GitCredentialInput,
-    }, async (c) => respondUpdated(c, await gitCredentials.set(caller(c), await readBody(c)), "Git credential")),
-    route("DELETE /api/users/whoami/git-credentials/:id", {
-      access,
-      summary: "Remove a Git credential, whose ID is its host",
-    }, async (c) => respondUpdated(c, await gitCredentials.remove(caller(c), c.req.param("id")), "Git credential")),
+    }, async (c) => respondUpdated(c, await gitCredentials.set(c.var.principal, await readBody(c)), "Git credential")),
+    route(
+      "DELETE /api/users/whoami/git-credentials/:id",
+      {
+        access,
+        summary: "Remove a Git credential, whose ID is its host",
+      },
+      async (c) => respondUpdated(c, await gitCredentials.remove(c.var.principal, c.req.param("id")), "Git credential"),
+    ),
   ];
 }

@@ -1,6 +1,5 @@
 import type { Context } from "hono";
 import { z } from "zod";
-import { hasScopedToken } from "../../../model/accounts/mod.ts";
 import type { GitKeyOutcome, User } from "../../../model/resources/mod.ts";
 import { respond, respondOk, setCopiesHeader } from "../response/respond.ts";
 import { ApiError } from "../response/api_error.ts";
@@ -44,20 +43,13 @@ export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware) {
     return outcome;
   };
 
-  const gitKey = async (c: Context<SignedIn>, operation: () => Promise<GitKeyOutcome>) => {
-    // Reading counts as a change too, because it generates the key at first use.
-    if (hasScopedToken(c.var.principal)) {
-      throw new ApiError(403, "scope_missing", "The Git key requires a token without scopes");
-    }
+  const gitKey = async (operation: () => Promise<GitKeyOutcome>) => {
     const outcome = await operation();
     if (outcome.kind !== "key") throw rejectionError(outcome, "user");
     return { public_key: outcome.publicKey };
   };
   const servicePassword = async (c: Context<SignedIn>) => {
     const { principal } = c.var, { access } = deps.accounts;
-    if (hasScopedToken(principal)) {
-      throw new ApiError(403, "scope_missing", "The service password requires a token without scopes");
-    }
     if (c.req.method === "POST") {
       const outcome = await access.generateServicePassword(principal);
       if (outcome.kind !== "updated") throw rejectionError(outcome, "user");
@@ -68,7 +60,7 @@ export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware) {
     return { service_password };
   };
 
-  const access = auth.signedIn();
+  const access = auth.signedIn(), unscoped = auth.unscoped();
   const fieldsOf = createSerializer<User>(users.kind);
   const moreOf = extraUserFields(deps);
   return [
@@ -88,22 +80,22 @@ export function whoamiRoutes(deps: ApiDeps, auth: AuthMiddleware) {
       body: z.object({ ssh_private_key: text }),
     }, async (c) => respondOk(c, await change(c, ["ssh_private_key"]))),
     route("GET /api/users/whoami/git-key", {
-      access,
+      access: unscoped,
       summary: "Get the public key that the caller's spaces use for Git",
       response: GitKey,
-    }, (c) => gitKey(c, () => gitKeys.publicKey(own(c).id))),
+    }, (c) => gitKey(() => gitKeys.publicKey(own(c).id))),
     route("POST /api/users/whoami/git-key", {
-      access,
+      access: unscoped,
       summary: "Replace the caller's Git key",
       response: GitKey,
-    }, (c) => gitKey(c, () => gitKeys.rotate(c.var.principal))),
+    }, (c) => gitKey(() => gitKeys.rotate(c.var.principal))),
     route("GET /api/users/whoami/service-password", {
-      access,
+      access: unscoped,
       summary: "Get the caller's service password, which is empty if they have none",
       response: ServicePassword,
     }, servicePassword),
     route("POST /api/users/whoami/service-password", {
-      access,
+      access: unscoped,
       summary: "Replace the caller's service password with a random one",
       response: ServicePassword,
     }, servicePassword),
