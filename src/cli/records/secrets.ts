@@ -25,6 +25,7 @@ interface SetOptions extends JsonOption {
   readonly template?: string[];
   readonly space?: string[];
   readonly allSpaces?: true;
+  readonly keepValue?: true;
 }
 
 /** Builds `knot secrets`. */
@@ -61,6 +62,7 @@ function setCommand(io: Io): Command {
     .option("--template <TEMPLATE>", "give it to your spaces of this template (repeatable)", collect)
     .option("--space <SPACE>", "give it to this space (repeatable)", collect)
     .addOption(new Option("--all-spaces", "give it to all your spaces").conflicts(["template", "space"]))
+    .option("--keep-value", "change only the scope or path of an existing secret")
     .addOption(jsonOption())
     .addHelpText("after", SET_HELP)
     .action(async (name: string, options: SetOptions, { args }: Command) => {
@@ -70,14 +72,22 @@ function setCommand(io: Io): Command {
       }
       const errorPrefix = `Cannot store the secret ${name}`, { template, space, allSpaces } = options;
       const stored = (await listSecrets(io, errorPrefix)).find((secret) => secret.name === name);
+      if (stored === undefined && options.keepValue) {
+        throw new CommandFailure(
+          `${errorPrefix}: --keep-value needs an existing secret. See knot secrets list`,
+          "usage",
+        );
+      }
       if (stored === undefined && !template && !space && !allSpaces) {
         throw new CommandFailure(`${errorPrefix}: a new secret needs --template, --space or --all-spaces`, "usage");
       }
       const file = options.variable ? "" : withTilde(io, options.file) ?? stored?.file ?? "";
-      const value = await readValue(io, { errorPrefix, isFile: file !== "" });
+      const value = options.keepValue ? undefined : await readValue(io, { errorPrefix, isFile: file !== "" });
       const json = { name, value, file, templates: template, spaces: space, all_spaces: allSpaces };
       await remoteOf(io).call({ method: "POST", path: PATH, json, errorPrefix });
-      const text = `Stored the secret ${name}${file && ` as ${file}`}. New terminals and commands get it`;
+      const text =
+        `${options.keepValue ? "Kept the value of" : "Stored"} the secret ${name}${file && ` as ${file}`}. ` +
+        "New terminals and commands in its spaces get it";
       printResult(io, options, { text: printable(text), json: { name } });
     });
 }
@@ -130,6 +140,6 @@ async function readValue(io: Io, { errorPrefix, isFile }: { errorPrefix: string;
     text += decode();
   }
   const value = isFile ? text : text.replace(/\r?\n$/, "");
-  if (value === "") throw reject("no value was entered");
+  if (value === "") throw reject("no value was entered. To change only the scope or path, add --keep-value");
   return value;
 }

@@ -51,17 +51,42 @@ Deno.test("a value that is an argument, empty, binary or too large is rejected a
   assert.deepEqual(fleet.received(), []);
 });
 
+Deno.test("--keep-value changes the scope of a secret without its value", async () => {
+  await using fleet = await fleetWithShop();
+  assert.match((await fleet.knot("ann", "secrets set A --space shop --keep-value")).stderr, /needs an existing secret/);
+  assert.equal(
+    (await fleet.send("ann", "POST", "/api/users/whoami/secrets", { name: "A", all_spaces: true })).status,
+    400,
+  );
+  await fleet.addSpaces("ann", { blog: "new" });
+  await fleet.knot("ann", "secrets set A --space blog --file ~/key", piped("v"));
+  assert.deepEqual(fleet.received(), []);
+  assert.match((await fleet.knot("ann", "secrets set A --space shop --keep-value")).stdout, /^Kept the value/);
+  assert.deepEqual(fleet.received(), [{ name: "A", file: "~/key", value: "v" }]);
+});
+
+Deno.test("storing a secret warns if guests can read it, or if no space receives it", async () => {
+  await using fleet = await fleetWithShop();
+  const set = async (line: string) => (await fleet.knot("ann", `secrets set ${line}`, piped("v"))).stderr;
+  assert.equal(await set("A --space shop"), "");
+  await fleet.knot("ann", "spaces share shop ben");
+  assert.match(await set("B --template box"), /Guests can read the secret B in your shared spaces: shop/);
+  await fleet.knot("ann", "spaces transfer shop ben --yes");
+  assert.match(await set("A"), /No space receives the secret A/);
+  assert.equal(await set("B"), "");
+});
+
 Deno.test("a scoped token can neither list, widen nor delete secrets", async () => {
   await using fleet = await fleetWithShop();
   await fleet.knot("ann", "secrets set A --space shop", piped("v"));
   const { body: { token_id } } = await fleet.send("ann", "POST", "/api/tokens", {
     name: "t",
-    scopes: ["spaces", "read"],
+    scopes: ["spaces", "read", "users"],
   });
   const io = { ...piped("v").io, env: { KNOT_SERVER: "http://127.0.0.1:3000", KNOT_TOKEN: token_id } };
   assert.equal((await fleet.knot("ann", "spaces list", { io })).code, 0);
   for (const line of ["list", "set A --all-spaces", "delete A --yes"]) {
-    assert.match((await fleet.knot("ann", `secrets ${line}`, { io })).stderr, /scope/, line);
+    assert.match((await fleet.knot("ann", `secrets ${line}`, { io })).stderr, /requires an unscoped token/, line);
   }
 });
 

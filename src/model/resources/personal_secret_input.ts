@@ -35,11 +35,11 @@ const file = line.max(255).refine(
 
 /**
  * The input of `PersonalSecrets.set()`. `all_spaces`, `templates` and `spaces` together are the secret's scope: if one of
- * them is given, they replace the stored scope. An empty `file` makes the secret a variable.
+ * them is given, they replace the stored scope. An empty `file` makes the secret a variable. Only a new secret needs a `value`.
  */
 export const PersonalSecretInput = z.strictObject({
   name,
-  value,
+  value: value.optional(),
   file: file.optional(),
   all_spaces: z.boolean().optional(),
   templates: list(line.max(255), TARGETS_MAX).optional(),

@@ -135,7 +135,16 @@ export class PersonalSecrets {
     return this.#receivedBy(spaceId).map((secret) => fieldsOf(secret).name);
   }
 
-  /** Stores or replaces one of the caller's secrets. An omitted path or scope keeps the stored one. */
+  /** Lists the spaces that receive one of a user's secrets. */
+  receivers(userId: string, name: string): RecordView[] {
+    const secret = this.#current(userId).find(({ fields }) => fields.name === name);
+    if (secret === undefined) return [];
+    return this.#deps.node.list("space").filter((space) =>
+      space.fields.user_id === userId && this.#isInScope(secret, space)
+    );
+  }
+
+  /** Stores or replaces one of the caller's secrets. An omitted value, path or scope keeps the stored one. */
   async set(principal: Principal, input: unknown): Promise<UpdateOutcome> {
     const checked = check(PersonalSecretInput, input);
     if (!checked.ok) return { kind: "invalid", fields: checked.fields };
@@ -168,21 +177,23 @@ export class PersonalSecrets {
   }
 
   async #store(principal: Principal, input: PersonalSecretInput): Promise<UpdateOutcome> {
-    const { clock, entropy, accounts: { sealer } } = this.#deps, { userId } = principal, { name } = input;
+    const { clock, entropy, accounts: { sealer } } = this.#deps, { userId } = principal, { name, value } = input;
     const current = this.#current(userId), stored = current.find(({ fields }) => fields.name === name);
+    if (!stored && value === undefined) return { kind: "invalid", fields: { value: "is required for a new secret" } };
     const scope = this.#scopeOf(principal, input, stored);
     if ("kind" in scope) return scope;
     const file = input.file ?? (stored ? fieldsOf(stored).file : "");
     const rejection = this.#rejectTakenPath(current.filter((other) => other !== stored), { file, scope }) ??
       (stored ? undefined : this.#rejectCreation(userId, current.length));
     if (rejection !== undefined) return rejection;
-    const contents = { fields: { user_id: userId, name, file, value: sealer.seal(input.value) }, sets: { scope } };
+    // A kept value is not written again, which would undo a concurrent rotation on another server.
+    const fields = { user_id: userId, name, file, ...value !== undefined && { value: sealer.seal(value) } };
     const id = stored?.id ?? recordId(clock.wallMs(), entropy(16));
     const superseded = this.#records(userId).filter((record) => record.fields.name === name && record.id !== id);
-    const writes: Write[] = [{ op: stored ? "update" : "create", kind: KIND, id, ...contents }];
+    const writes: Write[] = [{ op: stored ? "update" : "create", kind: KIND, id, fields, sets: { scope } }];
     return await this.#write(principal, [...writes, ...superseded.map(deletion)], {
       event: stored ? "Secret Update" : "Secret Create",
-      verb: stored ? "Replaced" : "Stored",
+      verb: value === undefined ? "Changed the scope or path of" : stored ? "Replaced" : "Stored",
       name,
     });
   }
@@ -220,7 +231,7 @@ export class PersonalSecrets {
     if (all_spaces) {
       return isNarrow ? invalid("all_spaces", "cannot be combined with templates or spaces") : [ALL_SPACES];
     }
-    if (!isNarrow) return invalid("all_spaces", "must be chosen, unless the secret names templates or spaces");
+    if (!isNarrow) return invalid("spaces", "must include a space, unless you choose a template or all spaces");
     const scope = new Set<string>();
     for (const name of templates) {
       const id = findTemplate(principal, name);

@@ -43,6 +43,7 @@ export { fullDiskWarning, HOST_STATES, hostStateOf } from "./host_state.ts";
 export { describeVolumeLoss, VolumeLoss, volumeLossOf } from "./volume_state.ts";
 export { limitsOf, usesCompute } from "./quota.ts";
 export { minutesOf } from "./schedule.ts";
+export { secretAudienceWarnings } from "./secret_audience.ts";
 export { type NamedShare, PortRequest, secretsWarning, SHARE_WARNINGS, ShareRequest, SpaceSharing } from "./sharing.ts";
 export { TransferRequest } from "./transfer.ts";
 export { probeOrigins, type ZoneChoice, zoneChoices } from "./zones.ts";

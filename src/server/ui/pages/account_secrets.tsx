@@ -1,6 +1,7 @@
 import { type Context, Hono } from "hono";
 import type { FC } from "hono/jsx";
 import { describeSecretScope, type PersonalSecretSummary } from "../../../model/resources/mod.ts";
+import { secretAudienceWarnings } from "../../../model/spaces/mod.ts";
 import { setFlash } from "../flash.ts";
 import { readForm } from "../form_body.ts";
 import { type FormErrors, formErrorsOf, rejectionText } from "../form_errors.ts";
@@ -10,7 +11,14 @@ import type { SignedIn, Site } from "../site.ts";
 import { accountSectionPage } from "./account_layout.tsx";
 
 const PATH = "/account/secrets";
-const LABELS = { name: "Name", value: "Value", file: "File", all_spaces: "All my spaces" };
+const LABELS = {
+  name: "Name",
+  value: "Value",
+  file: "File",
+  templates: "Templates",
+  spaces: "Spaces",
+  all_spaces: "All my spaces",
+};
 
 /** The form's input, without the value. */
 interface Draft {
@@ -19,18 +27,28 @@ interface Draft {
   readonly all_spaces: boolean;
   readonly templates: readonly string[];
   readonly spaces: readonly string[];
+  /** The value may be left empty, which keeps the stored one. False after a rejection has discarded a new value. */
+  readonly mayKeepValue: boolean;
 }
 
 /** Builds the page that lists, stores and deletes the caller's personal secrets. */
 export function secretPages(site: Site): Hono<SignedIn> {
   const { personalSecrets } = site.resources;
   const routes = new Hono<SignedIn>();
+  const find = (c: Context<SignedIn>, name: string) =>
+    personalSecrets.list(c.var.principal.userId).find((secret) => secret.name === name);
   routes.get("/", (c) => {
     const name = c.req.query("name") ?? "";
-    const { file = "", all_spaces = false, templates = [], spaces = [] } =
-      personalSecrets.list(c.var.principal.userId).find((secret) => secret.name === name) ?? {};
+    const stored = find(c, name), { file = "", all_spaces = false, templates = [], spaces = [] } = stored ?? {};
     const ids = (targets: readonly { id: string }[]) => targets.map(({ id }) => id);
-    return secretsPage(c, site, { name, file, all_spaces, templates: ids(templates), spaces: ids(spaces) });
+    return secretsPage(c, site, {
+      name,
+      file,
+      all_spaces,
+      templates: ids(templates),
+      spaces: ids(spaces),
+      mayKeepValue: stored !== undefined,
+    });
   });
   routes.post("/", async (c) => {
     const form = await readForm(c);
@@ -43,13 +61,19 @@ export function secretPages(site: Site): Hono<SignedIn> {
     };
     // A pasted key often ends with a line break, which a variable must not have.
     const value = draft.file === "" ? form.text("value").replace(/\n$/, "") : form.text("value");
-    const outcome = await personalSecrets.set(c.var.principal, { ...draft, value });
-    if (outcome.kind !== "updated") return await secretsPage(c, site, draft, formErrorsOf(outcome, "secret"));
-    setFlash(c, `Stored the secret ${draft.name}. New terminals and commands get it.`);
+    const { principal } = c.var, mayKeepValue = form.text("value") === "" && find(c, draft.name) !== undefined;
+    const outcome = await personalSecrets.set(principal, mayKeepValue ? draft : { ...draft, value });
+    if (outcome.kind !== "updated") {
+      return await secretsPage(c, site, { ...draft, mayKeepValue }, formErrorsOf(outcome, "secret"));
+    }
+    const stored = find(c, draft.name),
+      [warning] = stored ? secretAudienceWarnings(personalSecrets, principal.userId, stored) : [];
+    const result = `${mayKeepValue ? "Kept the value of" : "Stored"} the secret ${draft.name}`;
+    setFlash(c, `${result}. New terminals and commands in its spaces get it.${warning ? ` ${warning}.` : ""}`);
     return c.redirect(PATH, 303);
   });
   routes.get("/:name/delete", (c) => {
-    const secret = personalSecrets.list(c.var.principal.userId).find(({ name }) => name === c.req.param("name"));
+    const secret = find(c, c.req.param("name"));
     if (secret === undefined) return c.redirect(PATH, 303);
     return confirmationPage(c, site, {
       title: `Delete the secret ${secret.name}?`,
@@ -91,7 +115,7 @@ async function secretsPage(c: Context<SignedIn>, site: Site, draft: Draft, formE
       {accounts.sealer.keyring.isEncrypting
         ? (
           <form class="card" method="post" action={PATH} id="secret-form" autocomplete="off">
-            <h2>Add or replace a secret</h2>
+            <h2>Add or edit a secret</h2>
             <div class="fields">
               <TextField
                 name="name"
@@ -109,16 +133,24 @@ async function secretsPage(c: Context<SignedIn>, site: Site, draft: Draft, formE
                 hint="A path such as ~/.npmrc. Leave it empty for a variable."
               />
             </div>
-            <TextArea name="value" label={LABELS.value} value="" code required errors={errors} />
+            <TextArea
+              name="value"
+              label={LABELS.value}
+              value=""
+              code
+              required={!draft.mayKeepValue}
+              errors={errors}
+              hint={draft.mayKeepValue ? "Leave it empty to keep the stored value." : undefined}
+            />
             <CheckGroup
               name="templates"
-              label="Templates"
+              label={LABELS.templates}
               choices={templates}
               chosen={draft.templates}
               errors={errors}
               hint="All your spaces of these templates receive the secret."
             />
-            <CheckGroup name="spaces" label="Spaces" choices={spaces} chosen={draft.spaces} errors={errors} />
+            <CheckGroup name="spaces" label={LABELS.spaces} choices={spaces} chosen={draft.spaces} errors={errors} />
             <CheckField
               name="all_spaces"
               label={LABELS.all_spaces}
@@ -150,7 +182,7 @@ const SecretRow: FC<PersonalSecretSummary> = (secret) => {
           <strong>{name}</strong>{" "}
           <span class="quiet">{`${file ? `file ${file}` : "variable"}, for ${describeSecretScope(secret)}`}</span>
         </span>
-        <a class="button" href={`${PATH}?name=${name}#secret-form`} aria-label={`Replace ${name}`}>Replace</a>
+        <a class="button" href={`${PATH}?name=${name}#secret-form`} aria-label={`Edit ${name}`}>Edit</a>
         <a class="button" href={`${PATH}/${name}/delete`} aria-label={`Delete ${name}`}>Delete</a>
       </div>
       {warnings.map((warning) => <p class="notice warn">{`${warning}.`}</p>)}
