@@ -30,9 +30,11 @@ export class FileWalk {
       else if (isUpstreamOnly(full)) this.warnings.push(`${this.#location(full)}: ${ignoredWarning(full, value)}`);
       else if (!isSection(full)) this.#unknown(section, name, value);
       else if (isTable(value)) this.table(full, value);
-      else {this.problems.push(
+      else {
+        this.problems.push(
           `${this.#location(full)}: ${full} must be a section, as in [${full}], not ${shown(value)}`,
-        );}
+        );
+      }
     }
   }
 

@@ -54,11 +54,13 @@ export class ForeignContacts {
           address,
           version,
         });
-      } else {this.env.log("warn", "Another server belongs to a different cluster: it is not admitted as a member", {
+      } else {
+        this.env.log("warn", "Another server belongs to a different cluster: it is not admitted as a member", {
           address,
           itsCluster: clusterId,
           ...member !== this.self && { inContactWith: member },
-        });}
+        });
+      }
       this.env.emit({ kind: "status" });
     }
     const shownMs = Math.min(SHOWN_MS_MAX, Math.max(contact.shownMs, SHOWN_INTERVALS * (nowMs - contact.lastMs)));
@@ -80,13 +82,8 @@ export class ForeignContacts {
     if (!contact.isShown) return void this.#contacts.delete(key);
     contact.isShown = false;
     this.env.after(SHOWN_MS_MAX, "foreign_contact", key);
-    this.env.log(
-      "info",
-      contact.outdated
-        ? "Contact with an outdated server has ended"
-        : "Contact with a server of a different cluster has ended",
-      { address: contact.address },
-    );
+    const server = contact.outdated ? "an outdated server" : "a server of a different cluster";
+    this.env.log("info", `Contact with ${server} has ended`, { address: contact.address });
     this.env.emit({ kind: "status" });
   }
 

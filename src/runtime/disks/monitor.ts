@@ -98,10 +98,12 @@ export class DiskMonitor {
     const { announce, log } = this.#deps, path = full?.path ?? "";
     if (path === this.#fullDisk) return;
     if (full === undefined) log.info("The disk has free space again", { path: this.#fullDisk });
-    else {log.warn("A disk is full, so this server takes no new spaces", {
+    else {
+      log.warn("A disk is full, so this server takes no new spaces", {
         path,
         free: formatBytes(full.usage!.freeBytes),
-      });}
+      });
+    }
     this.#fullDisk = path;
     announce(path.length > PATH_LENGTH_MAX ? `…${path.slice(1 - PATH_LENGTH_MAX)}` : path);
   }

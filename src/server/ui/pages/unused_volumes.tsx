@@ -65,9 +65,11 @@ export function unusedVolumeRoutes(site: Site): Hono<SignedIn> {
 /** Returns to the list with the reason. A volume that is not found is already gone, most likely after a double click. */
 function rejected(c: Context, rejection: Rejection): Response {
   if (rejection.kind === "not_found") setFlash(c, "This unused volume no longer exists.");
-  else {setFlash(c, "reason" in rejection ? asSentence(rejection.reason) : rejectionText(rejection, "space"), {
+  else {
+    setFlash(c, "reason" in rejection ? asSentence(rejection.reason) : rejectionText(rejection, "space"), {
       problem: true,
-    });}
+    });
+  }
   return c.redirect(PATH, 303);
 }
 
