@@ -26,6 +26,8 @@ const LISTED_FILES_MAX = 2_000;
 /** With less free disk space, a purge reads the bucket without a cache. */
 const CACHE_ROOM_BYTES = 1024 * 1024 * 1024;
 const COMMAND_TIMEOUT_MS = 12 * 3_600_000;
+/** The time that restic gets to remove its lock and exit after SIGTERM. */
+const EXIT_GRACE_MS = 5_000;
 /** Long enough for a few retries, so that a hiccup of the storage is not reported as a problem. */
 const TEST_TIMEOUT_MS = 10_000;
 const FILE_TYPES = new Map<string, SnapshotFile["type"]>([["file", "file"], ["dir", "directory"], [
@@ -276,6 +278,8 @@ export class ResticRepositories implements RepositoryStore {
       stderr: "piped",
       signal,
     }).spawn();
+    signal.addEventListener("abort", () => killAfterGrace(child));
+    using _ending = { [Symbol.dispose]: () => failure.abort() }; // Covers a caller that leaves its loop early.
     const diagnosis = diagnose(child.stderr);
     yield* child.stdout;
     const { success, code } = await child.status;
@@ -283,6 +287,18 @@ export class ResticRepositories implements RepositoryStore {
     await storage.verify();
     if (!success || (await diagnosis).hasSkippedSnapshots) throw (await diagnosis).toError(code);
   }
+}
+
+/** Kills a process that outlives SIGTERM. For example, `restic check` can deadlock when it is interrupted. */
+function killAfterGrace(child: Deno.ChildProcess): void {
+  const timer = setTimeout(() => {
+    try {
+      child.kill("SIGKILL");
+    } catch {
+      // The process has exited just now.
+    }
+  }, EXIT_GRACE_MS);
+  child.status.finally(() => clearTimeout(timer));
 }
 
 async function diagnose(stderr: AsyncIterable<Uint8Array>): Promise<Diagnosis> {
